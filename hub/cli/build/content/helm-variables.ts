@@ -5,11 +5,11 @@ import { formatRef, type KubeObject, refOf } from "../../../../shared/kubernetes
 import { sampleValues } from "../../../../shared/render/sample-values.ts";
 import type { Value } from "../../../../shared/render/variable-values.ts";
 import { asKubectl } from "../../../../shared/yaml/yaml-scalar.ts";
-import { type Difference, differences, formatValue } from "../json-differences.ts";
+import { type Difference, differences } from "../json-differences.ts";
+import { differentMeaning, formatPair } from "./embedded-text.ts";
 import { hasVariable, type Values, withValues } from "./helm-values.ts";
 import type { ObjectFile } from "./manifests.ts";
 
-const VALUE_MAX_LENGTH = 60;
 const FIX =
   "set this field in an overlay's patch, where variables work, or give each group of sites its own values file under overlays";
 
@@ -107,7 +107,7 @@ async function tryValues(trial: ChartTrial, values: Values): Promise<Finding | n
   const all = wrongFields(trial.files, rendered, values);
   const wrong = all.find((field) => !isChecksum(field));
   if (wrong !== undefined) {
-    const [expected, actual] = [wrong.after, wrong.before].map((value) => formatValue(value, VALUE_MAX_LENGTH));
+    const [expected, actual] = formatPair([wrong.after, wrong.before]);
     const message = `the chart computes with ${names} before a site sets the value: with ${settings} it gives ${expected}, but the site would get ${actual}`;
     return { error: new AppError("variable", message, { where: wrong.where, fix: FIX }), isWarning: false };
   }
@@ -134,7 +134,10 @@ function wrongFields(
   return [...new Map([...expected, ...actual])].flatMap(([name, { where }]) =>
     differences(actual.get(name)?.object, expected.get(name)?.object)
       .filter((difference) => !differsInTypeOnly(difference))
-      .map((difference) => ({ ...difference, where: where(jsonPointer(difference.path)) })),
+      .flatMap(({ path, before, after }) => {
+        const parts = differentMeaning([before, after]);
+        return parts === null ? [] : [{ path, before: parts[0], after: parts[1], where: where(jsonPointer(path)) }];
+      }),
   );
 }
 

@@ -4,11 +4,12 @@ import { readFileSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { parse } from "yaml";
 import { decryptSops } from "../../../../agent/secrets/sops.ts";
 import { findTool } from "../../../../hub/cli/build/content/run-tool.ts";
 import { parseAgeIdentity } from "../../../../shared/crypto/age-key.ts";
 import type { BundleManifest } from "../../../../shared/documents/bundle-manifest.ts";
-import type { KubeObject } from "../../../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, objectAt } from "../../../../shared/kubernetes/kube-object.ts";
 import { pathWithBuiltTools } from "../../../k8s/build-tools.ts";
 import { Undo } from "../../../lab/demo/undo.ts";
 import { examplesOf } from "../../../support/doc-examples.ts";
@@ -130,6 +131,38 @@ describe("a variable in the values of a chart", () => {
         expect.stringMatching(/^warning: .*\/variables\/ZONE: .* the chart puts it into no object/),
       ],
     ]);
+  });
+
+  describe("in a long line that toYaml folds", () => {
+    const footer = "Thank you for shopping at our store in ${STORE} and please keep this receipt for any returns";
+    const config = `config:\n  footer: ${footer}\n  quoted: "Note: ${footer}"\n  escaped: "\\t${footer}"\n`;
+    const file = (before: string, after = "") =>
+      configMap(`config: |\n    ${before}\n    {{- toYaml .Values.config | nindent 4 }}\n    ${after}`);
+
+    test("builds with the bytes of release 0.2.0, and the site gets the same YAML", async () => {
+      const { code, err, manifest } = await build(chart(file("# settings"), config, variables));
+      expect([code, err]).toEqual([0, []]);
+      const [rendered] = await renderFor("plain");
+      const text = footer.replace("${STORE}", "none");
+      const expected = { footer: text, quoted: `Note: ${text}`, escaped: `\t${text}` };
+      expect(parse(String(objectAt(rendered ?? {}, "data")["config"]))).toEqual(expected);
+      await rm(join(fleet.folder, ".skerry"), { recursive: true });
+      const args = [join(releasedPrograms("0.2.0", undo), "skerry.js"), "bundle", "build", "bundles/pos"];
+      execFileSync(process.execPath, args, { cwd: fleet.folder });
+      expect(built("bundle.json").files).toEqual(manifest?.files);
+    });
+
+    test("builds inside a script", async () => {
+      const files = chart(file("cat > config.yaml <<END", "END"), `config:\n  footer: ${footer}\n`, variables);
+      expect(await build(files)).toMatchObject({ code: 0, err: [] });
+    });
+
+    test("is refused with the place that really differs", async () => {
+      const { err } = await build(
+        chart(file("", "loud: TO ALL OUR CUSTOMERS, {{ upper .Values.config.footer }}"), config, variables),
+      );
+      expect(err).toEqual([expect.stringMatching(/gives \.\.\."[^"]* IN NONE AND .* get \.\.\."[^"]* IN none AND /)]);
+    });
   });
 
   test("is explained where the schema of the chart wants a number", async () => {
