@@ -56,7 +56,7 @@ function loginFromConfig({ auths }: DockerConfig, host: string): RegistryLogin |
   if (entry?.identitytoken) return { identityToken: entry.identitytoken };
   const [, user = entry?.username, password = entry?.password] =
     /^([^:]*):(.*?)\0*$/s.exec(Buffer.from(entry?.auth ?? "", "base64").toString()) ?? [];
-  return user === undefined || password === undefined ? null : { user, password };
+  return user === undefined || password === undefined || user + password === "" ? null : { user, password };
 }
 
 /** Some programs store an address with `https://` and a path. */
@@ -80,6 +80,8 @@ async function runCredentialHelper(name: string, host: string, file: string, env
   const login = error === null ? helperAnswer.safeParse(jsonOf(stdout.toString())) : null;
   if (login?.success === true) {
     const { Username: user, Secret: secret } = login.data;
+    // Some helpers answer so for a host that they do not know.
+    if (user === "" && secret === "") return null;
     return user === "<token>" ? { identityToken: secret } : { user, password: secret };
   }
   const reason =

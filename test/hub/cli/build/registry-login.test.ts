@@ -83,6 +83,17 @@ test("uses the login of a credential helper", async () => {
   expect(await resolve(host, dockerWith({ credsStore: "lab", auths: { [host]: { auth } } }, none))).toBe(DIGEST);
 });
 
+test("an empty name with an empty secret is no login, so the request is anonymous", async () => {
+  const { host } = await serve(({ url, headers }, response) => {
+    if (url?.startsWith("/token")) return response.writeHead(headers.authorization ? 401 : 200).end('{"token":"t"}');
+    if (headers.authorization === "Bearer t") return response.writeHead(200, { "docker-content-digest": DIGEST }).end();
+    return response.writeHead(401, { "www-authenticate": `Bearer realm="http://${headers.host}/token"` }).end();
+  });
+  const pass = { "docker-credential-pass": `echo '{"ServerURL":"${host}","Username":"","Secret":""}'` };
+  expect(await resolve(host, dockerWith({ credsStore: "pass" }, pass))).toBe(DIGEST);
+  expect(await resolve(host, dockerWith({ auths: { [host]: { auth: btoa(":") } } }))).toBe(DIGEST);
+});
+
 test.each<[string, Record<string, string>, string]>([
   ["is missing", {}, "is not installed"],
   ["fails", { "docker-credential-lab": "echo session expired >&2; exit 1" }, "failed: session expired"],
