@@ -59,7 +59,9 @@ export async function planRelease(
   const { repository } = checkout;
   const opened = await openBundle(repository, request.folder);
   const file = `${opened.path}/bundle.yaml`;
-  const draft = request.remove ? await asRemoval(opened) : await updateImages(opened, request.images, env);
+  const draft = request.remove
+    ? await asRemoval(opened)
+    : await updateImages(opened, request.images, { env, printNotes });
   const text = (await readCommittedText(draft, file)) ?? "";
   const source = readBundleSource(text, file);
   const { name } = source;

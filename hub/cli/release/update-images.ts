@@ -9,11 +9,12 @@ import { resolveAll } from "../build/images/update-lock.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
 import { filesAt, readCommittedText, readTexts } from "../git/repository.ts";
-import { chooseTag } from "./choose-tag.ts";
 import { type Draft, withFile } from "./draft.ts";
 import { editYaml } from "./edit-yaml.ts";
+import { lineOf, listTags, movesByPolicy, movesToImage, type TagMoves, withoutName } from "./move-tags.ts";
 
 type Env = CliContext["env"];
+type Moves = TagMoves["moves"];
 
 /** The value of a key `image`, in YAML or JSON. */
 const IMAGE_VALUE = /(?<=(?:^|[\s{,"'])image["']?:\s*["']?)[^\s"',{}]+/gm;
@@ -22,15 +23,22 @@ const IMAGE_VALUE = /(?<=(?:^|[\s{,"'])image["']?:\s*["']?)[^\s"',{}]+/gm;
  * Sets the images of `--image` and of the tag policies, and adds missing digests to the lock. Other
  * digests stay, so that a tag that was moved does not change a release.
  */
-export async function updateImages(start: Draft, named: readonly string[], env: Env): Promise<Draft> {
+export async function updateImages(
+  start: Draft,
+  named: readonly string[],
+  { env, printNotes }: Pick<CliContext, "env" | "printNotes">,
+): Promise<Draft> {
   let draft = start;
   let bundle = await readValid(draft);
-  const followed = await imagesByPolicy(bundle, named, env);
-  for (const image of [...named, ...followed]) {
-    if (usesOf(bundle, image).length === 0) throw unusedImage(bundle, image, draft.path);
+  const changes = [
+    ...named.map((image) => ({ name: image, ...movesToImage(requireUses(bundle, image, draft.path), image) })),
+    ...(await movesOfPolicies(bundle, named, env)),
+  ];
+  for (const { name, moves, warnings } of changes) {
+    printNotes("warning", warnings);
     for (const replace of [replaceInManifests, replaceInBundleYaml]) {
-      if (usesOf(bundle, image).every((used) => withoutName(used) === withoutName(image))) break;
-      draft = await replace(draft, bundle, image);
+      if (usesOf(bundle, name).every((used) => nextTag(used, moves) === withoutName(used))) break;
+      draft = await replace(draft, bundle, name, moves);
       bundle = await readValid(draft);
     }
   }
@@ -47,9 +55,14 @@ function usesOf({ files }: ParsedBundle, image: string): string[] {
   return imagesInFiles(files).filter((used) => isSameRepository(used, image));
 }
 
-/** `1.4.2`, or `1.4.2@sha256:...`. */
-function withoutName(image: string): string {
-  return image.slice(splitImage(image).name.length + 1);
+function requireUses(bundle: ParsedBundle, image: string, where: string): string[] {
+  const uses = usesOf(bundle, image);
+  if (uses.length === 0) throw unusedImage(bundle, image, where);
+  return uses;
+}
+
+function nextTag(used: string, moves: Moves): string {
+  return moves.get(used) ?? withoutName(used);
 }
 
 function unusedImage({ files }: ParsedBundle, image: string, where: string): AppError {
@@ -62,53 +75,69 @@ function unusedImage({ files }: ParsedBundle, image: string, where: string): App
   });
 }
 
-/** Images whose policy chooses a tag that the bundle does not have yet. */
-async function imagesByPolicy(bundle: ParsedBundle, named: readonly string[], env: Env): Promise<string[]> {
+async function movesOfPolicies(
+  bundle: ParsedBundle,
+  named: readonly string[],
+  env: Env,
+): Promise<(TagMoves & { name: string })[]> {
   const registries = new RegistryClient(env);
-  const images: string[] = [];
+  const { images } = bundle.source;
+  const policies = images.filter(({ semver, pattern }) => semver !== undefined || pattern !== undefined);
+  const found: (TagMoves & { name: string })[] = [];
   try {
-    for (const [index, rule] of bundle.source.images.entries()) {
-      const hasPolicy = rule.semver !== undefined || rule.pattern !== undefined;
-      if (!hasPolicy || named.some((image) => isSameRepository(image, rule.name))) continue;
-      const where = bundle.source.where(`/images/${index}`);
-      const uses = usesOf(bundle, rule.name);
-      if (uses.length === 0) throw unusedImage(bundle, rule.name, where);
-      const tags = await registries.listTags(rule.name).catch((error: unknown) => {
+    for (const rule of policies.filter(({ name }) => !named.some((image) => isSameRepository(image, name)))) {
+      const { name } = rule;
+      const where = bundle.source.where(`/images/${images.indexOf(rule)}`);
+      const uses = requireUses(bundle, name, where);
+      const others = policies.filter((other) => other !== rule && isSameRepository(other.name, name));
+      try {
+        const { moves, warnings } = movesByPolicy(uses, await registries.listTags(name), rule, others);
+        found.push({ name, moves, warnings: warnings.map((warning) => `${where}: ${warning}`) });
+      } catch (error) {
         throw withDetails(error, { where });
-      });
-      const tag = chooseTag(tags, rule);
-      if (tag === null) {
-        const message = `none of the ${tags.length} tags of ${rule.name} matches the policy`;
-        throw new AppError("not-found", message, { where, fix: "correct `semver` or `pattern`" });
       }
-      if (uses.some((used) => splitImage(used).tag !== tag)) images.push(`${rule.name}:${tag}`);
     }
   } finally {
     registries.close();
   }
-  return images;
+  return found;
 }
 
 /** Charts and kustomizations stay as they are: they are often copies of other people's files. */
-async function replaceInManifests(start: Draft, { source }: ParsedBundle, image: string): Promise<Draft> {
+async function replaceInManifests(start: Draft, bundle: ParsedBundle, image: string, moves: Moves): Promise<Draft> {
+  const { source } = bundle;
   const hasTag = source.images.some(({ name, tag }) => tag !== undefined && isSameRepository(name, image));
   if (source.content.by !== "manifests" || hasTag) return start;
   const files = await filesAt(start.folder, start.treeish, `${start.path}/`);
   const manifests = files.filter(({ path }) => /\.(?:ya?ml|json)$/.test(path));
+  const uses = usesOf(bundle, image);
+  // The image may also stand where no container is, as in a ConfigMap. There it follows its line.
+  const byLine = new Map([...moves].map(([used, tag]) => [lineOf(splitImage(used).tag), tag]));
   let draft = start;
   for (const { path, text } of await readTexts(start.folder, manifests)) {
-    const changed = text.replaceAll(IMAGE_VALUE, (used) =>
-      isSameRepository(used, image) ? `${splitImage(used).name}:${withoutName(image)}` : used,
-    );
+    const changed = text.replaceAll(IMAGE_VALUE, (used) => {
+      const { name, tag } = splitImage(used);
+      const next = uses.includes(used) ? moves.get(used) : byLine.get(lineOf(tag));
+      return next !== undefined && isSameRepository(used, image) ? `${name}:${next}` : used;
+    });
     if (changed !== text) draft = await withFile(draft, path, changed);
   }
   return draft;
 }
 
-async function replaceInBundleYaml(draft: Draft, bundle: ParsedBundle, image: string): Promise<Draft> {
+async function replaceInBundleYaml(draft: Draft, bundle: ParsedBundle, image: string, moves: Moves): Promise<Draft> {
   const file = `${draft.path}/bundle.yaml`;
   const index = bundle.source.images.findIndex(({ name }) => isSameRepository(name, image));
-  const rule = { name: splitImage(usesOf(bundle, image)[0] ?? image).name, tag: withoutName(image) };
+  const uses = usesOf(bundle, image);
+  const [tag, ...otherTags] = new Set(uses.map((used) => nextTag(used, moves)));
+  const rule = { name: splitImage(uses[0] ?? image).name, tag };
+  if (otherTags.length > 0) {
+    const message = `the bundle uses ${rule.name} as ${listTags(uses)}, and \`tag\` in bundle.yaml would replace all of them`;
+    throw new AppError("image", message, {
+      where: file,
+      fix: `write ${[...new Set(moves.values())].join(" and ")} into the values or manifests yourself`,
+    });
+  }
   const text = editYaml((await readCommittedText(draft, file)) ?? "", (document) => {
     if (!document.has("images")) document.set("images", document.createNode([]));
     if (index === -1) document.addIn(["images"], document.createNode(rule, { flow: true }));
@@ -120,7 +149,8 @@ async function replaceInBundleYaml(draft: Draft, bundle: ParsedBundle, image: st
 async function withLock(draft: Draft, { files }: ParsedBundle, named: readonly string[], env: Env): Promise<Draft> {
   const lock = await readLock(draft);
   const unpinned = unpinnedImages(files);
-  const isAsked = (image: string) => named.some((other) => isSameRepository(other, image));
+  const isAsked = (image: string) =>
+    named.some((other) => isSameRepository(other, image) && splitImage(other).tag === splitImage(image).tag);
   const missing = unpinned.filter(({ image }) => lock.images[image] === undefined || isAsked(image));
   if (missing.length === 0) return draft;
   const kept = Object.entries(lock.images).filter(([image]) => unpinned.some((used) => used.image === image));

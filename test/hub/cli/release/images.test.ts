@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { startFakeRegistry } from "../build/fake-registry.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
-import { ADA, releaseFleet } from "./release-fleet.ts";
+import { ADA, releaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";
 
 const TILL = "bundles/pos/manifests/till.yaml";
 const digest = (pair: string) => `sha256:${pair.repeat(32)}`;
@@ -51,4 +51,50 @@ test("a tag that cannot be edited where it stands goes into bundle.yaml", async 
   await fleet.ok("release", "pos", "--image", `${till}:1.10`, ...ADA);
   expect(fleet.read("bundles/pos/bundle.yaml")).toContain('tag: "1.10" }');
   expect(fleet.newest().images).toMatchObject([{ digest: digest("a1") }]);
+});
+
+/** One Deployment with a container for each image. */
+const withImages = (...images: string[]) =>
+  TILL_YAML.replace(
+    / {8}- name: till\n.*\n/,
+    images.map((image, index) => `        - name: c${index}\n          image: ${image}\n`).join(""),
+  );
+
+test("a policy and --image leave other major versions alone, and keep a variant", async () => {
+  const [fleet, { till, tags }] = await Promise.all([releaseFleet(), registryOfTills()]);
+  const all = ["6.2.6-alpine", "6.2.7", "6.2.7-alpine", "15.4.0", "17.1.0", "17.2.0"];
+  for (const tag of all) tags.set(`till:${tag}`, digest("a1"));
+  const manifest = (...used: string[]) => withImages(...used.map((tag) => `${till}:${tag}`));
+  await fleet.write(TILL, manifest("15.4.0", "17.1.0", "6.2.6-alpine"));
+  const policies = `images: [{ name: "${till}", semver: 17.x }, { name: "${till}", semver: 6.x }]\n`;
+  await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + policies);
+  await fleet.ok("release", "pos", ...ADA);
+  expect(fleet.pushed("main", TILL)).toBe(manifest("15.4.0", "17.2.0", "6.2.7-alpine"));
+
+  tags.set("till:15.4.0", digest("b2"));
+  await fleet.ok("release", "pos", "--image", `${till}:17.1.0`, ...ADA);
+  expect(fleet.pushed("main", TILL)).toBe(manifest("15.4.0", "17.1.0", "6.2.7-alpine"));
+  expect(fleet.pushed("main", "bundles/pos/lock.yaml")).not.toContain(digest("b2"));
+
+  // The release cannot edit this tag, as it cannot edit one in a chart.
+  await fleet.write(TILL, manifest("15.4.0", "17.1.0", "6.2.7-alpine").replace(`${till}:17`, ">-\n            $&"));
+  expect((await fleet.skerry("release", "pos", ...ADA)).err).toEqual([
+    expect.stringMatching(/as 15.4.0 and 17.1.0 and 6.2.7-alpine, .* write 17.2.0 into the values/),
+  ]);
+});
+
+test("a pattern that never ends is named with its line and the tag, and other bundles go on", async () => {
+  const [fleet, { till, tags }] = await Promise.all([releaseFleet(), registryOfTills()]);
+  await fleet.write("bundles/signage/screen.yaml", SIGNAGE_YAML);
+  for (const name of ["pos", "signage"]) await fleet.ok("release", name, ...ADA);
+  const slow = "sha-11f6ad8ec52a2984abaafd7c3b516503785c2072";
+  tags.set("till:main-7", digest("a1")).set(`till:${slow}`, digest("a1"));
+  await fleet.write(TILL, withImages(`${till}:main-7`));
+  const pattern = String.raw`^(\w+-?)+-(\d+)$`;
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}images: [{ name: "${till}", pattern: '${pattern}' }]\n`);
+  await fleet.write("bundles/signage/screen.yaml", SIGNAGE_YAML.replace("hello", "welcome"));
+  const { code, err } = await fleet.skerry("release", "--all", ...ADA);
+  const words = `${pattern} takes more than 3 s on the tag ${slow} (bundles/pos/bundle.yaml:6 `;
+  expect([code, err]).toEqual([1, [expect.stringContaining(words)]]);
+  expect(fleet.newest("signage").version).toBe("0.1.1");
 });
