@@ -15,7 +15,8 @@ import {
 } from "../git/repository.ts";
 import { writeWorkTree } from "../git/write-commit.ts";
 import { type BundleSource, readBundleSource } from "./bundle-source.ts";
-import { healthCheckErrors } from "./checks/health-checks.ts";
+import { refuseSubmodule, withFilesOutsideGit } from "./checks/files-outside-git.ts";
+import { healthCheckErrors, withPortNumbers } from "./checks/health-checks.ts";
 import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
 import { dataWarnings, storageVersionWarnings } from "./checks/lasting-effects.ts";
 import { checkMarksOfOtherTools } from "./checks/other-tools.ts";
@@ -122,6 +123,7 @@ export async function tryBuild(
   const policy = {
     name: source.name,
     ...source.policy,
+    health: withPortNumbers(source.policy.health, files),
     ...(Object.keys(compiled.variables).length > 0 && { variables: compiled.variables }),
     ...highestMinAgent(
       source.policy.minAgent,
@@ -224,12 +226,13 @@ export async function readBundle(folder: BundleFolder, root?: RootDocument): Pro
   const file = `${folder.path}/bundle.yaml`;
   const text = await readCommittedText(folder, file);
   if (text === null) {
+    await refuseSubmodule(folder);
     const fix = "name the folder of a bundle, or create one with `skerry bundle init NAME`";
     throw new AppError("config", "there is no bundle.yaml", { where: file, fix });
   }
   const source = readBundleSource(text, file);
   const delegatedKinds = root === undefined ? [] : (delegationFor(root, source.name)?.kinds ?? []);
-  const content = await readContent(folder, source, delegatedKinds);
+  const content = await withFilesOutsideGit(folder, source, () => readContent(folder, source, delegatedKinds));
   const { overlays, files, faults, warnings } = await readOverlays(folder, source);
   return {
     ...content,

@@ -2,11 +2,27 @@ import type { BundleManifest } from "../../../../shared/documents/bundle-manifes
 import { initialDelayMs, lookBackMs } from "../../../../shared/documents/health-check.ts";
 import { durationMs } from "../../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
-import { formatRef, type KubeObject, refOf } from "../../../../shared/kubernetes/kube-object.ts";
+import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../../../shared/kubernetes/kube-object.ts";
 import { servicePort } from "../../../../shared/kubernetes/service-port.ts";
 import type { ObjectFile } from "../content/manifests.ts";
 
 type Health = BundleManifest["health"];
+
+/** `port: "9090"` is the number, unless the Service in the bundle has a port of this name. */
+export function withPortNumbers(health: Health, files: readonly ObjectFile[]): Health {
+  const isName = (service: string, port: string): boolean =>
+    files.some(
+      ({ object }) =>
+        serviceNameOf(object) === service &&
+        objectsAt(objectAt(object, "spec"), "ports").some(({ name }) => name === port),
+    );
+  const checks = health.checks?.map((check) => {
+    const { service, port } = check;
+    const isNumber = typeof port === "string" && /^\d+$/.test(port) && !isName(service, port);
+    return isNumber ? { ...check, port: Number(port) } : check;
+  });
+  return checks === undefined ? health : { ...health, checks };
+}
 
 /** Checks that could never pass, or that would judge the version before. */
 export function* healthCheckErrors(

@@ -11,6 +11,7 @@ beforeAll(async () => {
   fleet = await fleetFixture();
   const services = [
     service("web", "selector: { app: till }"),
+    service("named", "selector: { app: till }").replace("port: 80", 'port: 80, name: "8080"'),
     service("db", "selector: { app: db }, clusterIP: None"),
     service("bank", "type: ExternalName, externalName: bank.example.com"),
   ];
@@ -43,6 +44,17 @@ test.each([
   expect(await build(keys)).toMatchObject({ code: 0 });
   const manifest = JSON.parse(await readFile(`${fleet.folder}/.skerry/pos/1.4.2/bundle.json`, "utf8"));
   expect([manifest.minAgent, manifest]).toMatchObject([minAgent, signed]);
+});
+
+test("digits in quotes are the number of a port, unless the Service has a port of this name", async () => {
+  const quoted = [
+    { ...HTTP, port: "80" },
+    { ...query({ query: "up", max: 1 }), port: "9090" },
+    { ...HTTP, service: "shop/named", port: "8080" },
+  ];
+  expect(await build(checks(quoted))).toMatchObject({ code: 0 });
+  const manifest = JSON.parse(await readFile(`${fleet.folder}/.skerry/pos/1.4.2/bundle.json`, "utf8"));
+  expect(manifest.health.checks).toMatchObject([{ port: 80 }, { port: 9090 }, { port: "8080" }]);
 });
 
 test.each<Record<string, object>>([

@@ -1,0 +1,99 @@
+/** A commit has only a reference to a submodule, and only a pointer to a file in Git LFS. */
+import { AppError, allErrorsIn } from "../../../../shared/errors.ts";
+import { type BundleFolder, readFiles } from "../../git/repository.ts";
+import { runGit } from "../../git/run-git.ts";
+import type { BundleSource } from "../bundle-source.ts";
+import type { BundleContent } from "../content/read-content.ts";
+
+/** See https://github.com/git-lfs/git-lfs/blob/main/docs/spec.md */
+const POINTER = /^version https:\/\/git-lfs\.github\.com\/spec\/v1\r?\n(?:ext-.*\r?\n)*oid sha256:([0-9a-f]{64})\r?\n/;
+const POINTER_BYTES = { min: 120, max: 1024 };
+/** A pointer in place of such a file causes errors that do not name Git LFS. */
+const PARSED_FILE = /\.(?:ya?ml|json|tpl|tgz|env)$/;
+
+interface Pointer {
+  path: string;
+  bytes: Buffer;
+  hash: string;
+}
+
+/**
+ * Runs `read`, and adds an error for each submodule and pointer that makes its result wrong. Other
+ * ones do no harm, such as the picture of a README.
+ */
+export async function withFilesOutsideGit(
+  bundle: BundleFolder,
+  source: BundleSource,
+  read: () => Promise<BundleContent>,
+): Promise<BundleContent> {
+  const { submodules, pointers } = await findReferences(bundle);
+  if (submodules.length + pointers.length === 0) return await read();
+  const causes = [
+    ...submodules.map(submoduleError),
+    ...pointers.filter(({ path }) => PARSED_FILE.test(path)).map(pointerError),
+  ];
+  const content = await read().catch((error: unknown) => {
+    throw causes.length === 0 ? error : new AggregateError([...causes, ...allErrorsIn(error)]);
+  });
+  const folders = wholeFolders(source).map((folder) =>
+    folder === "." ? `${bundle.path}/` : `${bundle.path}/${folder}/`,
+  );
+  const missing = submodules.filter((path) => folders.some((folder) => `${path}/`.startsWith(folder)));
+  const texts = content.files.map(({ bytes }) => Buffer.from(bytes).toString());
+  const isCopied = ({ bytes, hash }: Pointer): boolean =>
+    // Kustomize breaks long base64 into lines.
+    texts.some((text) => text.includes(hash) || text.replaceAll("\\n", "").includes(bytes.toString("base64")));
+  const hasFault = ({ path }: Pointer): boolean => content.faults.some(({ where }) => where?.startsWith(path));
+  const used = pointers.filter((pointer) => isCopied(pointer) || hasFault(pointer));
+  const others = content.faults.filter(({ where }) => !used.some(({ path }) => where?.startsWith(path)));
+  const warnings = pointers
+    .filter((pointer) => !used.includes(pointer))
+    .map(({ path }) => `${path}: the file is in Git LFS, so a build sees only a pointer to it`);
+  return {
+    ...content,
+    faults: [...missing.map(submoduleError), ...used.map(pointerError), ...others],
+    warnings: [...content.warnings, ...warnings],
+  };
+}
+
+/** Folders of which every file counts. Kustomize names its files, and fails if one is missing. */
+function wholeFolders({ content }: BundleSource): string[] {
+  return content.by === "manifests" ? [content.folder] : content.by === "helm" ? [content.chart] : [];
+}
+
+/** Throws `unsupported` if the folder of the bundle is a submodule itself. */
+export async function refuseSubmodule(bundle: BundleFolder): Promise<void> {
+  if ((await findReferences(bundle)).submodules.includes(bundle.path)) throw submoduleError(bundle.path);
+}
+
+async function findReferences(bundle: BundleFolder): Promise<{ submodules: string[]; pointers: Pointer[] }> {
+  const { folder, treeish } = bundle;
+  const listing = await runGit(folder, ["ls-tree", "-r", "-z", "--long", "--full-tree", treeish, "--", bundle.path]);
+  const entries = listing
+    .toString()
+    .split("\0")
+    .map((line) => {
+      const [, mode = "", type, oid = "", size, path = ""] = /^(\d+) (\w+) (\w+) +(\S+)\t(.+)$/s.exec(line) ?? [];
+      return { mode, type, oid, size: Number(size), path };
+    });
+  const small = entries.filter(({ size }) => size >= POINTER_BYTES.min && size <= POINTER_BYTES.max);
+  const pointers = (await readFiles(folder, small)).flatMap(({ path, bytes }) => {
+    const hash = POINTER.exec(bytes.toString())?.[1];
+    return hash === undefined ? [] : [{ path, bytes, hash }];
+  });
+  return { submodules: entries.filter(({ type }) => type === "commit").map(({ path }) => path), pointers };
+}
+
+function submoduleError(where: string): AppError {
+  return new AppError("unsupported", "this folder is a Git submodule, so the commit does not have its files", {
+    where,
+    fix: "replace it by a copy of its files without `.git`, or use `git subtree`",
+  });
+}
+
+function pointerError({ path }: Pointer): AppError {
+  return new AppError("unsupported", "the file is in Git LFS, so the commit has only a pointer to it", {
+    where: path,
+    fix: `run \`git lfs pull\`, take the file out of LFS in .gitattributes, and run \`git add --renormalize ${path}\``,
+  });
+}
