@@ -15,11 +15,12 @@ import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore } from "../store/store.ts";
 import { Answers } from "./answers.ts";
+import { eventForHub, type HubVersion, reportForHub } from "./for-hub.ts";
 import { buildHello } from "./hello.ts";
 import type { Link } from "./link.ts";
 import { openAck, openAsk, openIdentify, openTrust, type Sender, signFrame } from "./messages.ts";
 import { RateLimit } from "./rate-limit.ts";
-import { forOlderHub, isReportDue, type UnnumberedReport } from "./report.ts";
+import { isReportDue, type UnnumberedReport } from "./report.ts";
 
 const EVENTS_PER_MESSAGE = 100;
 const RETRY_MS = 5_000;
@@ -69,8 +70,7 @@ export class HubSession {
   /** In a row, without an acknowledgement. */
   private resends = 0;
   private isHelloSent = false;
-  /** The hub of this connection has announced its version, as hubs do from 0.3.0 on. */
-  private isHubAnnounced = false;
+  private hubVersion: HubVersion = null;
   private isAcknowledged = false;
   private sending: Promise<void> | null = null;
   private hasNewerReport = false;
@@ -96,7 +96,7 @@ export class HubSession {
   }
 
   tellsNews(): boolean {
-    return this.isHubAnnounced && this.link?.connected === true;
+    return this.hubVersion !== null && this.link?.connected === true;
   }
 
   setLink(link: Link): void {
@@ -116,7 +116,7 @@ export class HubSession {
   async onConnect(): Promise<void> {
     const { store, sender, boot, agent, trust } = this.deps;
     this.isHelloSent = false;
-    this.isHubAnnounced = false;
+    this.hubVersion = null;
     this.lastReport = null;
     this.lastEvents = null;
     this.resends = 0;
@@ -171,7 +171,7 @@ export class HubSession {
   private async trySendDue(report: UnnumberedReport, everyMs: number): Promise<void> {
     const { clock, log, onChange } = this.deps;
     try {
-      await this.sendDue(this.isHubAnnounced ? report : forOlderHub(report), everyMs);
+      await this.sendDue(reportForHub(report, this.hubVersion), everyMs);
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot send to the hub");
       clock.after(RETRY_MS, onChange);
@@ -193,6 +193,9 @@ export class HubSession {
     const resendsReport = isOverdue(this.lastReport, reportAcked);
     const resendsEvents = isOverdue(this.lastEvents, eventAcked);
     if (resendsReport || resendsEvents) this.resends += 1;
+    // Behind a separate broker, an older hub can take over while the connection stays. It refuses
+    // what it does not know in silence. After a new hello, it announces its own version.
+    if (resendsReport && this.resends > 1 && reportForHub(report, null) !== report) return await this.onConnect();
     if (resendsReport || isReportDue(report, this.lastReport, now, everyMs)) {
       const number = store.nextReportNumber();
       this.lastReport = { report, at: now, number };
@@ -205,7 +208,8 @@ export class HubSession {
     const newest = events.at(-1);
     if (newest === undefined) return;
     this.lastEvents = { number: newest.number, at: clock.monotonic() };
-    await this.send("up/event", signFrame(sender, { kind: "up/event", body: { boot, events } }));
+    const body = { boot, events: events.map((event) => eventForHub(event, this.hubVersion)) };
+    await this.send("up/event", signFrame(sender, { kind: "up/event", body }));
   }
 
   /** Milliseconds until the next report or repetition is due; null where none is. */
@@ -280,7 +284,7 @@ export class HubSession {
     if (ask.what === "diagnostics")
       return this.reportRefusal(frame, { code: "unsupported", words: `this version does not support ${ask.what}` });
     if (ask.what === "announce") {
-      this.isHubAnnounced = true;
+      this.hubVersion = ask.hub;
       // The hub has not told what came between the last poll and the hello.
       this.deps.onNews();
       return this.deps.onChange();

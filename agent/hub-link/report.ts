@@ -1,11 +1,13 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
+import { type BlockedVersion, type BlockReason, cutWaitingText } from "../../shared/messages/blocked.ts";
 import {
   type AgentProblem,
   type BundleFlag,
   describeProblem,
   IMAGE_MESSAGE_MAX_LENGTH,
+  MAX_BLOCKED_ENTRIES,
   MAX_IMAGE_ENTRIES,
   PROBLEM_MAX_LENGTH,
   type PreparedRevision,
@@ -16,7 +18,11 @@ import {
 import type { ImageState } from "../images/image-state.ts";
 import type { HealthSummary } from "../observe/observe-object.ts";
 import type { BundleState, VersionMarks } from "../store/store.ts";
+import { isSameRevision } from "../target/bundle-state.ts";
+import type { Decision } from "../target/decide.ts";
+import type { DesiredState } from "../target/desired-state.ts";
 import { describeJobs } from "./describe-jobs.ts";
+import { blockOf } from "./waiting-on.ts";
 
 export interface ReportInput {
   boot: string;
@@ -35,6 +41,15 @@ export interface ReportInput {
   refused: readonly { bundle: string; digest: string; code: ErrorCode }[];
   prepared: readonly PreparedRevision[];
   images?: readonly BundleImageState[];
+  /** Also of bundles that do not run yet. */
+  decisions?: readonly BundleDecision[];
+}
+
+/** The last decision about a bundle that has a desired state. */
+export interface BundleDecision {
+  bundle: string;
+  desired: Pick<DesiredState, "digest" | "values" | "record">;
+  decision: Decision;
 }
 
 export interface BundleImageState extends ImageState {
@@ -54,9 +69,15 @@ export interface BundleReportInput {
 
 export type UnnumberedReport = Omit<Report, "number">;
 
+/** Neither time nor other values end these. They are in `refused`, too, which all hubs read. */
+const FINAL_REASONS: ReadonlySet<BlockReason> = new Set(["scope", "rollback", "no-return", "below-floor", "claimed"]);
+
 export function buildReport(input: ReportInput): UnnumberedReport {
   const { boot, assignment, root, record, head, staleSince, now, synced, holdReason, prepared } = input;
-  const refused = [...input.refused];
+  const blocks = (input.decisions ?? []).flatMap((decided) => blockedVersionOf(decided, input.bundles) ?? []);
+  const blocked = blocks.slice(0, MAX_BLOCKED_ENTRIES).map(({ entry }) => entry);
+  const failedBefore = new Map(blocks.map(({ entry, failure }) => [entry.bundle, failure]));
+  const refused = [...input.refused, ...blocks.flatMap(({ refusal }) => refusal ?? [])];
   const images: ReportedImages[] = [];
   for (const { bundle, digest, state, message } of input.images?.slice(0, MAX_IMAGE_ENTRIES) ?? []) {
     if (state === "refused") refused.push({ bundle, digest, code: "image" });
@@ -78,13 +99,34 @@ export function buildReport(input: ReportInput): UnnumberedReport {
     at: formatTimestamp(now),
     synced,
     ...(holdReason === null ? {} : { held: holdReason }),
-    items: input.bundles.map(itemOf),
+    items: input.bundles.map((bundle) => itemOf(bundle, failedBefore.get(bundle.bundleState.bundle))),
     ...(refused.length === 0
       ? {}
       : { refused: refused.map((entry) => ({ ...entry, digest: shortenDigest(entry.digest) })) }),
+    ...(blocked.length === 0 ? {} : { blocked }),
     ...(prepared.length === 0 ? {} : { prepared: [...prepared] }),
     ...(images.length === 0 ? {} : { images }),
   };
+}
+
+function blockedVersionOf({ bundle, desired, decision }: BundleDecision, bundles: readonly BundleReportInput[]) {
+  const block = blockOf(decision);
+  if (block === null) return null;
+  const { digest } = desired;
+  const { reason, until } = block;
+  const state = bundles.find(({ bundleState }) => bundleState.bundle === bundle)?.bundleState;
+  const failure = reason === "failed-before" ? state?.failed.find((each) => isSameRevision(each, desired)) : undefined;
+  const code = failure?.code ?? block.code;
+  const message = failure?.words ?? block.message;
+  const entry: BlockedVersion = {
+    bundle,
+    digest: shortenDigest(digest),
+    reason,
+    ...(code !== null && { code }),
+    ...(message !== "" && { message: cutWaitingText(message) }),
+    ...(until !== null && { until: formatTimestamp(until) }),
+  };
+  return { entry, failure, refusal: code !== null && FINAL_REASONS.has(reason) ? { bundle, digest, code } : null };
 }
 
 /** After a failed cycle, the agent does not know whether its objects are healthy. */
@@ -97,38 +139,25 @@ export function withProblem(
   return { ...report, problem, ...(!isObserved && { items: withoutHealth(report.items, problem) }) };
 }
 
-/**
- * Hubs before 0.3.0 refuse a report with a field that they do not know. They learn of a problem
- * from the items, which are then not healthy.
- */
-export function forOlderHub(report: UnnumberedReport): UnnumberedReport {
-  const { images: _, problem, ...known } = report;
-  return problem === undefined ? known : { ...known, items: withoutHealth(known.items, problem) };
-}
-
-function withoutHealth(items: readonly ReportItem[], problem: AgentProblem): ReportItem[] {
-  const waitingOn = `the agent ${describeProblem(problem)}`.slice(0, 200).toWellFormed();
+export function withoutHealth(items: readonly ReportItem[], problem: AgentProblem): ReportItem[] {
+  const waitingOn = cutWaitingText(`the agent ${describeProblem(problem)}`);
   return items.map((item) => {
     const { objects: _, ...rest } = item;
     return { ...rest, healthyFor: 0, waitingOn };
   });
 }
 
-function itemOf({
-  bundleState,
-  marks,
-  flags,
-  summary,
-  drifted,
-  healthyForMs,
-  waitingOn,
-}: BundleReportInput): ReportItem {
+/** `failedBefore`: the failure of the desired revision, which matters more than the last one. */
+function itemOf(
+  { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn }: BundleReportInput,
+  failedBefore: FailedEntry | undefined,
+): ReportItem {
   const { running, previous } = bundleState;
   // A retry has not failed yet.
   const isMoving = bundleState.state === "applying" || bundleState.state === "verifying";
   const jobs = describeJobs(bundleState.jobs ?? []);
   const own: BundleFlag[] = bundleState.passed === undefined ? [...flags] : [...flags, "no-return"];
-  const last = bundleState.failed.findLast((entry) => !(isMoving && isSame(entry, running)));
+  const last = failedBefore ?? bundleState.failed.findLast((entry) => !(isMoving && isSameRevision(entry, running)));
   return {
     bundle: bundleState.bundle,
     digest: shortenDigest(running.digest),
@@ -141,7 +170,7 @@ function itemOf({
     ...(previous === null ? {} : { previous: shortenDigest(previous.digest) }),
     ...(previous === null || previous.values === "" ? {} : { previousValues: previous.values }),
     ...(last === undefined ? {} : { failed: failedOf(last) }),
-    ...(waitingOn === null ? {} : { waitingOn: waitingOn.slice(0, 200) }),
+    ...(waitingOn === null ? {} : { waitingOn: cutWaitingText(waitingOn) }),
     ...(jobs.length === 0 ? {} : { jobs }),
     ...(own.length === 0 ? {} : { flags: own }),
     objects: { total: summary.total, healthy: summary.healthy, drifted },
@@ -149,10 +178,6 @@ function itemOf({
 }
 
 type FailedEntry = BundleState["failed"][number];
-
-function isSame(a: FailedEntry, b: BundleState["running"]): boolean {
-  return a.digest === b.digest && a.values === b.values && a.record === b.record;
-}
 
 function failedOf({ digest, values, record, code }: FailedEntry): NonNullable<ReportItem["failed"]> {
   return { digest: shortenDigest(digest), ...(values === "" ? {} : { values }), record, code };

@@ -1,6 +1,15 @@
+import { asWaitingOn, type BlockReason } from "../../shared/messages/blocked.ts";
 import type { HealthSummary } from "../observe/observe-object.ts";
 import { type ApplyPlan, describeWaiting } from "../plan/apply-plan.ts";
+import type { Blocked } from "../target/blocked.ts";
 import type { Decision } from "../target/decide.ts";
+
+/** The decision, if it keeps a desired version from starting. */
+export function blockOf(decision: Decision | null): (Blocked & { reason: BlockReason }) | null {
+  if (decision?.do !== "stay") return null;
+  const { reason } = decision;
+  return reason === "settled" || reason === "moving" || reason === "nothing-assigned" ? null : { ...decision, reason };
+}
 
 /**
  * The most important reason: a refused target, the plan, health, why no update starts, or an object
@@ -10,13 +19,13 @@ export function waitingReason(
   evaluation: { plan: ApplyPlan; summary: HealthSummary } | null,
   decision: Decision | null,
 ): string | null {
-  const stays = decision?.do === "stay" && !["settled", "moving", "nothing-assigned"].includes(decision.reason);
-  const reason = !stays ? null : decision.message === "" ? decision.reason : `${decision.reason}: ${decision.message}`;
-  if (stays && decision.code !== null) return reason;
+  const block = blockOf(decision);
+  if (block?.code != null) return asWaitingOn(block);
   const [first] = evaluation?.plan.waiting ?? [];
   if (first !== undefined) return describeWaiting(first);
   const verdict = evaluation?.summary.verdict;
   if (verdict !== undefined && verdict.health !== "healthy") return verdict.reason;
+  if (block !== null) return asWaitingOn(block);
   const leftOver = evaluation?.plan.leftOver.find((entry) => entry.reason !== "apply" && entry.reason !== "order");
-  return reason ?? (leftOver === undefined ? null : describeWaiting(leftOver));
+  return leftOver === undefined ? null : describeWaiting(leftOver);
 }

@@ -7,7 +7,7 @@ import { type ExecutorDeps, executePlan } from "../apply/execute-plan.ts";
 import { type Failure, failureCode } from "../apply/retry-policy.ts";
 import { CheckRunner } from "../checks/check-runner.ts";
 import { type EventDraft, eventOf, eventsOfSteps } from "../hub-link/events.ts";
-import type { BundleReportInput } from "../hub-link/report.ts";
+import type { BundleDecision, BundleReportInput } from "../hub-link/report.ts";
 import type { ObservedObjects } from "../hub-link/site-objects.ts";
 import { waitingReason } from "../hub-link/waiting-on.ts";
 import type { Kube } from "../kube/kube.ts";
@@ -70,8 +70,8 @@ export class BundleReconciler {
    * loaded it.
    */
   maxHoldMs: number | null = null;
-  /** Why the first version does not start; null where one runs. */
-  blockedMessage: string | null = null;
+  /** Null where no version is desired. */
+  lastDecision: BundleDecision | null = null;
   /** The desired version, where it is adopted and not assigned. */
   adoptedVersion: { version: string; digest: string } | null = null;
   observed: ObservedObjects | null = null;
@@ -110,7 +110,7 @@ export class BundleReconciler {
       const desired = this.resolver.resolve(context);
       const decided = this.decide(state, evaluation, desired, context);
       const decision = await this.causes.withCause(decided, evaluation, this.permanentFailure !== null);
-      this.recordDecision(state, desired, decision, context);
+      this.recordDecision(desired, decision, context);
       if (this.saveDecision(state, decision)) continue;
       if (state === null) return null;
       const hasSteps = evaluation !== null && evaluation.plan.steps.length > 0;
@@ -219,16 +219,11 @@ export class BundleReconciler {
   }
 
   /** What the status page, the next wake-up and the hub learn of a decision. */
-  private recordDecision(
-    state: BundleState | null,
-    desired: DesiredState | null,
-    decision: Decision,
-    { trust, time }: DecisionContext,
-  ): void {
+  private recordDecision(desired: DesiredState | null, decision: Decision, { trust, time }: DecisionContext): void {
     const { store, clock } = this.deps;
     this.adoptedVersion = desired?.origin === "adopted" ? desired.onDisk : null;
     this.earliestStart = decision.do === "stay" && time.synced ? decision.until : null;
-    this.blockedMessage = state === null ? waitingReason(null, decision) : null;
+    this.lastDecision = desired === null ? null : { bundle: this.bundle, desired, decision };
     recordTargetRefusal(store, this.bundle, { decision, desired, trust }, clock.now(), (event) =>
       this.recordEvent(event),
     );

@@ -69,12 +69,6 @@ interface Cycle {
   claims: Map<string, BundleClaims>;
 }
 
-export interface CycleResult {
-  report: UnnumberedReport;
-  /** Why a bundle that does not run here does not start, by bundle. */
-  stays: ReadonlyMap<string, string>;
-}
-
 /** Reconciles all bundles of the site, one after the other, and reports the result. */
 export class ReconcileLoop {
   private readonly deps: ReconcileLoopDeps;
@@ -83,7 +77,7 @@ export class ReconcileLoop {
   private readonly runner: SerialRunner;
   private lastNeededRecords = "";
   private lastCommits = "";
-  private lastResult: CycleResult | null = null;
+  private lastReport: UnnumberedReport | null = null;
 
   constructor(deps: ReconcileLoopDeps) {
     this.deps = deps;
@@ -103,9 +97,9 @@ export class ReconcileLoop {
     await this.deps.imageLoop?.stop();
   }
 
-  /** The result of the last cycle; null before the first. */
-  latestReport(): CycleResult | null {
-    return this.lastResult;
+  /** The report of the last cycle; null before the first. */
+  latestReport(): UnnumberedReport | null {
+    return this.lastReport;
   }
 
   /** Version and digest that are assigned or adopted, by bundle. */
@@ -149,12 +143,12 @@ export class ReconcileLoop {
   private reportFailure(message: string): void {
     const { assignments, clock, log } = this.deps;
     try {
-      const { report = this.storedReport(), stays = new Map() } = this.lastResult ?? {};
+      const report = this.lastReport ?? this.storedReport();
       // The first error stays: each new text would be a report, whose ack starts the next cycle.
       const failure = report.problem?.kind === "cycle" ? report.problem : { kind: "cycle" as const, message };
       const problem = this.diskProblem() ?? failure;
-      this.setResult(
-        { report: withProblem({ ...report, at: formatTimestamp(clock.now()) }, problem, false), stays },
+      this.setReport(
+        withProblem({ ...report, at: formatTimestamp(clock.now()) }, problem, false),
         reportIntervalMs(assignments()?.items ?? []),
       );
     } catch (error) {
@@ -184,15 +178,15 @@ export class ReconcileLoop {
     return message === null ? null : { kind: "storage", message };
   }
 
-  private setResult(result: CycleResult, intervalMs: number): void {
+  private setReport(report: UnnumberedReport, intervalMs: number): void {
     const { hubSession, log } = this.deps;
-    const { root, record, problem } = result.report;
-    const wasDiskFailing = this.lastResult?.report.problem?.kind === "storage";
-    this.lastResult = result;
+    const { root, record, problem } = report;
+    const wasDiskFailing = this.lastReport?.problem?.kind === "storage";
+    this.lastReport = report;
     if (problem?.kind === "storage" && !wasDiskFailing)
       log.error({ words: problem.message }, "cannot write to the disk: drift is still corrected, but no update starts");
     if (problem?.kind !== "storage" && wasDiskFailing) log.info({}, "the disk can be written again");
-    if (root > 0 && record > 0) void hubSession.sendReport(result.report, intervalMs);
+    if (root > 0 && record > 0) void hubSession.sendReport(report, intervalMs);
   }
 
   private async reconcileAll(): Promise<void> {
@@ -370,18 +364,13 @@ export class ReconcileLoop {
       refused: refusedVersions({ ...content, needed }, trust, bundles),
       prepared,
       images,
+      decisions: [...this.bundles.values()].flatMap(({ lastDecision }) => lastDecision ?? []),
     });
-    const blocked = [...this.bundles].flatMap(([bundle, { blockedMessage }]): [string, string][] =>
-      blockedMessage === null ? [] : [[bundle, blockedMessage]],
-    );
     const askedMs = reportIntervalMs(assignments?.items ?? []);
     const isDownloading = images.some(({ state }) => state === "downloading");
     const intervalMs = isDownloading ? Math.min(askedMs, DOWNLOAD_REPORT_MS) : askedMs;
     const problem = this.diskProblem();
-    this.setResult(
-      { report: problem === null ? report : withProblem(report, problem, true), stays: new Map(blocked) },
-      intervalMs,
-    );
+    this.setReport(problem === null ? report : withProblem(report, problem, true), intervalMs);
     this.scheduleNext(intervalMs);
   }
 

@@ -4,7 +4,7 @@ import type { BundleReportInput } from "../hub-link/report.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { Refusal, StoredVersion } from "../store/store.ts";
-import { isPermanent, TARGET_REFUSAL_ID } from "./target-refusal.ts";
+import { TARGET_REFUSAL_ID } from "./target-refusal.ts";
 
 const MAX_REPORTED = 16;
 
@@ -27,15 +27,13 @@ export function refusedVersions(
   const found = new Map<string, { bundle: string; digest: string; code: AppError["code"] }>();
   for (const refusal of refusals) {
     const { bundle, id, digest, pair, code, root, record } = refusal;
-    if (digest === null) continue;
+    // The report takes the refusal of a desired state from the decision.
+    if (digest === null || id === TARGET_REFUSAL_ID) continue;
     const committed = runningBundles.get(bundle);
     const isOlder = pair !== null && committed != null && compareVersionOrder(pair, committed.pair) < 0;
     if (isOlder && !needed.includes(digest)) continue;
     const isCurrent = root === trust.root?.document.number && record === trust.record?.number;
-    // The report item of a running bundle already says why its target is refused.
-    const isReported =
-      id === TARGET_REFUSAL_ID ? isPermanent(refusal) && !runningBundles.has(bundle) : missing.has(digest) && isCurrent;
-    if (isReported) found.set(`${bundle} ${digest}`, { bundle, digest, code });
+    if (missing.has(digest) && isCurrent) found.set(`${bundle} ${digest}`, { bundle, digest, code });
   }
   return [...found.values()].slice(-MAX_REPORTED);
 }

@@ -1,6 +1,6 @@
 import type { EventDraft } from "../hub-link/events.ts";
 import type { Trust } from "../sources/trust.ts";
-import type { AgentStore, Refusal } from "../store/store.ts";
+import type { AgentStore } from "../store/store.ts";
 import type { Decision } from "../target/decide.ts";
 import type { DesiredState } from "../target/desired-state.ts";
 
@@ -37,12 +37,4 @@ export function recordTargetRefusal(
     store.saveRefusal({ bundle, id: TARGET_REFUSAL_ID, digest, pair: null, code, words, root, record, at: now });
     recordEvent({ kind: "refused", digest, code, words });
   });
-}
-
-/**
- * Refusals that time does not end. A bundle that does not run here has no item in the report, so
- * the hub learns of them from the list of refused versions.
- */
-export function isPermanent({ code }: Refusal): boolean {
-  return code === "rollback" || code === "floor" || code === "scope" || code === "claimed";
 }

@@ -1,4 +1,5 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { asWaitingOn } from "../../shared/messages/blocked.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
 import type { UnnumberedReport } from "../hub-link/report.ts";
@@ -14,7 +15,7 @@ export interface RunningAgent {
   held: HeldStatus | null;
   sources: Status["sources"];
   sourcedAt: string | null;
-  latest: { report: UnnumberedReport; stays: ReadonlyMap<string, string> } | null;
+  latest: UnnumberedReport | null;
   assigned: ReadonlyMap<string, { version: string; digest: string }>;
 }
 
@@ -28,7 +29,7 @@ export function buildStatus(
   running: RunningAgent | null,
   now: number,
 ): Status {
-  const { report = null, stays = new Map<string, string>() } = running?.latest ?? {};
+  const report = running?.latest;
   const states = new Map(store.bundleStates().map((state) => [state.bundle, state]));
   const assignment = store.assignment();
   return {
@@ -49,7 +50,7 @@ export function buildStatus(
     sources: running?.sources ?? [],
     sourcedAt: running?.sourcedAt ?? null,
     outbox: store.unconfirmedEvents(),
-    bundles: [...new Set([...states.keys(), ...stays.keys()])].map((bundle) =>
+    bundles: [...new Set([...states.keys(), ...(report?.blocked ?? []).map(({ bundle }) => bundle)])].map((bundle) =>
       bundleStatus(bundle, states.get(bundle), store, running),
     ),
     refusals: store
@@ -65,12 +66,13 @@ function bundleStatus(
   store: AgentStore,
   agent: RunningAgent | null,
 ): BundleStatus {
-  const reported = agent?.latest?.report.items.find((item) => item.bundle === bundle);
+  const reported = agent?.latest?.items.find((item) => item.bundle === bundle);
   const assigned = agent?.assigned.get(bundle);
-  const waitingOn = state === undefined ? agent?.latest?.stays.get(bundle) : reported?.waitingOn;
-  const refusal =
-    waitingOn === "not-on-disk" ? store.refusals().findLast(({ digest }) => digest === assigned?.digest) : undefined;
-  const images = agent?.latest?.report.images?.find((entry) => entry.bundle === bundle);
+  const block = agent?.latest?.blocked?.find((entry) => entry.bundle === bundle);
+  const waitingOn = state === undefined ? block && asWaitingOn(block) : reported?.waitingOn;
+  const isMissing = block?.reason === "not-on-disk";
+  const refusal = isMissing ? store.refusals().findLast(({ digest }) => digest === assigned?.digest) : undefined;
+  const images = agent?.latest?.images?.find((entry) => entry.bundle === bundle);
   const nameOf = (digest: string) =>
     store.versions().find((version) => version.digest === digest)?.version ?? digest.slice(0, 12);
   return {
@@ -81,6 +83,7 @@ function bundleStatus(
     objects: reported?.objects ?? null,
     wanted: assigned === undefined || assigned.digest === state?.running.digest ? null : assigned.version,
     waitingOn: refusal === undefined ? (waitingOn ?? null) : `it was refused (${refusal.code}): ${refusal.words}`,
+    ...(block !== undefined && refusal === undefined && { blocked: { reason: block.reason, message: block.message } }),
     ...(images !== undefined && { images: { state: images.state, message: images.message } }),
     committed: state?.committed?.version ?? null,
     previous: state?.previous?.version ?? null,

@@ -1,5 +1,6 @@
 import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
+import type { BlockedVersion } from "../../shared/messages/blocked.ts";
 import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/messages/report.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
 import type { SourceStatus } from "../sources/source-health.ts";
@@ -67,8 +68,10 @@ export interface BundleStatus {
   objects: { total: number; healthy: number; drifted: number } | null;
   /** The desired version, where that is another one. */
   wanted: string | null;
-  /** See `explainWaiting`. */
+  /** What is wrong with the running version, or else the text of `blocked`. */
   waitingOn: string | null;
+  /** Why the desired version does not start. */
+  blocked?: Pick<BlockedVersion, "reason" | "message">;
   /** Left out where all images are on the nodes, and kept there. */
   images?: Pick<ReportedImages, "state" | "message">;
   committed: string | null;
@@ -128,8 +131,7 @@ export function isAtRest({ running, bundles }: Status): boolean {
 /** Whether an update failed, so that only another version or a person can help. */
 export function hasFailed({ bundles }: Status): boolean {
   return bundles.some(
-    ({ state, waitingOn }) =>
-      state === "failed" || state === "stuck" || waitingOn?.startsWith("failed-before") === true,
+    ({ state, blocked }) => state === "failed" || state === "stuck" || blocked?.reason === "failed-before",
   );
 }
 

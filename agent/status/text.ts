@@ -1,5 +1,5 @@
+import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
 import { describeImages, describeProblem } from "../../shared/messages/report.ts";
-import { explainWaiting } from "../../shared/messages/waiting-text.ts";
 import type { FailureCause } from "../store/store.ts";
 import {
   type BundleStatus,
@@ -106,11 +106,15 @@ function bundleTitle({ bundle, version, state, since }: BundleStatus): string {
 }
 
 export function bundleRows(bundle: BundleStatus): Row[] {
-  const { wanted, waitingOn, images, objects, version, committed, previous, failed, marks } = bundle;
+  const { wanted, blocked, images, objects, version, committed, previous, failed, marks } = bundle;
   const rows: Row[] = [];
   if (wanted !== null) rows.push(["desired", wanted]);
-  const isDownloading = images?.state === "downloading" && waitingOn?.startsWith("downloading");
-  if (waitingOn !== null && !isDownloading) rows.push(["waiting", explainWaiting(waitingOn)]);
+  const isDownloading = images?.state === "downloading" && blocked?.reason === "downloading";
+  const problem = runningProblem(bundle);
+  if (problem !== null) rows.push(["waiting", problem]);
+  // The rows below name the failures.
+  const shown = blocked?.reason === "failed-before" ? { reason: blocked.reason } : blocked;
+  if (shown !== undefined && !isDownloading) rows.push(["waiting", describeBlocked(shown)]);
   if (images !== undefined) rows.push(["images", describeImages(images)]);
   if (objects !== null) {
     const drifted = objects.drifted === 0 ? "" : `, ${objects.drifted} drifted`;

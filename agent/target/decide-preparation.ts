@@ -1,5 +1,5 @@
 import type { ErrorCode } from "../../shared/errors.ts";
-import type { BlockReason } from "./blocked.ts";
+import type { StayReason } from "./blocked.ts";
 import { isSameRevision } from "./bundle-state.ts";
 import type { DesiredState } from "./desired-state.ts";
 import { firstBlocker, type StartContext } from "./start-checks.ts";
@@ -37,7 +37,7 @@ export type PreparationDecision =
   | { do: "keep"; until: number | null }
   /** The version could not start, so a dry run is not needed. */
   | { do: "refuse"; code: ErrorCode; words: string; until: number | null }
-  | { do: "wait"; because: BlockReason | "unseen" | "throttled"; until: number | null };
+  | { do: "wait"; because: StayReason | "unseen" | "throttled"; until: number | null };
 
 /**
  * Webhooks, permissions and images are not watched, so a result expires: sooner where the version

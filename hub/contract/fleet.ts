@@ -13,6 +13,7 @@ import {
   version,
 } from "../../shared/documents/schema-types.ts";
 import { ERROR_CODES } from "../../shared/errors.ts";
+import { BLOCK_REASONS } from "../../shared/messages/blocked.ts";
 import { EVENT_KINDS } from "../../shared/messages/event.ts";
 import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../shared/messages/report.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../shared/run-verbs.ts";
@@ -83,7 +84,18 @@ export const bundleView = z.object({
   /** Seconds, at the time of the report. */
   healthyFor: count,
   objects: z.nullable(z.object({ total: count, healthy: count, drifted: count })),
+  /** What is wrong with the running version, or else the reason and message of `blocked`. */
   waitingOn: z.nullable(z.string()),
+  /** Why the site does not start the assigned version. Hubs before 0.4.0 leave it out. */
+  blocked: z.optional(
+    z.object({
+      reason: z.enum(BLOCK_REASONS),
+      code: z.optional(code),
+      message: z.optional(z.string()),
+      /** When time alone ends it. */
+      until: z.optional(timestamp),
+    }),
+  ),
   /** Left out where the site has all images, and keeps them. */
   images: z.optional(z.object({ state: z.enum(IMAGE_STATES), message: z.string() })),
   /** The assignment; null where there is none. */

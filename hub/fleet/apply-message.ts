@@ -1,6 +1,7 @@
 import type { EventBatch, EventKind, SiteEvent } from "../../shared/messages/event.ts";
 import type { Answer, Hello, Presence } from "../../shared/messages/protocol.ts";
 import type { Report } from "../../shared/messages/report.ts";
+import { withBlockCodes, withBlocksOfEvents } from "./blocked.ts";
 import type { Refusal, Site } from "./site.ts";
 
 /** A report names at most as many. */
@@ -31,8 +32,8 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
     case "hello":
       return { ...site, boot: message.body.boot, agent: message.body.agent, heardAt: at, presence: "online" };
     case "report": {
-      const { body } = message;
-      if (!isNewer(body, site)) return { ...site, heardAt: at };
+      if (!isNewer(message.body, site)) return { ...site, heardAt: at };
+      const body = withBlockCodes(message.body, site.report?.body);
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
       return withRefusals(
         { ...site, boot: body.boot, heardAt: at, presence: "online", report: { body, at } },
@@ -44,7 +45,8 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       if (newEvents.length === 0) return { ...site, heardAt: at };
       const event = Math.max(...newEvents.map(({ number }) => number));
       const refusals = [...(site.refusals ?? []), ...newEvents.flatMap(refusalOf)];
-      return withRefusals({ ...site, boot: message.body.boot, heardAt: at, event }, refusals);
+      const heard = { ...site, boot: message.body.boot, heardAt: at, event };
+      return withRefusals(withBlocksOfEvents(heard, newEvents), refusals);
     }
     case "answer":
       return { ...site, boot: message.body.boot, heardAt: at };

@@ -3,6 +3,7 @@ import type { Diff } from "../../shared/messages/diff.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { AuditHead } from "../audit/chain.ts";
 import type { AuditEntry } from "../audit/entry.ts";
+import { withStoredBlockCodes } from "../fleet/blocked.ts";
 import type { Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";
@@ -47,7 +48,7 @@ export function readsOver(all: Query): Reads {
   return {
     load: async () => ({
       meta: await loadMeta(all),
-      sites: await documents<Site>("SELECT body FROM sites ORDER BY id"),
+      sites: (await documents<Site>("SELECT body FROM sites ORDER BY id")).map(withStoredBlockCodes),
       runs: await loadLiveRuns(all),
       archive: await documents<ArchivedRun>("SELECT body FROM archive ORDER BY rowid"),
       assignments: await loadAssignments(all),

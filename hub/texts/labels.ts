@@ -1,6 +1,6 @@
 import { downloadsImages, type SiteOutcome } from "../../shared/documents/rollout.ts";
+import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
 import { type BundleFlag, describeImages } from "../../shared/messages/report.ts";
-import { explainWaiting } from "../../shared/messages/waiting-text.ts";
 import type { SiteVerb, Verb } from "../../shared/run-verbs.ts";
 import type { BundleState, BundleView, Condition, Connection, RunView, SiteView } from "../contract/fleet.ts";
 import type { SiteObjectList } from "../contract/site.ts";
@@ -148,15 +148,18 @@ export const STATE: Readonly<Record<BundleState, string>> = {
 };
 
 export function bundleProblems(bundle: BundleView): string[] {
-  const { failed, refused, waitingOn, images } = bundle;
+  const { failed, refused, blocked, images } = bundle;
+  const problem = runningProblem(bundle);
   const isFailed = failed !== null && isStillFailed(bundle);
+  const isRepeated =
+    blocked?.reason === "failed-before" ? isFailed : refused.some(({ code }) => code === blocked?.code);
   const describe = ({ version, digest, code, words }: BundleView["refused"][number]) =>
     `${version ?? digest.slice(0, 8)}: ${words ?? CODE_TEXT[code]}`;
   return [
     ...(isFailed ? [`failed ${describe(failed)}`] : []),
-    // The code `failed-before` would only repeat the failure.
-    ...(waitingOn === null || (isFailed && waitingOn === "failed-before") ? [] : [explainWaiting(waitingOn)]),
-    ...(waitingOn === null && images?.state === "downloading" ? [describeImages(images)] : []),
+    ...(problem === null ? [] : [problem]),
+    ...(blocked === undefined || isRepeated ? [] : [describeBlocked(blocked)]),
+    ...(blocked === undefined && problem === null && images?.state === "downloading" ? [describeImages(images)] : []),
     ...refused.map((entry) => `refused ${describe(entry)}`),
   ];
 }

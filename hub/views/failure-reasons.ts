@@ -48,7 +48,10 @@ export function healthProblem(item: ReportItem): string | null {
 
 /** Why the site does not run this version, in its words; null where it gave none. */
 export function siteExplanation(member: FleetMember | undefined, bundle: string, digest: string): string | null {
-  return (
-    member?.site.refusals?.find((refusal) => refusal.bundle === bundle && refusal.digest === digest)?.words ?? null
-  );
+  const isOfVersion = (entry: { bundle: string; digest?: string | undefined }) =>
+    entry.bundle === bundle && entry.digest === digest;
+  const blocked = member?.site.report?.body.blocked?.find((entry) => isOfVersion(entry) && entry.code !== undefined);
+  const words = member?.site.refusals?.find(isOfVersion)?.words;
+  // The event of a failure has the longer text. That of a refusal may be about an earlier reason.
+  return (blocked?.reason === "failed-before" ? (words ?? blocked.message) : (blocked?.message ?? words)) ?? null;
 }

@@ -1,6 +1,6 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
-import { explainWaiting } from "../../shared/messages/waiting-text.ts";
+import { describeBlocked } from "../../shared/messages/blocked.ts";
 import type { BundleView, SiteView } from "../contract/fleet.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import { isHealthy } from "../rollout/sites/evidence.ts";
@@ -39,7 +39,8 @@ export function siteReasons(runs: readonly RunSnapshot[]): ReasonOf {
   }));
   return (reported, site) => {
     if (site.condition === "retired") return null;
-    const bundle = { ...reported, waitingOn: reported.waitingOn && explainWaiting(reported.waitingOn) };
+    const { blocked } = reported;
+    const bundle = { ...reported, waitingOn: blocked === undefined ? reported.waitingOn : describeBlocked(blocked) };
     const found = newestFirst.find(
       ({ run, excluded }) => run.target.bundle === bundle.bundle && (run.sites.has(site.id) || excluded.has(site.id)),
     );
@@ -49,7 +50,11 @@ export function siteReasons(runs: readonly RunSnapshot[]): ReasonOf {
     const progress = run.sites.get(site.id);
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
     const codeText = progress?.code == null ? null : CODE_TEXT[progress.code];
-    const cause = refusal?.words ?? excluded.get(site.id) ?? site.barred ?? codeText ?? bundle.waitingOn;
+    const cause =
+      refusal?.words ??
+      excluded.get(site.id) ??
+      site.barred ??
+      (blocked === undefined ? (codeText ?? bundle.waitingOn) : bundle.waitingOn);
     const wave = run.plan.waves[progress?.wave ?? -1]?.name ?? "";
     const isOpen = progress !== undefined && progress.wave === openWave;
     const facts = { bundle, site, version: run.target.version, run: run.id, wave, isOpen, status, cause };
@@ -72,7 +77,8 @@ const REASONS: Readonly<Record<SiteOutcome, (facts: Facts) => string | null>> = 
   ready: waits,
   preparing: (facts) => downloads(facts) ?? `checks whether it can run ${facts.version}`,
   notified: (facts) => downloads(facts) ?? `has not confirmed yet that it should run ${facts.version}`,
-  applying: ({ version, bundle }) => `installs ${version}${detail(bundle.waitingOn)}`,
+  applying: ({ version, bundle: { blocked, waitingOn } }) =>
+    `${blocked === undefined ? "installs" : "has not started"} ${version}${detail(waitingOn)}`,
   verifying: ({ version, bundle }) => `has installed ${version}, and is not healthy yet${detail(bundle.waitingOn)}`,
   succeeded: ({ bundle, site }) => reasonByAssignment(bundle, site),
   failed,

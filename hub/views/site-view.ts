@@ -68,6 +68,7 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs 
   const item = itemOf(member.site, bundle);
   const assigned = ownValue(member.assigned, bundle);
   const images = body?.images?.find((entry) => entry.bundle === bundle);
+  const blocked = blockedView(member, bundle);
   const withVersion = (digest: string) => ({ digest, version: versions.get(digest) ?? null });
   const delegation = root === null ? undefined : delegationFor(root, bundle);
   return {
@@ -81,6 +82,7 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs 
     healthyFor: item?.healthyFor ?? 0,
     objects: item?.objects ?? null,
     waitingOn: item?.waitingOn ?? null,
+    ...(blocked !== undefined && { blocked }),
     ...(images !== undefined && { images: { state: images.state, message: images.message } }),
     wanted:
       assigned === undefined
@@ -107,6 +109,14 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs 
     epoch: delegation?.epoch ?? null,
     ahead: aheadOf(bundle, member, runs),
   };
+}
+
+function blockedView({ site, assigned }: FleetMember, bundle: string): BundleView["blocked"] {
+  const entry = site.report?.body.blocked?.find((each) => each.bundle === bundle);
+  if (entry === undefined) return undefined;
+  const { bundle: _, digest, ...blocked } = entry;
+  const isAssigned = digest === shortenDigest(ownValue(assigned, bundle)?.digest ?? "");
+  return isAssigned || itemOf(site, bundle) !== undefined ? blocked : undefined;
 }
 
 function aheadOf(bundle: string, member: FleetMember, runs: readonly RunSnapshot[]): BundleView["ahead"] {

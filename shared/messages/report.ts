@@ -13,6 +13,7 @@ import {
 } from "../documents/schema-types.ts";
 import { uniqueBy } from "../documents/unique.ts";
 import { ERROR_CODES } from "../errors.ts";
+import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
 
 /**
  * `skerry-report@v1`: what a site runs, and its health. Signed by the site. Each report has the
@@ -55,7 +56,10 @@ const reportItem = z.strictObject({
    */
   previous: z.optional(shortDigest),
   previousValues: z.optional(valuesHash),
-  /** The last version that was given up; `values` is absent for empty values. */
+  /**
+   * The version that was given up last, or the desired one if it failed here earlier. `values` is
+   * absent for empty values.
+   */
   failed: z.optional(
     z.strictObject({
       digest: shortDigest,
@@ -64,7 +68,8 @@ const reportItem = z.strictObject({
       code: errorCode,
     }),
   ),
-  waitingOn: z.optional(z.string().check(z.maxLength(200))),
+  /** For people: what is wrong with the running version, or else the text of `blocked`. */
+  waitingOn: z.optional(z.string().check(z.maxLength(WAITING_MAX_LENGTH))),
   /**
    * Jobs that the last upgrade ran, with version and result. A rollback does not undo what they did
    * to data.
@@ -110,6 +115,7 @@ const reportedImages = z.strictObject({
   message: z.string().check(z.maxLength(IMAGE_MESSAGE_MAX_LENGTH)),
 });
 
+export const MAX_BLOCKED_ENTRIES = 128;
 export const PROBLEM_MAX_LENGTH = 400;
 
 /** `storage`: the agent cannot write to its disk. `cycle`: its last reconcile cycle failed. */
@@ -138,11 +144,13 @@ export const report = z.strictObject({
   synced: z.boolean(),
   held: z.optional(z.string().check(z.maxLength(200))),
   items: z.array(reportItem),
-  /** Refused bundles that do not run here. */
+  /** Versions that the site found invalid, or that it will never start. */
   refused: z.optional(refusedVersions),
-  /** Only for a hub that has announced its version: 0.2.0 refuses it. */
+  /** Desired versions that do not start, at most one for each bundle. For hubs from 0.4.0 on. */
+  blocked: z.optional(z.array(blockedVersion).check(z.maxLength(MAX_BLOCKED_ENTRIES))),
+  /** For hubs from 0.3.0 on. */
   images: z.optional(z.array(reportedImages).check(z.maxLength(MAX_IMAGE_ENTRIES))),
-  /** Only for such a hub, too. */
+  /** For hubs from 0.3.0 on. */
   problem: z.optional(agentProblem),
   /** Prepared versions, at most one for each bundle. */
   prepared: z.optional(

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
-import { forOlderHub, type UnnumberedReport } from "../../../agent/hub-link/report.ts";
+import { reportForHub } from "../../../agent/hub-link/for-hub.ts";
+import type { UnnumberedReport } from "../../../agent/hub-link/report.ts";
 import { ReconcileLoop, type ReconcileLoopDeps } from "../../../agent/reconcile/loop.ts";
 import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
 import { newCounters } from "../../../agent/status/counters.ts";
@@ -88,8 +89,8 @@ test("the report names a full disk until there is room, and an older hub sees no
   site.cache.nextReportNumber();
   const full = await nextReport();
   expect(full.problem).toEqual({ kind: "storage", message: expect.stringContaining("the disk is full") });
-  expect([full, forOlderHub(full)].map(({ items }) => items.map(isHealthy))).toEqual([[true], [false]]);
-  expect(forOlderHub(full)).not.toHaveProperty("problem");
+  expect([full, reportForHub(full, null)].map(({ items }) => items.map(isHealthy))).toEqual([[true], [false]]);
+  expect(reportForHub(full, null)).not.toHaveProperty("problem");
   disk.isFull = false;
   await expect.poll(async () => (await nextReport()).problem).toBeUndefined();
 });

@@ -4,7 +4,7 @@ import { metricsText } from "../../../agent/status/metrics.ts";
 import { renderPage } from "../../../agent/status/page.ts";
 import { formatDuration, headlineOf, isAtRest } from "../../../agent/status/status.ts";
 import { statusText } from "../../../agent/status/text.ts";
-import { explainWaiting } from "../../../shared/messages/waiting-text.ts";
+import { describeBlocked } from "../../../shared/messages/blocked.ts";
 import { bundleAt, SCENES, siteAt } from "./sample.ts";
 
 const page = (name: keyof typeof SCENES) => renderPage(SCENES[name] ?? siteAt(), "t0k3n");
@@ -91,18 +91,13 @@ describe("the page", () => {
   });
 });
 
-describe("the reason for waiting", () => {
-  it.each([
-    ["not-on-disk", "not all of its files are downloaded and verified yet"],
-    ["held: stock-taking (command)", "updates are on hold: stock-taking (command)"],
-    [
-      "requires: needs base 2.0.0 or newer, no version of it is committed here",
-      "needs base 2.0.0 or newer, no version of it is committed here",
-    ],
-    ["content: variable PORT has no value", "it cannot be rendered for this site: variable PORT has no value"],
-    ["apps/v1 Deployment shop/till 0 of 1 are ready", "apps/v1 Deployment shop/till 0 of 1 are ready"],
-    ["constructor", "constructor"],
-  ])("%s", (waitingOn, text) => expect(explainWaiting(waitingOn)).toBe(text));
+it.each([
+  [{ reason: "not-on-disk" }, "not all of its files are downloaded and verified yet"],
+  [{ reason: "held", message: "stock-taking (command)" }, "updates are on hold: stock-taking (command)"],
+  [{ reason: "requires", message: "needs base 2.0.0 or newer" }, "needs base 2.0.0 or newer"],
+  [{ reason: "content", message: "PORT has no value" }, "it cannot be rendered for this site: PORT has no value"],
+] as const)("the reason for waiting is a sentence: %j", (blocked, text) => {
+  expect(describeBlocked(blocked)).toBe(text);
 });
 
 it("metrics have the text format of Prometheus, and only labels with fixed sets of values", () => {

@@ -48,7 +48,13 @@ export const SCENES: Readonly<Record<string, Status>> = {
   well: siteAt(),
   held: siteAt({
     held: { words: "stock-taking (command)", heldForSeconds: 5_400, leftSeconds: 1_800 },
-    bundles: [bundleAt({ wanted: "1.5.0", waitingOn: "held: stock-taking (command)" })],
+    bundles: [
+      bundleAt({
+        wanted: "1.5.0",
+        waitingOn: "held: stock-taking (command)",
+        blocked: { reason: "held", message: "stock-taking (command)" },
+      }),
+    ],
   }),
   downloading: siteAt({
     bundles: [
@@ -79,6 +85,7 @@ export const SCENES: Readonly<Record<string, Status>> = {
         version: "1.4.1",
         wanted: "1.5.0",
         waitingOn: "failed-before",
+        blocked: { reason: "failed-before" },
         objects: { total: 12, healthy: 11, drifted: 1 },
         failed: [{ version: "1.5.0", code: "unhealthy" }],
       }),
@@ -90,6 +97,7 @@ export const SCENES: Readonly<Record<string, Status>> = {
         objects: null,
         wanted: "2.0.0",
         waitingOn: "not-on-disk",
+        blocked: { reason: "not-on-disk" },
         committed: null,
         previous: null,
         marks: null,

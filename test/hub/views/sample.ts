@@ -1,3 +1,4 @@
+import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
 import { availableVerbs } from "../../../hub/rollout/available-verbs.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
@@ -38,7 +39,7 @@ export function siteOf(
   const at = now - 1000;
   const since = formatTimestamp(now - 3_600_000);
   const objects = { total: 12, healthy: 12, drifted: 0 };
-  const body = reportOf({ since, healthyFor: 3600, objects, ...item }, [1, 1]);
+  const body = withBlockCodes(reportOf({ since, healthyFor: 3600, objects, ...item }, [1, 1]));
   const member = memberOf(id, more.labels ?? {});
   const { assigned } = more;
   return {

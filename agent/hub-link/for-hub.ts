@@ -1,0 +1,87 @@
+import { ERROR_CODES, type ErrorCode } from "../../shared/errors.ts";
+import { type EventKind, MAX_EVENT_TEXT, type SiteEvent } from "../../shared/messages/event.ts";
+import { isAtLeast } from "../../shared/semver.ts";
+import { VERSION } from "../../shared/version.ts";
+import { type UnnumberedReport, withoutHealth } from "./report.ts";
+
+/**
+ * A hub refuses a whole message for one field or code that it does not know. So messages are
+ * converted when they are sent, and never when they are stored: the hub may be another one by then.
+ */
+
+/** The version that the hub of this connection has announced. Hubs before 0.3.0 announce none. */
+export type HubVersion = string | null;
+
+/** Returns `report` itself if the hub knows all of it. */
+export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
+  let known = report;
+  if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(known);
+  if (!isAtLeast(hub ?? "", "0.3.0")) known = before030(known);
+  return known;
+}
+
+/** These hubs read the reason in `waitingOn`, `failed` and `refused`. */
+function before040(report: UnnumberedReport): UnnumberedReport {
+  const { blocked, ...known } = report;
+  return blocked === undefined ? report : known;
+}
+
+/** These hubs learn of a problem from the items, which are then not healthy. */
+function before030(report: UnnumberedReport): UnnumberedReport {
+  const { images, problem, ...known } = report;
+  if (problem !== undefined) return { ...known, items: withoutHealth(known.items, problem) };
+  return images === undefined ? report : known;
+}
+
+/** The first hub that takes a kind. A new kind does not compile without its entry. */
+const KIND_SINCE: Readonly<Record<EventKind, string>> = {
+  started: "0.1.0",
+  assigned: "0.1.0",
+  applying: "0.1.0",
+  committed: "0.1.0",
+  failed: "0.1.0",
+  reverting: "0.1.0",
+  reverted: "0.1.0",
+  drift: "0.1.0",
+  prepared: "0.1.0",
+  pruned: "0.1.0",
+  recreated: "0.1.0",
+  refused: "0.1.0",
+  held: "0.1.0",
+  released: "0.1.0",
+  source: "0.1.0",
+  run: "0.1.0",
+};
+
+/** The error codes that all hubs know. */
+const FIRST_CODES: ReadonlySet<string> = new Set(
+  `too-large malformed schema unsupported signature threshold key root-chain fleet undelegated scope rushed rollback
+  floor equivocation claimed requires future digest privilege image record assignment sender variable policy patch
+  unreachable not-found kube unhealthy storage config usage busy fenced internal`.split(/\s+/),
+);
+
+/**
+ * One refused event would block the outbox for ever. So a kind or code that the hub may not know
+ * moves into the text. The outbox may also have events of a newer agent that was taken back.
+ */
+export function eventForHub(event: SiteEvent, hub: HubVersion): SiteEvent {
+  const { number, at, kind, bundle, digest, code, object, words } = event;
+  const isKindKnown = Object.hasOwn(KIND_SINCE, kind) && isAtLeast(hub ?? "0.1.0", KIND_SINCE[kind]);
+  const isCodeKnown = code === undefined || knowsCode(hub, code);
+  const text = [isKindKnown ? undefined : kind, isCodeKnown ? undefined : code, words].filter(Boolean).join(": ");
+  return {
+    number,
+    at,
+    // The hub only stores events of the kind `source`, and decides nothing by them.
+    kind: isKindKnown ? kind : "source",
+    ...(bundle !== undefined && { bundle }),
+    ...(digest !== undefined && { digest }),
+    ...(code !== undefined && isCodeKnown && { code }),
+    ...(object !== undefined && { object }),
+    ...(text !== "" && { words: text.slice(0, MAX_EVENT_TEXT).toWellFormed() }),
+  };
+}
+
+function knowsCode(hub: HubVersion, code: ErrorCode): boolean {
+  return FIRST_CODES.has(code) || (ERROR_CODES.includes(code) && isAtLeast(hub ?? "", VERSION));
+}

@@ -1,0 +1,91 @@
+import * as z from "zod/mini";
+import { dnsLabel, shortDigest, timestamp } from "../documents/schema-types.ts";
+import { ERROR_CODES, type RefusalCode } from "../errors.ts";
+
+/** Why a site does not start the version that it should run. */
+
+export const BLOCK_REASONS = [
+  "not-on-disk", // not fetched yet, or refused when it was fetched
+  "downloading", // its images are not on the nodes yet
+  "held", // by a maintenance hold, or the agent cannot tell yet
+  "ended", // the rollout run was stopped before this site started
+  "not-before", // the start time of the assignment has not come
+  "failed-before", // it failed here, and the assignment does not ask for a retry
+  "ahead", // a newer version is committed, and the assignment does not set `back`
+  "marks-unread", // the disk has no version marks, and the backup in the cluster is not read yet
+  "expired", // the assignment has expired
+  "no-clock", // the clock is not synced, and the assignment does not name this start of the agent
+  "record", // no valid site record, or not the one that the assignment names
+  "retired", // the site record says that the site is retired
+  "scope", // the version is not meant for this site
+  "rushed", // the signed pace lets this site start later
+  "rollback", // older than a version committed before, and the assignment does not set `back`
+  "no-return", // older than a version that has completed an irreversible phase here
+  "below-floor", // older than the oldest version that the owners allow
+  "from", // the committed version is too old to upgrade from
+  "requires", // another bundle lacks the version that is needed
+  "claimed", // another bundle of the site has one of its objects
+  "content", // it cannot be rendered with the assigned values
+] as const;
+export type BlockReason = (typeof BLOCK_REASONS)[number];
+
+/** The error code of a reason. Those without one pass, or have the code of their cause. */
+export const BLOCK_CODES: Partial<Record<BlockReason, RefusalCode>> = {
+  expired: "assignment",
+  "no-clock": "assignment",
+  record: "record",
+  retired: "record",
+  scope: "scope",
+  rushed: "rushed",
+  rollback: "rollback",
+  "no-return": "floor",
+  "below-floor": "floor",
+  from: "requires",
+  requires: "requires",
+  claimed: "claimed",
+};
+
+export const WAITING_MAX_LENGTH = 200;
+
+export const blockedVersion = z.strictObject({
+  bundle: dnsLabel,
+  /** Absent where the hub made the entry from the text of an agent before 0.4.0. */
+  digest: z.optional(shortDigest),
+  reason: z.enum(BLOCK_REASONS),
+  code: z.optional(z.enum(ERROR_CODES)),
+  message: z.optional(z.string().check(z.maxLength(WAITING_MAX_LENGTH))),
+  /** When time alone ends it. */
+  until: z.optional(timestamp),
+});
+export type BlockedVersion = z.infer<typeof blockedVersion>;
+
+type Explained = Pick<BlockedVersion, "reason" | "message">;
+
+export function cutWaitingText(text: string): string {
+  return text.slice(0, WAITING_MAX_LENGTH).toWellFormed();
+}
+
+/** As the field `waitingOn` has it, which is all that programs before 0.4.0 read. */
+export function asWaitingOn({ reason, message = "" }: Explained): string {
+  return message === "" || reason === "failed-before" ? reason : cutWaitingText(`${reason}: ${message}`);
+}
+
+/** For reasons without a message, or with one that needs an introduction. */
+const INTRODUCTIONS: Partial<Record<BlockReason, string>> = {
+  "not-on-disk": "not all of its files are downloaded and verified yet",
+  downloading: "its images are not here yet",
+  held: "updates are on hold",
+  "failed-before": "it failed here before, and no retry was requested",
+  content: "it cannot be rendered for this site",
+};
+
+/** For people. */
+export function describeBlocked({ reason, message }: Explained): string {
+  return [INTRODUCTIONS[reason], message].filter((part) => part !== undefined).join(": ") || reason;
+}
+
+/** What `waitingOn` says about the running version; null where it only repeats `blocked`. */
+export function runningProblem(bundle: { waitingOn?: string | null; blocked?: Explained | undefined }): string | null {
+  const { waitingOn = null, blocked } = bundle;
+  return blocked !== undefined && waitingOn === asWaitingOn(blocked) ? null : waitingOn;
+}

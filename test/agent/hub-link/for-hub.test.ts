@@ -1,0 +1,57 @@
+import { expect, it } from "vitest";
+import { validate } from "../../../shared/documents/validate.ts";
+import { eventBatch, type NewEvent } from "../../../shared/messages/event.ts";
+import { reportWith, talkingSite } from "./session-site.ts";
+
+const HOUR = 3_600_000;
+const digest = "0".repeat(32);
+const REPORT = reportWith({
+  images: [{ bundle: "pos", digest, state: "downloading", message: "till:2" }],
+  blocked: [{ bundle: "pos", digest, reason: "downloading" }],
+});
+
+async function connectedTo(hub: string | null, site = talkingSite()) {
+  await site.talk.onConnect();
+  if (hub !== null) site.hear("down/ask", { id: "announce", deadline: "2026-11-02T08:01:00Z", what: "announce", hub });
+  site.said();
+  return site;
+}
+
+async function newFields(site: ReturnType<typeof talkingSite>): Promise<string[]> {
+  await site.talk.sendReport(REPORT, HOUR);
+  const [report] = site.said("up/report");
+  return Object.keys(report?.body ?? { nothing: true }).filter((key) => !(key in reportWith()) && key !== "number");
+}
+
+it("each hub gets the fields that it knows, also after it was taken back to an older release", async () => {
+  const site = talkingSite();
+  expect(await newFields(await connectedTo("0.5.1", site))).toEqual(["blocked", "images"]);
+  expect(await newFields(await connectedTo("0.4.0", site))).toEqual(["blocked", "images"]);
+  expect(await newFields(await connectedTo("0.3.0", site))).toEqual(["images"]);
+  expect(await newFields(await connectedTo(null, site))).toEqual([]);
+});
+
+it("a site says hello again if its new fields get no answer: the hub behind a broker may be older now", async () => {
+  const site = await connectedTo("0.4.0");
+  const kinds: string[] = [];
+  for (let round = 0; round < 3; round += 1) {
+    await site.talk.sendReport(REPORT, HOUR);
+    kinds.push(...site.said("up/report", "up/hello").map(({ kind }) => kind));
+    site.clock.advance(60_000);
+  }
+  expect(kinds).toEqual(["up/report", "up/report", "up/hello"]);
+  expect(await newFields(site)).toEqual([]);
+});
+
+it("an event that the hub would refuse does not block the outbox", async () => {
+  const site = await connectedTo("0.3.0");
+  const at = "2026-11-02T08:00:00Z";
+  const newer = { at, kind: "paused", code: "quota", words: "no room", size: 3 } as unknown as NewEvent;
+  site.cache.addEvents([newer, { at, kind: "failed", bundle: "pos", digest, code: "kube" }]);
+  site.ack(0, 0);
+  await site.talk.sendReport(reportWith(), HOUR);
+  expect(validate(eventBatch, site.said("up/event")[0]?.body, "events").events).toEqual([
+    { number: 1, at, kind: "source", words: "paused: quota: no room" },
+    { number: 2, at, kind: "failed", bundle: "pos", digest, code: "kube" },
+  ]);
+});
