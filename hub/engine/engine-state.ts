@@ -40,7 +40,7 @@ export class EngineState {
   readonly assignments = new Map<string, SiteAssignment>();
   readonly rollouts = new Map<string, SeenRollout>();
   /** Why each run is where it is, as of its last step. */
-  private runStatuses = new Map<string, RunStatus>();
+  private readonly runStatuses = new Map<string, RunStatus>();
   private readonly sentStatuses = new Map<string, CommitStatus>();
   /** Sites grouped by what a prepared revision would change there. */
   readonly previewGroups = new SiteGroups();
@@ -143,6 +143,7 @@ export class EngineState {
       rolloutFiles: this.rolloutFiles,
       mainCommits: this.mainCommits,
       ...(this.meta.paused && { paused: this.meta.paused }),
+      ...(this.meta.restored !== null && { restored: this.meta.restored }),
     };
   }
 
@@ -207,12 +208,20 @@ export class EngineState {
     return cache === null ? undefined : { cache, changed: changedSites };
   }
 
-  setRunStatuses(statuses: ReadonlyMap<string, RunStatus>): void {
-    this.runStatuses = new Map([...this.runStatuses, ...statuses]);
+  /**
+   * Takes those statuses of a decision that are true also if it cannot be stored. Else a hub that
+   * starts with a full disk would show no runs.
+   */
+  setStatusesOfStoredRuns({ runs, runStatuses }: Pick<Decision, "runs" | "runStatuses">): void {
+    const decided = new Map(runs.map((run) => [run.id, run.phase]));
+    const isStored = (id: string) => !decided.has(id) || decided.get(id) === this.runs.get(id)?.phase;
+    for (const [id, status] of runStatuses)
+      if (!this.runStatuses.has(id) && isStored(id)) this.runStatuses.set(id, status);
   }
 
-  applyDecision({ runs, cache }: Pick<Decision, "runs" | "cache">): void {
+  applyDecision({ runs, runStatuses, cache }: Pick<Decision, "runs" | "runStatuses" | "cache">): void {
     this.setRuns(runs);
+    for (const [id, status] of runStatuses) this.runStatuses.set(id, status);
     this.decisionCache = cache;
   }
 

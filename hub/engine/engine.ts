@@ -8,6 +8,7 @@ import { mustWaitToConnect } from "../fleet/clones.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
+import { whyNotDuringPause } from "../people/limit-pause.ts";
 import { RepositoryPoller } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
@@ -16,6 +17,7 @@ import type { RollbackPreview } from "../rollout/available-verbs.ts";
 import type { Run } from "../rollout/run.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, Notice, SiteAssignment, Store, Writer } from "../store/store.ts";
+import { forbidden } from "../views/limited/limited-commands.ts";
 import type {
   FleetCommand,
   FleetCommandResult,
@@ -34,6 +36,7 @@ import { ErrorLog } from "./error-log.ts";
 import { planFleetCommand } from "./fleet-commands.ts";
 import { type ProcessedMessages, processMessages } from "./process-messages.ts";
 import { Publisher } from "./publisher.ts";
+import { isRebuilt, REBUILT } from "./rebuilt-hub.ts";
 import { ReconnectWait } from "./reconnect-wait.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { rewind } from "./rewind.ts";
@@ -43,14 +46,16 @@ import { WakeTimer } from "./wake-timer.ts";
 
 /** After a turn that changed something, or failed, the next decision follows this soon. */
 const FOLLOW_UP_MS = 1_000;
+/** `skerry` waits 30 s for an answer. A command that it reports as failed must not run later. */
+const COMMAND_WAIT_MS = 20_000;
 const SYNC_TIMEOUT_MS = 60_000;
 const MAX_CONNECTION_CHANGES = 1_000;
 
 /**
  * The hub's one writer. Messages, commands, changes of the fleet repository and timers become
  * turns, which run one after the other. A turn stores what came in, decides by what is stored,
- * stores the decision, and only then acknowledges and publishes. If it cannot store, nothing
- * changes.
+ * stores the decision, and only then logs, shows, acknowledges and publishes. If it cannot store,
+ * nothing changes.
  */
 export class Engine implements HubPort, BusEvents {
   private readonly options: EngineOptions;
@@ -169,6 +174,7 @@ export class Engine implements HubPort, BusEvents {
 
   act(command: RunCommand): Promise<Run> {
     return this.command(async () => {
+      this.checkLimits(command);
       const { input, more, result } = planCommand(command, this.state);
       if (input !== null) await this.decide(input, more);
       return result();
@@ -177,9 +183,12 @@ export class Engine implements HubPort, BusEvents {
 
   actOnSite(command: SiteCommand): Promise<string> {
     return this.command(async () => {
+      this.checkLimits(command);
       const { batch, input, words } = planSiteCommand(command, this.state, this.options.clock.now());
       await this.commit("hold", batch);
-      await this.decide(input);
+      const decided = this.decide(input);
+      // A stored hold is in effect, also if the decision after it must be repeated.
+      await (batch.sites === undefined ? decided : decided.catch((error) => this.errors.add(error)));
       if (command.verb === "sync") {
         const id = `sync-${this.options.clock.now().toString(36)}`;
         this.publisher.ask({ site: command.site, id, timeoutMs: SYNC_TIMEOUT_MS, what: "sync" });
@@ -198,8 +207,23 @@ export class Engine implements HubPort, BusEvents {
 
   /** Meanwhile no site begins anything, and the command decides by all that sites have sent. */
   private command<T>(work: () => Promise<T>): Promise<T> {
+    const { clock } = this.options;
+    const latest = clock.monotonic() + COMMAND_WAIT_MS;
     const resume = this.publisher.holdAssignments();
-    return this.turns.run(() => this.inbox.drain(() => this.receive()).then(work)).finally(resume);
+    const turn = async () => {
+      await this.inbox.drain(() => this.receive());
+      if (clock.monotonic() <= latest) return work();
+      throw new AppError("busy", "the command waited too long in the hub, and has changed nothing", {
+        fix: "give it again; if that fails too, see `skerry-hub doctor`",
+      });
+    };
+    return this.turns.run(turn).finally(resume);
+  }
+
+  /** In the turn of the command, because a pause may have come while it waited. */
+  private checkLimits({ verb, isLimited }: RunCommand | SiteCommand): void {
+    const refusal = isLimited === true ? whyNotDuringPause(verb, this.state.meta) : null;
+    if (refusal !== null) throw forbidden(refusal);
   }
 
   recordSentStatus(status: CommitStatus): Promise<void> {
@@ -234,18 +258,20 @@ export class Engine implements HubPort, BusEvents {
   private async storeReceived(received: ProcessedMessages): Promise<void> {
     const { sites, events, connections, refused, clones, restored } = received;
     const notices = this.refusals.messageRefusals(refused);
-    for (const words of clones) {
-      this.options.log.warn({}, words);
-      notices.push(notice(this.options.clock.now(), "held", words));
-    }
-    if (restored === null) return this.commit("ingest", { sites, events, connections, notices });
-    const { term } = restored;
-    const cause = `this hub was restored from an older state: ${restored.words}`;
+    notices.push(...clones.map((words) => notice(this.options.clock.now(), "held", words)));
+    const batch = { sites, events, connections, notices };
+    if (restored === null) await this.commit("ingest", batch);
+    else
+      await this.pauseAsRestored(`this hub was restored from an older state: ${restored.words}`, restored.term, batch);
+    for (const words of clones) this.options.log.warn({}, words);
+  }
+
+  /** One commit with the pause of the runs: a hub killed between two commits would continue them. */
+  private async pauseAsRestored(cause: string, term: number, batch: Batch = {}): Promise<void> {
     const words = `${cause}; runs are paused, term ${term}`;
+    const notices = [...(batch.notices ?? []), notice(this.options.clock.now(), "refused", words)];
+    await this.decide({}, { ...batch, notices, meta: { ...this.state.meta, term, restored: cause } });
     this.options.log.error({ term }, words);
-    notices.push(notice(this.options.clock.now(), "refused", words));
-    // One commit with the pause of the runs: a hub killed between two commits would continue them.
-    await this.decide({}, { sites, events, connections, notices, meta: { ...this.state.meta, term, restored: cause } });
   }
 
   private queueDecision(): void {
@@ -271,11 +297,11 @@ export class Engine implements HubPort, BusEvents {
       const { runs, archive, rollouts, audit } = decision;
       const assignments = await signAssignments(this.signer, decision.sets);
       const notices = [...(more.notices ?? []), ...decision.notices];
-      for (const { event } of decision.notices) log.info({ code: event.code }, event.words ?? event.kind);
-      state.setRunStatuses(decision.runStatuses);
+      if (input.command === undefined) state.setStatusesOfStoredRuns(decision);
       const rows = { runs: state.runRows(runs), obsoleteDiffs: this.diffCollector.obsoleteRuns(runs) };
-      await this.commit("decide", { ...more, ...rows, archive, rollouts, assignments, notices, audit });
-      state.applyDecision(decision);
+      const batch = { ...more, ...rows, archive, rollouts, assignments, notices, audit };
+      await this.commit("decide", batch, () => state.applyDecision(decision));
+      for (const { event } of decision.notices) log.info({ code: event.code }, event.words ?? event.kind);
       this.publisher.sendAssignments(assignments);
       const isSettled = runs.length + assignments.length === 0 && since?.changed.size === 0;
       if (isSettled) nextDecisionMs = decision.cache.nextCheckAt - now;
@@ -295,12 +321,8 @@ export class Engine implements HubPort, BusEvents {
       const moved = rewind(state.timedState(), now);
       if (moved !== null) {
         const words = "the clock of the hub went back: later times of runs and sites are moved into the past";
-        await this.commit("decide", {
-          ...moved,
-          runs: state.runRows(moved.runs),
-          notices: [notice(now, "run", words)],
-        });
-        state.setRuns(moved.runs);
+        const batch = { ...moved, runs: state.runRows(moved.runs), notices: [notice(now, "run", words)] };
+        await this.commit("decide", batch, () => state.setRuns(moved.runs));
         this.options.log.warn({}, words);
       }
     }
@@ -332,6 +354,8 @@ export class Engine implements HubPort, BusEvents {
     const now = this.options.clock.now();
     // What a new hub finds in the repository is no change.
     const isFirst = state.roots.length === 0;
+    if (isFirst && state.meta.restored === null && isRebuilt(read, this.signer.key.public))
+      await this.pauseAsRestored(REBUILT, state.meta.term + 1);
     for (const accepted of read.roots.slice(state.roots.length)) {
       const root = { number: accepted.root.document.number, document: accepted.document };
       await this.commit("root", { root, audit: isFirst ? [] : rootAuditEntries(state.roots.at(-1), accepted, now) });
@@ -356,11 +380,12 @@ export class Engine implements HubPort, BusEvents {
     this.notifySubscribers();
   }
 
-  /** One transaction; none where nothing changed. */
-  private async commit(effect: string, batch: Batch): Promise<void> {
+  /** One transaction; none where nothing changed. `onStored` runs before subscribers hear of it. */
+  private async commit(effect: string, batch: Batch, onStored = (): void => {}): Promise<void> {
     const parts: unknown[] = Object.values(batch);
-    if (parts.every((part) => Array.isArray(part) && part.length === 0)) return;
+    if (parts.every((part) => Array.isArray(part) && part.length === 0)) return onStored();
     await this.options.writer.commit(effect, batch);
+    onStored();
     this.state.applyCommitted(batch);
     this.errors.clear();
     this.notifySubscribers();

@@ -36,6 +36,8 @@ export class Publisher {
   private channels: { bus: Bus; outbox: Outbox; relay: TrustRelay; acks: AckSender } | null = null;
   /** The versions of which sites were told. */
   private toldBundles: RepositoryState["bundles"] = new Map();
+  /** Sites with a set that is not published before their first message. */
+  private readonly unheard = new Set<string>();
 
   constructor(options: PublisherOptions) {
     this.options = options;
@@ -58,8 +60,18 @@ export class Publisher {
     await this.channels?.relay.stop();
   }
 
+  /**
+   * A site gets its first set after its first message, which may prove that this hub has lost its
+   * database. A retained set would reach the site before that.
+   */
   sendAssignments(assignments: Iterable<SiteAssignment>): void {
-    this.channels?.outbox.enqueue(assignments);
+    const heard: SiteAssignment[] = [];
+    for (const assignment of assignments) {
+      if (this.options.state.site(assignment.site).heardAt === 0) this.unheard.add(assignment.site);
+      else heard.push(assignment);
+    }
+    for (const { site } of heard) this.unheard.delete(site);
+    this.channels?.outbox.enqueue(heard);
   }
 
   /** No site gets a new one until the result is called. */
@@ -76,9 +88,11 @@ export class Publisher {
   }: Pick<ProcessedMessages, "acks" | "trustVersions" | "answers" | "withoutHello">): void {
     this.questions.onAnswers(answers);
     if (this.channels === null) return;
-    const { signer } = this.options;
+    const { signer, state } = this.options;
     const { bus, relay } = this.channels;
     this.channels.acks.send(acks);
+    const firstHeard = [...acks.keys()].filter((site) => !withoutHello.includes(site) && this.unheard.delete(site));
+    this.sendAssignments(firstHeard.flatMap((site) => state.assignments.get(site) ?? []));
     // The next report of the site repeats this if it fails.
     for (const site of withoutHello)
       bus.publish(topicOf(signer.fleet, site, "down/hello"), new Uint8Array(), { retain: false }).catch(() => {});

@@ -30,16 +30,13 @@ export function limitMember(member: FleetMember, grants: readonly Grant[]): Flee
 
 type Report = NonNullable<FleetMember["site"]["report"]>["body"];
 
+/** Filters each list with entries for bundles, so that a new list in reports is limited, too. */
 function limitReport(body: Report, isVisible: (bundle: string) => boolean): Report {
-  const { items, refused, prepared } = body;
-  const only = <T extends { bundle: string }>(entries: readonly T[]) =>
-    entries.filter(({ bundle }) => isVisible(bundle));
-  return {
-    ...body,
-    items: only(items),
-    ...(refused && { refused: only(refused) }),
-    ...(prepared && { prepared: only(prepared) }),
-  };
+  const isKept = (entry: number | { bundle: string }) => typeof entry === "number" || isVisible(entry.bundle);
+  const lists = Object.entries(body).flatMap(([key, value]) =>
+    Array.isArray(value) ? [[key, value.filter(isKept)]] : [],
+  );
+  return { ...body, ...Object.fromEntries(lists) };
 }
 
 /** Whether a bundle can match both patterns. */

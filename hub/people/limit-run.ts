@@ -6,7 +6,8 @@ import type { AvailableVerbs } from "../rollout/available-verbs.ts";
 import type { Run } from "../rollout/run.ts";
 import type { RunStatus } from "../rollout/run-status.ts";
 import { ProgressMap } from "../rollout/sites/progress-map.ts";
-import { covers, type Grant, grantsFor } from "./grant.ts";
+import { covers, type Grant, grantsFor, isLimited } from "./grant.ts";
+import { type FleetStop, whyNotDuringPause } from "./limit-pause.ts";
 import { limitStatus } from "./limit-status.ts";
 
 export interface RunWithStatus extends AvailableVerbs {
@@ -19,6 +20,7 @@ export interface RunLimits {
   grants: readonly Grant[];
   /** The whole fleet. */
   members: ReadonlyMap<string, FleetMember>;
+  stop: FleetStop;
   isVisibleRollout(name: string): boolean;
 }
 
@@ -31,9 +33,10 @@ export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus 
   const sites = [...run.sites].filter(([site]) => isVisible(site));
   const left = run.plan.left.filter(({ site }) => isVisible(site));
   const isWhole = sites.length === run.sites.size && left.length === run.plan.left.length;
-  const allowed = {
-    verbs: verbs.map(({ verb, blocker }) => ({ verb, blocker: blocker ?? whyNotAllowed(verb, run, limits) })),
-  };
+  const whyNot = (verb: Verb) =>
+    whyNotAllowed(verb, run, limits) ??
+    (grantsFor(grants, verb).every(isLimited) ? whyNotDuringPause(verb, limits.stop) : null);
+  const allowed = { verbs: verbs.map(({ verb, blocker }) => ({ verb, blocker: blocker ?? whyNot(verb) })) };
   if (isWhole && seen.status.kind !== "after" && seen.status.kind !== "queued") return { ...seen, ...allowed };
   const ids = new Set(sites.map(([site]) => site));
   const { plan } = run;
@@ -62,7 +65,7 @@ export function isVisibleRun(run: Run, { grants, members }: Pick<RunLimits, "gra
 }
 
 /** Why the limits of a person forbid a verb for this run; null where they do not. */
-export function whyNotAllowed(verb: Verb, run: Run, { grants, members }: Omit<RunLimits, "isVisibleRollout">) {
+export function whyNotAllowed(verb: Verb, run: Run, { grants, members }: Pick<RunLimits, "grants" | "members">) {
   const allowing = grantsFor(grants, verb);
   const sites = [...run.sites].map(([site]) => site);
   const isAllowed = (site: string) => coversSite(allowing, run, members.get(site));

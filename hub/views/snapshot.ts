@@ -36,6 +36,8 @@ export interface Snapshot {
   mainCommits: RepositoryState["mainCommits"];
   /** Left out where the fleet is not paused. */
   paused?: FleetPause;
+  /** Why a restored hub starts nothing yet. */
+  restored?: string;
   /** Sites with a connection to this hub now. Left out: their stored presence counts. */
   connected?: Pick<ReadonlySet<string>, "has">;
   /** Of the hub itself. */
@@ -67,6 +69,8 @@ export interface RunCommand {
   aliases?: readonly string[];
   /** Of `skip`. */
   site?: string | undefined;
+  /** The person has no role without limits for this verb. */
+  isLimited?: boolean;
   origin?: Origin;
 }
 
@@ -77,6 +81,8 @@ export interface SiteCommand {
   reason: string;
   /** Only for these bundles; left out: all. */
   bundles?: readonly string[];
+  /** The person has no role without limits for this verb. */
+  isLimited?: boolean;
   origin?: Origin;
 }
 

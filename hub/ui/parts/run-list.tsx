@@ -1,6 +1,7 @@
 import type { FleetView, RunView } from "../../contract/fleet.ts";
 import { PHASE } from "../../texts/labels.ts";
 import { runHref } from "../../texts/links.ts";
+import { isLimitedFor } from "../state/person.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Badge } from "./icon.tsx";
 import { openFleetVerb } from "./verb-dialog.tsx";
@@ -24,7 +25,7 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
         <h2 id="runs-title" class={isHeading ? "" : "hidden"}>
           Rollouts
         </h2>
-        {!fleet.paused && open.length > 0 && (
+        {!fleet.paused && open.length > 0 && !isLimitedFor("pause") && (
           <button type="button" class="verb small" onClick={() => openFleetVerb("pause")}>
             Pause all
           </button>
@@ -72,9 +73,11 @@ function FleetPause({ paused: { since, by } }: { paused: NonNullable<FleetView["
         <b>All rollouts are paused</b> <TimeAgo at={since} /> by{" "}
         {by.map(({ who, reason }) => `${who}: ${reason}`).join("; ")}
       </p>
-      <button type="button" class="verb" onClick={() => openFleetVerb("resume")}>
-        Resume all
-      </button>
+      {!isLimitedFor("resume") && (
+        <button type="button" class="verb" onClick={() => openFleetVerb("resume")}>
+          Resume all
+        </button>
+      )}
     </div>
   );
 }

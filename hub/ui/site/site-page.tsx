@@ -11,7 +11,8 @@ import { PageTitle } from "../parts/page-title.tsx";
 import { Notice } from "../parts/states.tsx";
 import { openSiteVerb } from "../parts/verb-dialog.tsx";
 import { useHub } from "../state/hub-answer.ts";
-import { siteById } from "../state/hub-stream.ts";
+import { fleetView, siteById } from "../state/hub-stream.ts";
+import { isLimitedFor } from "../state/person.ts";
 import { ConnectionStrip } from "./connection-strip.tsx";
 import { SiteBundle } from "./site-bundle.tsx";
 
@@ -120,7 +121,9 @@ function Reasons({ site }: { site: SiteView }) {
 
 function SiteActions({ site: { id, heldSince } }: { site: SiteView }) {
   const unused = heldSince == null ? "release" : "hold";
-  const verbs = (Object.keys(SITE_VERB) as SiteVerb[]).filter((verb) => verb !== unused);
+  const isStopped = (verb: SiteVerb) =>
+    (verb === "retry" || verb === "redeploy") && fleetView.value?.paused != null && isLimitedFor(verb);
+  const verbs = (Object.keys(SITE_VERB) as SiteVerb[]).filter((verb) => verb !== unused && !isStopped(verb));
   return (
     <div class="verbs site-verbs">
       {verbs.map((verb) => (

@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { AppError } from "../../../shared/errors.ts";
+import type { Action } from "../../../shared/user-roles.ts";
 import { covers, type Grant, grantsFor, isLimited } from "../../people/grant.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { rollbackPreview } from "../../rollout/available-verbs.ts";
@@ -23,6 +24,7 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     limitSnapshot(await hub.readWithArchived(isWanted), grants, known);
   const findRun = async (id: string) =>
     (await readWithArchived((run) => run.id === id)).runs.find(({ run }) => run.id === id);
+  const isLimitedFor = (verb: Action) => grantsFor(grants, verb).every(isLimited);
   return {
     read,
     readWithArchived,
@@ -53,13 +55,14 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     act: async (command) => {
       if ((await findRun(command.run)) === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
       checkRunCommand(command, hub.read(), grants);
-      return hub.act(command);
+      return hub.act({ ...command, isLimited: isLimitedFor(command.verb) });
     },
     actOnFleet: async (command) => {
-      if (!grantsFor(grants, command.verb).every(isLimited)) return hub.actOnFleet(command);
+      if (!isLimitedFor(command.verb)) return hub.actOnFleet(command);
       throw forbidden(`${command.verb} of the whole fleet needs a role without limits`);
     },
-    actOnSite: async (command) => hub.actOnSite(limitSiteCommand(command, read(), grants)),
+    actOnSite: async (command) =>
+      hub.actOnSite({ ...limitSiteCommand(command, read(), grants), isLimited: isLimitedFor(command.verb) }),
   };
 }
 

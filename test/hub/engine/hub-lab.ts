@@ -51,7 +51,13 @@ export class HubLab {
   /** Effects in their order. */
   readonly trace: string[] = [];
   readonly commits: { effect: string; batch: Batch }[] = [];
-  readonly faults = { store: false, bus: false };
+  /** `store`: true fails each commit, and a name those of this effect. */
+  readonly faults: { store: boolean | string; bus: boolean } = { store: false, bus: false };
+  /** The lines of the hub's log. */
+  readonly logged: string[] = [];
+  assignKey: PrivateKey = keys.assign;
+  /** Commits wait for it. */
+  slowStore: Promise<void> | null = null;
   /** How a site acknowledges a message that it has heard. */
   acknowledge: (site: FakeSite) => Promise<void> = async () => {};
   private polled: Promise<unknown> = Promise.resolve();
@@ -80,16 +86,17 @@ export class HubLab {
     const state = await store.load();
     const life = { alive: true };
     const digest = sha256Hex(ROOT.body);
-    const recordProofs = new RecordProofs(keys.assign, digest);
+    const recordProofs = new RecordProofs(this.assignKey, digest);
     const { roots, records } = await verifyStoredDocuments(state, digest, { recordProofs, log: quiet });
     const reader = new RepositoryReader({ source: this.repository.source, journal, digest, roots, records });
+    const write = (_fields: object, words: string) => void this.logged.push(words);
     const hub = new Engine({
       fleet: FLEET,
       store,
       writer: recordProofs.addTo(this.failing(await writerOf(store))),
       state: new EngineState(state, roots, records),
       repository: { poll: () => (this.polled = reader.poll()) },
-      assignKey: keys.assign,
+      assignKey: this.assignKey,
       lifetimeMs: 30 * 86_400_000,
       pollMs: 5_000,
       clock: {
@@ -99,7 +106,7 @@ export class HubLab {
       },
       random: () => 0.5,
       journal,
-      log: quiet,
+      log: { ...quiet, info: write, warn: write, error: write },
     });
     this.running = { hub, store, life };
     hub.start(this.bus());
@@ -231,7 +238,9 @@ export class HubLab {
     return {
       ...writer,
       commit: async (effect, batch) => {
-        if (this.faults.store) throw new AppError("storage", "the disk is full");
+        if (this.slowStore !== null) await this.slowStore;
+        if (this.faults.store === true || this.faults.store === effect)
+          throw new AppError("storage", "the disk is full");
         await writer.commit(effect, batch);
         this.commits.push({ effect, batch });
       },

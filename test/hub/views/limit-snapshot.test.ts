@@ -25,7 +25,10 @@ function fleet(runs: Snapshot["runs"] = [seen(shared())]): Snapshot {
   const xray = { ...item, bundle: "xray", digest: digestOf(9).slice(0, 32) };
   const refused = [{ bundle: "xray", digest: digestOf(8).slice(0, 32), code: "scope" as const }];
   const prepared = [{ bundle: "pos", digest: digestOf(2).slice(0, 32), values: "", record: 1, diff: "a".repeat(32) }];
-  const both = { ...report, body: { ...report.body, items: [item, xray], refused, prepared } };
+  const images = [
+    { bundle: "xray", digest: digestOf(9).slice(0, 32), state: "downloading" as const, message: "1 of 2" },
+  ];
+  const both = { ...report, body: { ...report.body, items: [item, xray], refused, images, prepared } };
   const members = [
     {
       ...site,

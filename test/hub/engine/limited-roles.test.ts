@@ -1,0 +1,74 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { Grant } from "../../../hub/people/grant.ts";
+import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
+import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+
+const TEAM: Grant = { roles: ["operator"], bundles: ["pos"] };
+const BY = { who: "tom", reason: "our release" };
+const STOP = { verb: "pause", who: "ada", reason: "tills are down" } as const;
+
+let lab: HubLab;
+beforeEach(async () => {
+  lab = await hubWithTwoSites();
+  lab.deploy(rollout("1.0.0"));
+  await lab.pass(7);
+});
+afterEach(() => lab.end());
+
+const team = (...more: Grant[]) => limitedHub(lab.hub, [TEAM, ...more]);
+const refusal = { code: "sender", message: expect.stringContaining("needs a role without limits") };
+
+test.each(["resume", "promote", "retry", "start"] as const)(
+  "a limited role cannot %s while the fleet is paused",
+  async (verb) => {
+    await lab.hub.actOnFleet(STOP);
+    await expect(team().act({ run: "pos-1", verb, wave: "lab", ...BY })).rejects.toMatchObject(refusal);
+    await lab.pass(20);
+    expect(lab.site("s-2").version("pos")).toBeUndefined();
+  },
+);
+
+test.each(["retry", "redeploy"] as const)("a limited role cannot %s a site while the fleet is paused", async (verb) => {
+  await lab.hub.actOnFleet(STOP);
+  await expect(team().actOnSite({ site: "s-1", verb, ...BY })).rejects.toMatchObject(refusal);
+});
+
+test("a pause holds against a command of a limited role that came at the same time", async () => {
+  const paused = lab.hub.actOnFleet(STOP);
+  await expect(team().act({ run: "pos-1", verb: "promote", wave: "lab", ...BY })).rejects.toMatchObject(refusal);
+  await paused;
+});
+
+test("the verbs that a limited role is offered during a pause only stop a run", async () => {
+  await lab.hub.actOnFleet(STOP);
+  const [run] = fleetView(team().read()).runs;
+  expect(run?.verbs).toEqual(["skip", "revert", "abort"]);
+  expect(run?.notNow).toContainEqual({
+    verb: "resume",
+    why: "the fleet is paused: resume needs a role without limits",
+  });
+  expect((await team().act({ run: "pos-1", verb: "abort", ...BY })).phase.kind).toBe("aborted");
+});
+
+test("a second role without limits counts only if it allows the verb", async () => {
+  await lab.hub.actOnFleet(STOP);
+  const resume = { run: "pos-1", verb: "resume", ...BY } as const;
+  await expect(team({ roles: ["viewer"] }).act(resume)).rejects.toMatchObject(refusal);
+  expect((await team({ roles: ["operator"] }).act(resume)).phase.kind).toBe("rolling");
+});
+
+test("a limited role resumes its run while the fleet is not paused", async () => {
+  await team().act({ run: "pos-1", verb: "pause", ...BY });
+  expect((await team().act({ run: "pos-1", verb: "resume", ...BY })).phase.kind).toBe("rolling");
+});
+
+test.each(["resume", "revert"] as const)(
+  "a limited role cannot end the pause of a restored hub by %s",
+  async (verb) => {
+    await lab.kill();
+    await lab.copyStore()(true);
+    await lab.start();
+    await expect(team().act({ run: "pos-1", verb, ...BY })).rejects.toMatchObject(refusal);
+  },
+);

@@ -1,0 +1,80 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+
+const BY = { who: "ada", reason: "tills are down" };
+
+let lab: HubLab;
+beforeEach(async () => {
+  lab = await hubWithTwoSites();
+  lab.deploy(rollout("1.0.0"));
+  await lab.pass(7);
+});
+afterEach(() => lab.end());
+
+/** Alerts, the stream and all answers of the API are made from it. */
+const shown = () => fleetView(lab.hub.read());
+
+test.each([
+  ["fleet pause", () => lab.hub.actOnFleet({ verb: "pause", ...BY })],
+  ["rollout pause", () => lab.hub.act({ run: "pos-1", verb: "pause", ...BY })],
+  ["rollout abort", () => lab.hub.act({ run: "pos-1", verb: "abort", ...BY })],
+  ["rollout revert", () => lab.hub.act({ run: "pos-1", verb: "revert", ...BY })],
+  ["site hold", () => lab.hub.actOnSite({ site: "s-2", verb: "hold", ...BY })],
+])("`%s` that cannot be stored is not announced, and has no effect later", async (_name, command) => {
+  const before = shown();
+  lab.faults.store = true;
+  await expect(command()).rejects.toMatchObject({ code: "storage" });
+  expect(shown()).toEqual(before);
+  lab.faults.store = false;
+  await lab.pass(20);
+  expect(lab.site("s-2").version("pos")).toBe("1.0.0");
+  expect([...lab.logged, ...(await lab.notices())].join("\n")).not.toContain(BY.reason);
+});
+
+test("a pause by a deleted file is announced once, when it is stored", async () => {
+  lab.faults.store = "decide";
+  lab.deploy(null);
+  await lab.pass(12);
+  const pauses = () => lab.logged.filter((line) => line.startsWith("pos-1 paused"));
+  expect([pauses(), shown().runs[0]?.words]).toEqual([[], expect.not.stringContaining("paused")]);
+  lab.faults.store = false;
+  await lab.pass(6);
+  expect(pauses()).toHaveLength(1);
+});
+
+test("a subscriber never sees the words of a run before its phase", async () => {
+  const seen = new Set<string>();
+  lab.hub.subscribe(() => {
+    const [run] = shown().runs;
+    seen.add(`${run?.phase} ${run?.words}`);
+  });
+  await lab.hub.actOnFleet({ verb: "pause", ...BY });
+  expect([...seen]).toEqual(["paused paused: by ada: tills are down"]);
+});
+
+test("a hold that is stored does not fail with the decision after it", async () => {
+  await lab.hub.act({ run: "pos-1", verb: "promote", wave: "lab", ...BY });
+  lab.faults.store = "decide";
+  await expect(lab.hub.actOnSite({ site: "s-2", verb: "hold", ...BY })).resolves.toContain("begins no update");
+});
+
+test("a command for which `skerry` has stopped waiting does not run later", async () => {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  lab.slowStore = promise;
+  const first = lab.hub.actOnSite({ site: "s-1", verb: "hold", ...BY });
+  const late = lab.hub.act({ run: "pos-1", verb: "abort", ...BY });
+  await lab.settle();
+  lab.clock.advance(30_000);
+  resolve();
+  await first;
+  await expect(late).rejects.toThrow("has changed nothing");
+  expect(shown().runs[0]?.phase).not.toBe("aborted");
+});
+
+test("a hub that starts with a full disk shows its runs as they are stored", async () => {
+  await lab.kill();
+  lab.faults.store = true;
+  await lab.start();
+  expect(shown().runs).toMatchObject([{ id: "pos-1", phase: "rolling" }]);
+});
