@@ -1,12 +1,11 @@
 import { parseArgs } from "node:util";
-import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { PLANTED_BUGS, type PlantedBug } from "./bugs/planted-bugs.ts";
 import { runEmptyEvents } from "./event-queue.ts";
 import { FAULTS } from "./faults.ts";
-import { keepReplacements, replace, restoreAll } from "./replace-functions.ts";
+import { replace, restoreAll } from "./replace-functions.ts";
 import { type Outcome, type SimulationOptions, simulate } from "./simulation.ts";
-import { encodeUnsignedFrame, openUnsignedFrame } from "./unsigned-frames.ts";
+import { leaveOutSignatures } from "./unsigned-frames.ts";
 
 export async function main(args: string[]): Promise<void> {
   const { values } = parseArgs({
@@ -22,11 +21,7 @@ export async function main(args: string[]): Promise<void> {
       twice: { type: "boolean", default: false },
     },
   });
-  replace("shared/crypto/signed-message.ts encodeFrame", () => encodeUnsignedFrame);
-  replace("shared/crypto/signed-message.ts openFrame", () => openUnsignedFrame);
-  replace("shared/crypto/signed-message.ts openFrameInBackground", () => async (frame) => openUnsignedFrame(frame));
-  replace("shared/crypto/signed-message.ts parseWireKey", remembered);
-  keepReplacements();
+  leaveOutSignatures();
   const within = Number(values.planted);
   const planted = values.plant === undefined || within > 0 ? undefined : plant(values.plant);
   const often = planted?.often;
@@ -150,14 +145,4 @@ function pertinent(text: string, about: readonly string[]): string {
   const [head = "", ...parts] = text.split("; ");
   const named = parts.filter((part) => about.some((name) => part.split(" ").includes(name)));
   return [head, ...named].join("; ").slice(0, 400);
-}
-
-// oxlint-disable-next-line typescript/no-explicit-any -- as replace has it
-function remembered(real: (line: string) => any): (line: string) => PublicKey {
-  const known = new Map<string, PublicKey>();
-  return (line) => {
-    const key = known.get(line) ?? (real(line) as PublicKey);
-    known.set(line, key);
-    return key;
-  };
 }

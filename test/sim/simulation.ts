@@ -3,6 +3,7 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";
+import { inMemoryAgentStore } from "../support/agent-store.ts";
 import { line, NOW, signedRoot, siteDocument, trustedRoot } from "../support/fleet.ts";
 import { checkFinalState } from "./checks/final-state.ts";
 import { checkFreshProof } from "./checks/fresh-proof.ts";
@@ -22,7 +23,7 @@ import { SimCluster } from "./site/sim-cluster.ts";
 import { SimSite } from "./site/sim-site.ts";
 import { Story } from "./story.ts";
 import { Trace } from "./trace.ts";
-import type { Version } from "./versions.ts";
+import { behaviourOf, type Version } from "./versions.ts";
 
 export interface SimulationOptions {
   seed: number;
@@ -158,7 +159,9 @@ function makeSite(
   const clusters = new Map<string, SimCluster>();
   const slowness = random.chance(0.1) ? 20 : 1;
   const clusterOf = (bundle: string) => {
-    const cluster = clusters.get(bundle) ?? new SimCluster(random, slowness);
+    const cluster =
+      clusters.get(bundle) ?? new SimCluster(random, (version, values) => behaviourOf(version, id, values));
+    Object.assign(cluster.slowness, { apply: slowness, start: slowness });
     clusters.set(bundle, cluster);
     return cluster;
   };
@@ -168,6 +171,7 @@ function makeSite(
     root: HELD_ROOT.root,
     record: record as VerifiedSiteRecord,
     versions,
+    emptyDisk: inMemoryAgentStore,
     clusterOf,
     broker: () => hosts.leading?.broker ?? null,
   });

@@ -1,5 +1,7 @@
 import type { encodeFrame, openFrame } from "../../shared/crypto/signed-message.ts";
+import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { AppError } from "../../shared/errors.ts";
+import { keepReplacements, replace } from "./replace-functions.ts";
 
 /**
  * Fast messages for the simulation, without signature and compression. They name the sender, and
@@ -7,7 +9,25 @@ import { AppError } from "../../shared/errors.ts";
  */
 const HEAD = 65;
 
-export const encodeUnsignedFrame: typeof encodeFrame = ({ topic, namespace, json, key }) => {
+export function leaveOutSignatures(): void {
+  replace("shared/crypto/signed-message.ts encodeFrame", () => encodeUnsignedFrame);
+  replace("shared/crypto/signed-message.ts openFrame", () => openUnsignedFrame);
+  replace("shared/crypto/signed-message.ts openFrameInBackground", () => async (frame) => openUnsignedFrame(frame));
+  replace("shared/crypto/signed-message.ts parseWireKey", remembered);
+  keepReplacements();
+}
+
+// oxlint-disable-next-line typescript/no-explicit-any -- as replace has it
+function remembered(real: (line: string) => any): (line: string) => PublicKey {
+  const known = new Map<string, PublicKey>();
+  return (line) => {
+    const key = known.get(line) ?? (real(line) as PublicKey);
+    known.set(line, key);
+    return key;
+  };
+}
+
+const encodeUnsignedFrame: typeof encodeFrame = ({ topic, namespace, json, key }) => {
   const bytes = Buffer.allocUnsafe(HEAD + Buffer.byteLength(json));
   bytes.fill(0, 0, HEAD);
   bytes.write(key.public.spki, 1, 43, "latin1");
@@ -16,7 +36,7 @@ export const encodeUnsignedFrame: typeof encodeFrame = ({ topic, namespace, json
   return bytes;
 };
 
-export const openUnsignedFrame: typeof openFrame = ({ topic, namespace, bytes, maxBytes, keys }) => {
+const openUnsignedFrame: typeof openFrame = ({ topic, namespace, bytes, maxBytes, keys }) => {
   if (bytes.length > maxBytes)
     throw new AppError("too-large", `a message of ${bytes.length} bytes, at most ${maxBytes} are taken`, {
       where: topic,

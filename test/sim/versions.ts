@@ -1,4 +1,5 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { Random } from "./random.ts";
@@ -14,12 +15,14 @@ export type Behaviour =
   | "unfetched" // no source has it
   | "forged"; // the downloaded version is refused
 
-export interface Version {
+export interface Version extends Pick<BundleManifest, "createdAt" | "scope" | "requires" | "phases"> {
   bundle: string;
   version: string;
   digest: string;
   pair: VersionOrder;
   floor: VersionOrder;
+  /** An upgrade runs a Job, in the first phase if there are phases. */
+  hasJob: boolean;
   holdForMs: number;
   deadlineMs: number;
   /** The longest hold that it allows. */
@@ -39,6 +42,9 @@ export function randomVersion(random: Random, bundle: string, seq: number): Vers
     digest: sha256Hex(new TextEncoder().encode(`${bundle} ${seq}`)),
     pair: [1, seq],
     floor: [1, floor],
+    createdAt: "2026-01-01T00:00:00Z",
+    scope: [{ sites: {} }],
+    hasJob: false,
     holdForMs: 1000 * random.integer(1, 20),
     deadlineMs: 1000 * random.integer(30, 200),
     holdAtMostMs: 1000 * random.integer(60, 600),

@@ -74,13 +74,14 @@ export class HubHost {
   commitMs = 3;
   /** The process is killed after this number of effects; null: it is not. */
   diesAfter: number | null = null;
+  /** How often it has started. */
+  lives = 0;
   private readonly name: string;
   private readonly context: SimContext;
   private readonly disk: MemoryStore;
   private readonly gone: Set<string>;
   private readonly repository: SimRepository;
   private readonly root: AcceptedRoot;
-  private lives = 0;
   private process: Process | null = null;
 
   constructor(name: string, environment: HubEnvironment) {
@@ -234,7 +235,7 @@ export class HubHost {
       after: (ms, work) => {
         let cancelled = false;
         // In stories of weeks, checks every minute would be too slow.
-        queue.after(ms === MAX_IDLE_MS && stretch > 1 ? LONG_REST_MS : ms, () => {
+        queue.after(ms === MAX_IDLE_MS && ms * stretch > LONG_REST_MS ? LONG_REST_MS : ms, () => {
           life.run(() => {
             if (cancelled) return;
             trace.event(`hub ${name} timer`);

@@ -1,20 +1,28 @@
-import { type EventDraft, eventOf } from "../../../agent/hub-link/events.ts";
-import type { BundleReportInput } from "../../../agent/hub-link/report.ts";
+import { eventOf } from "../../../agent/hub-link/events.ts";
+import type { BundleDecision, BundleReportInput } from "../../../agent/hub-link/report.ts";
+import { waitingReason } from "../../../agent/hub-link/waiting-on.ts";
+import { recordTargetRefusal } from "../../../agent/reconcile/target-refusal.ts";
+import { type Transition, transitionOf } from "../../../agent/reconcile/transition.ts";
+import type { Trust } from "../../../agent/sources/trust.ts";
 import type { AgentStore, BundleState, MaintenanceHold, VersionMarks } from "../../../agent/store/store.ts";
-import { commit, giveUp, startUpdate, startVerifying } from "../../../agent/target/bundle-state.ts";
 import { type Decision, decide } from "../../../agent/target/decide.ts";
 import { type DesiredState, fromAssignment, type VersionOnDisk } from "../../../agent/target/desired-state.ts";
+import { withJobUpdates } from "../../../agent/target/job-records.ts";
 import type { TrustedTime } from "../../../agent/target/trusted-time.ts";
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
+import { earliestStart, isInScope } from "../../../shared/verify/bundle.ts";
+import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../../shared/verify/requirements.ts";
 import type { VerifiedSiteRecord } from "../../../shared/verify/site-record.ts";
 import type { SimContext } from "../sim-context.ts";
-import { behaviourOf, type Version } from "../versions.ts";
+import type { Version } from "../versions.ts";
 import type { SimCluster } from "./sim-cluster.ts";
 import type { SimHold } from "./sim-hold.ts";
 
 const ROUNDS = 8;
+const JOB = { apiVersion: "batch/v1", kind: "Job", namespace: "shop", name: "migrate" };
 
 interface Circumstances {
   time: TrustedTime;
@@ -32,6 +40,8 @@ interface Deps {
   boot: string;
   hold: SimHold;
   record(): VerifiedSiteRecord;
+  trust(): Trust;
+  time(): TrustedTime;
   stored(digest: string): Version | null;
   fetch(version: Version): void;
 }
@@ -41,6 +51,8 @@ interface Deps {
  * decisions over a simulated cluster.
  */
 export class SimBundle {
+  /** Null where no version is desired. */
+  lastDecision: BundleDecision | null = null;
   private readonly bundle: string;
   private readonly deps: Deps;
   private hold: BundleState | null;
@@ -68,6 +80,7 @@ export class SimBundle {
       this.checkHold(decision, wanted);
       if (decision.do === "start") this.checkTime(set, circumstances.time);
       this.startsAt = decision.do === "stay" && circumstances.time.synced ? decision.until : null;
+      this.recordDecision(decision, wanted);
       if (!this.carryOut(decision, set)) return this.hold === null ? null : this.situation(decision);
     }
     return this.hold === null ? null : this.situation(null);
@@ -76,21 +89,32 @@ export class SimBundle {
   wakeIn(now: number): number | null {
     const waits: number[] = [];
     // The agent looks five times a second. Here less is enough, because nothing changes in between.
-    const { context } = this.deps;
-    if (this.isMoving()) waits.push(1_000 * (this.hold?.state === "stuck" ? context.stretch : 1));
+    const version = this.running();
+    if (this.isMoving() && version !== undefined) {
+      const ends = [this.startedAt + version.deadlineMs, (this.healthySince ?? 0) + version.holdForMs];
+      waits.push(...ends.filter((at) => at > now).map((at) => at - now));
+    }
     const changes = this.deps.cluster.changesAt(now);
     if (changes !== null) waits.push(changes - now);
-    if (this.startsAt !== null) waits.push(Math.max(10, this.startsAt - now));
+    if (this.startsAt !== null) waits.push(Math.max(10, this.startsAt - this.deps.time().now));
     return waits.length === 0 ? null : Math.min(...waits);
+  }
+
+  private running(): Version | undefined {
+    return this.deps.versions.get(this.hold?.running.digest ?? "");
   }
 
   private observe(): void {
     const { hold } = this;
-    const { context, cluster, site } = this.deps;
+    const { context, cluster } = this.deps;
     if (hold === null) return;
     const { now } = context.queue;
-    const version = this.deps.versions.get(hold.running.digest);
-    if (version !== undefined) cluster.apply(hold.running, behaviourOf(version, site, hold.running.values), now);
+    const version = this.running();
+    const isTried = hold.state === "applying";
+    const runsJobs = isTried && version?.hasJob === true && hold.up === true;
+    if (version !== undefined) cluster.apply(hold.running, version, { isTried, runsJobs, now });
+    if (runsJobs && cluster.isApplied(now))
+      this.keep(withJobUpdates(hold, [{ object: JOB, uid: "job", result: "complete" }]));
     if (!cluster.isApplied(now) || cluster.verdict(now).health !== "healthy") this.healthySince = null;
     else this.healthySince ??= now;
   }
@@ -110,22 +134,43 @@ export class SimBundle {
     const found = this.deps.stored(digest);
     if (found === null) return null;
     const { version, pair, floor, holdAtMostMs: maxHoldMs } = found;
+    const record = this.deps.record();
     const fits = {
       from: null,
-      inScope: true,
-      earliestStart: null,
-      requirementMessage: null,
+      inScope: isInScope(found, record),
+      earliestStart: earliestStart(found as Partial<BundleManifest> as BundleManifest, record, this.deps.time().now),
+      requirementMessage: this.requirementMessage(found),
       renderError: null,
       claimConflict: null,
     };
     return { digest, version, pair, floor, maxHoldMs, ...fits };
   }
 
+  private requirementMessage(next: Version): string | null {
+    const { cache, versions } = this.deps;
+    const others = new Map<string, CommittedVersion>();
+    for (const { bundle, committed } of cache.bundleStates()) {
+      if (bundle === this.bundle || committed === null) continue;
+      others.set(bundle, { version: committed.version, requires: versions.get(committed.digest)?.requires });
+    }
+    const missed = unmetRequirement(next, others) ?? brokenRequirement({ ...next, name: next.bundle }, others);
+    return missed === null ? null : `needs ${missed.bundle} ${missed.atLeast} or newer`;
+  }
+
+  private recordDecision(decision: Decision, desired: DesiredState | null): void {
+    const { cache, context, trust } = this.deps;
+    const { now } = context.queue;
+    this.lastDecision = desired === null ? null : { bundle: this.bundle, desired, decision };
+    recordTargetRefusal(cache, this.bundle, { decision, desired, trust: trust() }, now, (event) =>
+      cache.addEvents([eventOf(this.bundle, event, now)]),
+    );
+  }
+
   private decide(desired: DesiredState | null, circumstances: Circumstances): Decision {
-    const { cache, cluster, context, versions, boot } = this.deps;
+    const { cache, cluster, context, boot } = this.deps;
     const { hold: bundleState } = this;
     const { now } = context.queue;
-    const version = bundleState === null ? undefined : versions.get(bundleState.running.digest);
+    const version = this.running();
     const record = this.deps.record();
     const refused = bundleState !== null && cluster.isRefused(now);
     return decide({
@@ -141,7 +186,7 @@ export class SimBundle {
         lastFailure: null,
         failedPhase: null,
         unknownJob: null,
-        passed: null,
+        passed: (cluster.isApplied(now) && version?.phases?.find(({ noReturn }) => noReturn)?.name) || null,
         health: bundleState === null ? { health: "progressing", reason: "nothing runs" } : cluster.verdict(now),
         healthyForMs: this.healthySince === null ? 0 : now - this.healthySince,
         elapsedMs: now - this.startedAt,
@@ -176,43 +221,20 @@ export class SimBundle {
   private carryOut(decision: Decision, set: AssignmentSet | null): boolean {
     const { hold } = this;
     const { context, site } = this.deps;
-    if (decision.do === "stay") return false;
-    const since = formatTimestamp(context.queue.now);
-    switch (decision.do) {
-      case "start":
-        context.checker.atSites.updateStarted(site, this.bundle, { decision, hold, set });
-        this.move(startUpdate(hold, this.bundle, decision, since), { kind: "applying", words: decision.reason });
-        this.restart();
-        return true;
-      case "verify":
-        if (hold === null) return false;
-        this.keep(startVerifying(hold, since));
-        return true;
-      // The simulated bundles have no phases.
-      case "pass":
-        return false;
-      case "commit": {
-        if (hold === null) return false;
-        const next = commit(hold, since);
-        this.move(next, { kind: next.state === "reverted" ? "reverted" : "committed" });
-        return true;
-      }
-      case "give-up": {
-        if (hold === null) return false;
-        const next = giveUp(hold, decision, since);
-        const kind = next.state === "reverting" ? "reverting" : "failed";
-        this.move(next, { kind, digest: hold.running.digest, code: decision.code, words: decision.message });
-        this.restart();
-        return true;
-      }
-    }
+    const transition = transitionOf(this.bundle, hold, decision, formatTimestamp(context.queue.now));
+    if (transition === null) return false;
+    if (decision.do === "start") context.checker.atSites.updateStarted(site, this.bundle, { decision, hold, set });
+    this.move(transition);
+    if (decision.do === "start" || decision.do === "give-up") this.restart();
+    return true;
   }
 
-  private move(next: BundleState, event: EventDraft): void {
+  private move({ effect, next, event }: Transition): void {
     const { cache, vault, context, site } = this.deps;
     const { bundle } = this;
+    if (event === null) return this.keep(next);
     context.trace.note(`${site} ${event.kind}`, () => `${bundle} ${next.running.version} ${event.words ?? ""}`);
-    cache.transaction("state.move", () => {
+    cache.transaction(effect, () => {
       this.keep(next);
       if (event.kind === "committed") {
         cache.raiseVersionMarks(bundle, next.running);
@@ -246,7 +268,7 @@ export class SimBundle {
       summary: { total: 1, healthy, verdict },
       drifted: 0,
       healthyForMs: this.healthySince === null ? 0 : now - this.healthySince,
-      waitingOn: decision?.do === "stay" && decision.code !== null ? decision.reason : null,
+      waitingOn: waitingReason(null, decision),
     };
   }
 }

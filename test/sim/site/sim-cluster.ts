@@ -1,11 +1,16 @@
 import type { Revision } from "../../../agent/store/store.ts";
 import type { HealthVerdict } from "../../../shared/kubernetes/health.ts";
 import type { Random } from "../random.ts";
-import type { Behaviour } from "../versions.ts";
+import type { Behaviour, Version } from "../versions.ts";
 
-interface Applied {
+/** What a cluster was given. */
+export interface Applied extends Pick<Revision, "version" | "given" | "record"> {
   key: string;
   nature: Behaviour;
+  /** When the first object is applied. */
+  since: number;
+  /** Its Job changes the data, which older programs cannot read then. */
+  migrates: boolean;
   /** When all objects are applied. */
   at: number;
   /** When the objects become healthy. */
@@ -14,24 +19,40 @@ interface Applied {
   endsAt: number;
 }
 
+interface Attempt {
+  /** An update begins. Only that lets a repaired cluster start again. */
+  isTried: boolean;
+  runsJobs: boolean;
+  now: number;
+}
+
 /** The objects of one bundle in the cluster of a site. They exist without an agent. */
 export class SimCluster {
+  /** Oldest first. */
+  readonly history: Applied[] = [];
+  /** Factors for the time until objects are applied, and until they are healthy then. */
+  readonly slowness = { apply: 1, start: 1 };
   private readonly random: Random;
-  private readonly slowness: number;
+  private readonly behaviourOf: (version: Version, values: string) => Behaviour;
   private applied: Applied | null = null;
 
-  constructor(random: Random, slowness: number) {
+  constructor(random: Random, behaviourOf: SimCluster["behaviourOf"]) {
     this.random = random;
-    this.slowness = slowness;
+    this.behaviourOf = behaviourOf;
   }
 
-  apply(state: Revision, nature: Behaviour, now: number): void {
-    const key = `${state.digest} ${state.values} ${state.record}`;
-    if (this.applied?.key === key) return;
+  apply(state: Revision, content: Version, { isTried, runsJobs, now }: Attempt): void {
+    const { digest, values, version, given, record } = state;
+    const key = `${digest} ${values} ${record}`;
+    const nature = this.behaviourOf(content, values);
+    if (this.applied?.key === key && (!isTried || this.applied.nature === nature)) return;
     const { random, slowness } = this;
-    const at = now + slowness * random.delay(2_000);
-    const healthyAt = at + slowness * random.delay(5_000);
-    this.applied = { key, nature, at, healthyAt, endsAt: healthyAt + random.between(10_000, 300_000) };
+    const at = now + slowness.apply * random.delay(2_000);
+    const healthyAt = at + slowness.start * random.delay(5_000);
+    const endsAt = healthyAt + random.between(10_000, 300_000);
+    const migrates = runsJobs && nature !== "refused" && content.phases?.[0]?.noReturn === true;
+    this.applied = { version, given, record, key, nature, since: now, migrates, at, healthyAt, endsAt };
+    this.history.push(this.applied);
   }
 
   isApplied(now: number): boolean {

@@ -11,6 +11,7 @@ interface Ends {
   site: string;
   /** Null if no broker answers, or the site is offline. */
   reach(): SimBroker | null;
+  isMute(): boolean;
   will(): Uint8Array;
   onUp(): void;
   onMessage(kind: TopicKind, frame: Uint8Array): void;
@@ -56,7 +57,7 @@ export class SimLink implements Link {
     };
     if (random.chance(network.cut)) queue.after(network.latency, () => this.end(session));
     // A message that the broker acknowledged may still be lost.
-    else if (random.chance(network.loss)) queue.after(2 * network.latency, done);
+    else if (this.ends.isMute() || random.chance(network.loss)) queue.after(2 * network.latency, done);
     else queue.after(random.delay(network.latency), arrive);
     if (random.chance(network.twice)) queue.after(random.delay(20 * network.latency), arrive);
     return promise;
@@ -65,6 +66,12 @@ export class SimLink implements Link {
   /** Both ends notice. */
   cut(): void {
     if (this.session !== null) this.end(this.session);
+  }
+
+  reconnect(): void {
+    this.cut();
+    this.attempts = 1;
+    this.redial();
   }
 
   async close(): Promise<void> {

@@ -13,7 +13,6 @@ import type { Report } from "../../../shared/messages/report.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { VerifiedSiteRecord } from "../../../shared/verify/site-record.ts";
-import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import type { SimBroker } from "../hub/sim-broker.ts";
 import { FLEET, type SimContext } from "../sim-context.ts";
@@ -34,6 +33,7 @@ export interface SiteOptions {
   record: VerifiedSiteRecord;
   /** By digest. */
   versions: ReadonlyMap<string, Version>;
+  emptyDisk(): AgentStore;
   clusterOf(bundle: string): SimCluster;
   /** Null if no broker answers. */
   broker(): SimBroker | null;
@@ -47,6 +47,8 @@ export class SimSite {
   readonly id: string;
   /** It has no connection to the hub. */
   dark = false;
+  /** It hears the hub, but all that it sends is lost. */
+  isMute = false;
   /** It has no Git server and no mirror. */
   private isCutOff = false;
   /** It reports all assigned versions as healthy, without running them. */
@@ -55,7 +57,7 @@ export class SimSite {
   readonly clock = { offset: 0, synced: true };
   readonly hold: SimHold;
   record: VerifiedSiteRecord;
-  cache: AgentStore = inMemoryAgentStore();
+  cache: AgentStore;
   private shelf = new SimContentStore();
   private readonly context: SimContext;
   private readonly options: SiteOptions;
@@ -68,6 +70,7 @@ export class SimSite {
     this.options = options;
     this.id = options.id;
     this.record = options.record;
+    this.cache = options.emptyDisk();
     this.hold = new SimHold(context);
     this.boot();
   }
@@ -94,9 +97,19 @@ export class SimSite {
     this.wake();
   }
 
+  /** It has downloaded the version before anybody asks for it. */
+  stock(version: Version): void {
+    this.shelf.take(version, this.id);
+  }
+
   darken(dark: boolean): void {
     this.dark = dark;
     if (dark) this.process?.link.cut();
+  }
+
+  /** Connects again at once, and so sends what the hub has not confirmed. */
+  reconnect(): void {
+    this.process?.link.reconnect();
   }
 
   cutOff(isCutOff: boolean): void {
@@ -131,7 +144,7 @@ export class SimSite {
 
   loseDisk(backInMs: number): void {
     this.crash(backInMs);
-    this.cache = inMemoryAgentStore();
+    this.cache = this.options.emptyDisk();
     this.shelf = new SimContentStore();
     this.hold.lostDisk();
     this.context.checker.atSites.diskLost(this.id);
@@ -208,6 +221,7 @@ export class SimSite {
     process.link = new SimLink(context, {
       site: this.id,
       reach: () => (this.dark || this.isDeaf() ? null : options.broker()),
+      isMute: () => this.isMute,
       will: () => process.talk.presenceFrame(false),
       onUp: () => {
         trace.event(`${this.id} connected`);
@@ -283,6 +297,7 @@ export class SimSite {
       bundles: situations,
       prepared,
       refused: this.shelf.refused(set),
+      decisions: [...process.bundles.values()].flatMap(({ lastDecision }) => lastDecision ?? []),
     });
     process.lastReport = report;
     void process.talk.sendReport(this.lies && set !== null ? falseReport(report, set) : report, every);
@@ -313,6 +328,8 @@ export class SimSite {
       boot: process.boot,
       hold: this.hold,
       record: () => this.record,
+      trust: () => this.trust(),
+      time: () => this.time(),
       stored: (digest) => this.shelf.stored(digest),
       fetch: (version) => process.fetches.begin(version),
     });

@@ -1,0 +1,67 @@
+import { hash } from "node:crypto";
+import { Random } from "../sim/random.ts";
+import { ACTIONS, type ActionName } from "./actions.ts";
+import { type Played, play, type Sequence } from "./play.ts";
+import { SCENES, type Scene } from "./scenes.ts";
+
+export type Result = { sequence: Sequence; played: Played; isMerged: boolean };
+
+/** Up to this length, sequences have the rare actions too. */
+const RARE_UP_TO = 2;
+
+/**
+ * Every sequence up to a length, the short ones first. None goes on after a broken promise, or from
+ * a state that another one has reached. `part`: plays only one of several shares.
+ */
+export async function* everySequence(
+  scene: Scene,
+  depth: number,
+  [part, parts]: readonly [number, number],
+): AsyncGenerator<Result> {
+  const states = new Set<string>();
+  // Until a run stops by itself, a sequence under `pause` stands for that under `revertAll`, too.
+  const waiting = [{ sequence: { scene, policy: "pause", actions: [] } as Sequence, isForBoth: true }];
+  for (const { sequence, isForBoth } of waiting) {
+    const { policy, actions } = sequence;
+    let isMerged = false;
+    const isKnown = (state: string) => {
+      const key = hash("sha256", `${policy} ${isForBoth} ${state}`);
+      isMerged = states.has(key);
+      states.add(key);
+      return isMerged;
+    };
+    const played = await play(sequence, { isKnown });
+    yield { sequence, played, isMerged };
+    if (isMerged) continue;
+    const other: Sequence = { ...sequence, policy: "revertAll" };
+    if (isForBoth && played.stoppedIn === "actions") waiting.push({ sequence: other, isForBoth: false });
+    if (isForBoth && played.stoppedIn === "end") yield { sequence: other, played: await play(other), isMerged };
+    if (actions.length === depth || (played.breaches.length > 0 && played.facts?.isAtRest !== true)) continue;
+    for (const [index, name] of played.possible.entries()) {
+      const longer = [...actions, name];
+      if (longer.length > RARE_UP_TO && longer.some((each) => ACTIONS[each].isRare)) continue;
+      if (longer.length === 1 && index % parts !== part - 1) continue;
+      waiting.push({
+        sequence: { ...sequence, actions: longer },
+        isForBoth: isForBoth && played.stoppedIn !== "actions",
+      });
+    }
+  }
+}
+
+export async function* seededSequences(first: number, count: number, length: number): AsyncGenerator<Result> {
+  for (let seed = first; seed < first + count; seed += 1) {
+    const random = new Random(seed);
+    const scene = random.pick(Object.keys(SCENES) as Scene[]);
+    const policy = random.pick(["pause", "revertAll"] as const);
+    const actions: ActionName[] = [];
+    const next = (possible: readonly ActionName[]) => {
+      if (actions.length === length) return null;
+      const name = random.pick([...possible, ...possible.filter((each) => !ACTIONS[each].isRare)]);
+      actions.push(name);
+      return name;
+    };
+    const played = await play({ scene, policy, actions: [] }, { next });
+    yield { sequence: { scene, policy, actions }, played, isMerged: false };
+  }
+}

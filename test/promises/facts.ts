@@ -1,0 +1,66 @@
+/** All that the oracle knows: what people did, what clusters hold, and what people are shown. */
+
+/** What a rollout file asks for. */
+export interface Release {
+  version: string;
+  /** Its one value; 0: none. */
+  replicas: number;
+}
+
+/** What the author of a version has signed. */
+export interface Signed {
+  /** The oldest version to which a site may go from this one. */
+  floor?: string;
+  /** Its Job migrates the data, in a phase with `noReturn`. */
+  noReturn?: true;
+  /** A site that its scope leaves out. */
+  notFor?: string;
+  /** A site that its scope delays. */
+  laterAt?: string;
+  /** It requires a bundle that no site has. */
+  requires?: true;
+}
+
+/** What a cluster held from `at`. Times are ms. */
+export interface Held extends Release {
+  at: number;
+  record: number;
+  /** When it became healthy; null if it has not. */
+  healthyAt: number | null;
+  hasFailed: boolean;
+  hasMigrated: boolean;
+}
+
+export type RunVerb = "pause" | "resume" | "revert" | "abort" | "start" | "retry";
+
+/** Of commands, only those that the hub has accepted. */
+export type Deed =
+  | { did: "commit"; rollout: string; release: Release; sites: readonly string[]; after: string | null }
+  | { did: "delete" | RunVerb; rollout: string }
+  | { did: "fleet pause" | "fleet resume" }
+  | { did: "site retry" | "site redeploy" | "repair"; site: string }
+  /** `skerry rollout watch` prints a line: after a deed, or with another phase. */
+  | { did: "watch"; rollout: string; line: string };
+
+export interface Shown {
+  /** `skerry rollout status`, by rollout. */
+  rollouts: Record<string, string>;
+  fleet: string;
+  sites: string;
+}
+
+export interface Facts {
+  now: number;
+  deeds: readonly (Deed & { at: number })[];
+  signed: ReadonlyMap<string, Signed>;
+  /** By site, oldest first. */
+  clusters: ReadonlyMap<string, readonly Held[]>;
+  /** Sites whose messages do not reach the hub. */
+  silent: ReadonlySet<string>;
+  shown: Shown;
+  /** All sites are back, and have had more time than they need. */
+  isAtRest: boolean;
+}
+
+/** The first wave has this one site, which must be healthy for so long. */
+export const CANARY = { site: "canary", soakMs: 30_000 };

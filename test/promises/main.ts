@@ -1,0 +1,85 @@
+import { parseArgs } from "node:util";
+import { leaveOutSignatures } from "../sim/unsigned-frames.ts";
+import { closeWith } from "../support/run-vitest.ts";
+import { everySequence, type Result, seededSequences } from "./explore.ts";
+import type { Facts, Held } from "./facts.ts";
+import { formatSequence, parseSequence, play } from "./play.ts";
+import { SCENES, type Scene } from "./scenes.ts";
+
+/** Further sequences that are listed for each kind of failure. */
+const LISTED = 4;
+
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
+
+export async function main(args: string[]): Promise<void> {
+  const { values } = parseArgs({
+    args,
+    options: {
+      depth: { type: "string", default: "2" },
+      scene: { type: "string" },
+      part: { type: "string", default: "1/1" },
+      seeds: { type: "string" },
+      seed: { type: "string", default: "1" },
+      length: { type: "string", default: "6" },
+      play: { type: "string" },
+    },
+  });
+  leaveOutSignatures();
+  if (values.play !== undefined) return playOne(values.play);
+  if (values.seeds !== undefined)
+    return report([seededSequences(Number(values.seed), Number(values.seeds), Number(values.length))]);
+  const scenes =
+    values.scene === undefined ? (Object.keys(SCENES) as Scene[]) : [parseSequence(`${values.scene}, pause`).scene];
+  const [part = 1, parts = 1] = values.part.split("/").map(Number);
+  return report(scenes.map((scene) => everySequence(scene, Number(values.depth), [part, parts])));
+}
+
+async function playOne(text: string): Promise<void> {
+  const { trace, facts, breaches } = await play(parseSequence(text), { isTraced: true });
+  const lines =
+    facts?.deeds.flatMap((deed) => (deed.did === "watch" ? { at: deed.at, text: `shown: ${deed.line}` } : [])) ?? [];
+  for (const { at, text } of [...trace, ...lines].toSorted((a, b) => a.at - b.at))
+    if (!/^store\.(ingest|published|follow|decide$)/.test(text)) print(`+${(at / 1000).toFixed(3)}s ${text}`);
+  if (facts !== null) print(describe(facts));
+  for (const { kind, detail } of breaches) print(`promise ${kind}: ${detail}`);
+  closeWith({ passed: breaches.length === 0 ? 1 : 0, failed: breaches.length === 0 ? 0 : 1, skipped: 0 });
+}
+
+/** Prints the shortest sequence of each kind of failure in full. */
+async function report(sources: readonly AsyncIterable<Result>[]): Promise<void> {
+  const counts = { passed: 0, failed: 0, skipped: 0 };
+  const failures: (Result & { kind: string; detail: string })[] = [];
+  let merged = 0;
+  for (const source of sources) {
+    for await (const result of source) {
+      const [breach] = result.played.breaches;
+      if (breach !== undefined) failures.push({ ...result, ...breach });
+      if (result.isMerged) merged += 1;
+      else counts[breach === undefined ? "passed" : "failed"] += 1;
+    }
+  }
+  failures.sort((a, b) => a.kind.localeCompare(b.kind) || a.sequence.actions.length - b.sequence.actions.length);
+  const kinds = Map.groupBy(failures, ({ kind }) => kind);
+  for (const [kind, [first, ...more]] of kinds) {
+    if (first === undefined) continue;
+    print(`promise ${kind} (sequences: ${more.length + 1})\n  ${first.detail}`);
+    print(`  npm run promises -- --play "${formatSequence(first.sequence)}"`);
+    if (first.played.facts !== null) print(describe(first.played.facts));
+    for (const { sequence, detail } of more.slice(0, LISTED))
+      print(`  also "${formatSequence(sequence)}": ${detail.split("\n")[0]}`);
+    print("");
+  }
+  const { user, system } = process.cpuUsage();
+  print(
+    `kinds of failures: ${kinds.size}; merged with an equal state: ${merged}; ${((user + system) / 1e6).toFixed(0)} s of one core`,
+  );
+  closeWith(counts);
+}
+
+function describe({ clusters, shown }: Facts): string {
+  const held = ({ version, replicas, record, healthyAt, hasFailed }: Held) =>
+    `${version}${replicas === 0 ? "" : `+${replicas}`}${record === 1 ? "" : `@${record}`}${hasFailed ? " (crashed)" : healthyAt === null ? " (not healthy)" : ""}`;
+  const lines = [...clusters].map(([site, all]) => `${site.padEnd(8)} ${all.map(held).join(" > ") || "nothing"}`);
+  const texts = [lines.join("\n"), ...Object.values(shown.rollouts), shown.fleet, shown.sites];
+  return texts.join("\n--\n").replaceAll(/\n+/g, "\n").replaceAll(/^/gm, "    | ");
+}

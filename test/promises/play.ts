@@ -1,0 +1,143 @@
+import { ACTIONS, type ActionName } from "./actions.ts";
+import type { Facts } from "./facts.ts";
+import { type Breach, Oracle } from "./oracle.ts";
+import { People, type Policy } from "./people.ts";
+import { begin, SCENES, type Scene, sitesReturn } from "./scenes.ts";
+import { World } from "./world.ts";
+
+export interface Sequence {
+  scene: Scene;
+  policy: Policy;
+  actions: readonly ActionName[];
+}
+
+export interface Played {
+  breaches: Breach[];
+  /** When the first promise was broken, or else at rest; null if the hub has failed before. */
+  facts: Facts | null;
+  /** Equal for sequences that leave the fleet in the same state. */
+  state: string;
+  /** What people can do after the last action. */
+  possible: ActionName[];
+  /** When a run first stopped by itself. Until then, the policy has made no difference. */
+  stoppedIn: "actions" | "end" | null;
+  trace: World["trace"]["lines"];
+}
+
+interface PlayOptions {
+  isTraced?: boolean;
+  /** The end of a state that was played before is left out. */
+  isKnown?(state: string): boolean;
+  /** Chooses more actions; null: no more. */
+  next?(possible: readonly ActionName[]): ActionName | null;
+}
+
+/** Longer than any soak, deadline or delay. */
+const REST_MS = 9 * 60_000;
+
+/**
+ * Plays the actions. Then all sites return, and the fleet comes to rest. Then people repair the
+ * sites and end all pauses, and the version of the file must arrive.
+ */
+export async function play({ scene, policy, actions }: Sequence, options: PlayOptions = {}): Promise<Played> {
+  const world = new World(options.isTraced === true);
+  const people = new People(world, policy);
+  const played: Played = {
+    breaches: [],
+    facts: null,
+    state: "",
+    possible: [],
+    stoppedIn: null,
+    trace: world.trace.lines,
+  };
+  const act = (name: ActionName) => {
+    world.trace.note(`>>> ${name}`);
+    return ACTIONS[name].play(people);
+  };
+  const look = async (isAtRest: boolean) => {
+    const facts = await world.facts(isAtRest);
+    const oracle = new Oracle(facts);
+    Object.assign(played, { facts, breaches: oracle.breaches });
+    if (facts.deeds.some((deed) => deed.did === "watch" && /(paused|revert).* failed/.test(deed.line)))
+      played.stoppedIn ??= isAtRest ? "end" : "actions";
+    const names = Object.keys(ACTIONS) as ActionName[];
+    return { facts, oracle, possible: names.filter((name) => ACTIONS[name].isPossible?.(people, facts.shown) ?? true) };
+  };
+  try {
+    await begin(people, scene);
+    for (const name of actions) await act(name);
+    let seen = await look(false);
+    for (let name; played.breaches.length === 0 && (name = options.next?.(seen.possible)); seen = await look(false))
+      await act(name);
+    played.possible = seen.possible;
+    played.state = stateOf(people, seen.facts, seen.oracle);
+    if (played.breaches.length > 0 || options.isKnown?.(played.state)) return played;
+    world.trace.note(">>> at the end, all sites return");
+    if (!world.sites.has("late")) await sitesReturn(people);
+    await world.pass(REST_MS);
+    seen = await look(true);
+    if (played.breaches.length > 0) return played;
+    const atRest = played.facts;
+    for (const names of RECOVERY) {
+      const before = world.deeds.length;
+      if (hasArrived(people, seen.facts)) break;
+      for (const name of names) if (seen.possible.includes(name)) await act(name);
+      if (world.deeds.length === before) continue;
+      await world.pass(REST_MS);
+      seen = await look(true);
+      if (played.breaches.length > 0) return played;
+    }
+    played.breaches = seen.oracle.afterRecovery();
+    if (played.breaches.length === 0) played.facts = atRest;
+  } catch (error) {
+    played.breaches = [
+      { kind: "0: the hub or the check fails", detail: error instanceof Error ? `${error.stack}` : `${error}` },
+    ];
+  } finally {
+    world.close();
+  }
+  return played;
+}
+
+/** Of each line, what is possible. */
+const RECOVERY: readonly (readonly ActionName[])[] = [
+  ["repair", "restore file", "fleet resume"],
+  ["retry"],
+  ["resume"],
+  ["start"],
+  ["retry"],
+];
+
+function hasArrived(people: People, { clusters }: Facts): boolean {
+  const { sites, version, replicas } = people.file();
+  const lasts = sites.map((site) => clusters.get(site)?.at(-1));
+  return lasts.every((held) => held?.version === version && held.replicas === replicas && held.healthyAt !== null);
+}
+
+/** Without times, and without the numbers of runs and requests. */
+function stateOf(people: People, { clusters, signed, shown }: Facts, oracle: Oracle): string {
+  const { world } = people;
+  const files = [people.history().slice(-2), people.history("staging").slice(-2)];
+  const sites = [...world.sites.values()].map(({ agent }) => [agent.record.number, agent.set()?.items]);
+  const soaked = Math.floor(world.now / 40_000);
+  const all = [files, [...clusters], [...signed], [...world.crashes], sites, shown, soaked, world.host.lives];
+  const text = JSON.stringify(all, (key, value: unknown) => (/^at$|At$/.test(key) ? value !== null : value));
+  return (
+    oracle.memory() + text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z|reason \d+|pos-\d+|for \d+ of|"comment":"\d+",?/g, "")
+  );
+}
+
+export function formatSequence({ scene, policy, actions }: Sequence): string {
+  return `${scene}, ${policy}: ${actions.join(", ")}`.trimEnd();
+}
+
+export function parseSequence(text: string): Sequence {
+  const [scene = "", policy = "", ...actions] = text.split(/[,:] */).filter((word) => word !== "");
+  const unknown = actions.find((name) => !Object.hasOwn(ACTIONS, name));
+  if (!Object.hasOwn(SCENES, scene))
+    throw new Error(`there is no scene "${scene}": use ${Object.keys(SCENES).join(", ")}`);
+  if (policy !== "pause" && policy !== "revertAll")
+    throw new Error(`there is no policy "${policy}": use pause, revertAll`);
+  if (unknown !== undefined) throw new Error(`there is no action "${unknown}": use ${Object.keys(ACTIONS).join(", ")}`);
+  return { scene: scene as Scene, policy, actions: actions as ActionName[] };
+}

@@ -1,0 +1,13 @@
+/**
+ * Plays sequences of actions of people against a small fleet, and checks the promises of rollouts.
+ *
+ *  npm run promises -- [--depth N] [--scene NAME] [--part I/N]   every sequence of up to N actions
+ *  npm run promises -- --seeds N [--length N]                    longer sequences, each from one seed
+ *  npm run promises -- --play "SCENE, POLICY: ACTION, ACTION"    one sequence, with all that happens
+ */
+import { makeReplaceable } from "../sim/replace-functions.ts";
+import { REPLACEABLE } from "../sim/replaceable-functions.ts";
+
+makeReplaceable(REPLACEABLE);
+const { main } = await import("./main.ts");
+await main(process.argv.slice(2));

@@ -1,0 +1,66 @@
+import { CANARY } from "./facts.ts";
+import type { People } from "./people.ts";
+
+/**
+ * The sites of the rollout `pos`. `canary` is the first wave, `last` the third, and the others are
+ * the second. A bad version crashes at `frail`. `slow` verifies for 40 s. Nothing that `mute` sends
+ * arrives. `late` joins later.
+ */
+const SELECTED = [CANARY.site, "frail", "slow", "mute", "offline", "held", "last", "late"];
+/** Not selected at first. It is the site of staging, or of a wider selector. */
+export const SPARE = "spare";
+
+/** Where a sequence begins. Before, the selected sites have committed v1 and then v2. */
+export const SCENES = {
+  /** v3 is in its second wave. */
+  "half way": async (people) => {
+    await sitesLeave(people);
+    await people.release();
+    await people.world.pass(CANARY.soakMs);
+  },
+  /** The same, and v3 has just crashed at `frail`. */
+  failed: async (people) => {
+    await sitesLeave(people);
+    await people.release({}, ["frail"]);
+    await people.world.pass(CANARY.soakMs);
+  },
+  /** All sites have committed v3, and then some have left. */
+  completed: async (people) => {
+    await people.release();
+    await people.world.pass(CANARY.soakMs + 4_000);
+    await sitesLeave(people);
+  },
+} satisfies Record<string, (people: People) => Promise<void>>;
+export type Scene = keyof typeof SCENES;
+
+export async function begin(people: People, scene: Scene): Promise<void> {
+  const { world } = people;
+  void world.host.start();
+  for (const site of SELECTED) if (site !== "late") world.join(site);
+  await world.pass(4_000);
+  await people.push({ pos: { version: world.publish(), replicas: 0, sites: SELECTED } });
+  await people.release();
+  // Waves would only have made the start slow.
+  people.amend({ soakMs: CANARY.soakMs });
+  await SCENES[scene](people);
+}
+
+async function sitesLeave(people: People): Promise<void> {
+  const { world } = people;
+  world.site("slow").cluster.slowness.start = 400;
+  world.site("mute").agent.isMute = true;
+  world.site("offline").agent.darken(true);
+  await people.site("hold", "held");
+}
+
+export async function sitesReturn(people: People): Promise<void> {
+  const { world } = people;
+  for (const { agent } of [world.site("mute"), world.site("offline")]) {
+    agent.isMute = false;
+    agent.darken(false);
+    agent.reconnect();
+  }
+  world.join("late");
+  await people.push();
+  await people.site("release", "held");
+}

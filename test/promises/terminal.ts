@@ -1,0 +1,47 @@
+import { fleetStatusCommand } from "../../hub/cli/commands/fleet-status.ts";
+import { runDetails, runLine } from "../../hub/cli/commands/rollout-output.ts";
+import type { CliContext } from "../../hub/cli/context.ts";
+import { HubClient } from "../../hub/cli/hub-client.ts";
+import { printSites } from "../../hub/cli/output/site-table.ts";
+import { formatDetails, formatTable } from "../../hub/cli/output/table.ts";
+import type { RunView } from "../../hub/contract/fleet.ts";
+import { fleetView, rolloutList } from "../../hub/views/fleet-view.ts";
+import { siteList } from "../../hub/views/site-list.ts";
+import type { Snapshot } from "../../hub/views/snapshot.ts";
+import type { Shown } from "./facts.ts";
+
+let lines: string[] = [];
+const output: Pick<CliContext, "print" | "printTable" | "printDetails"> = {
+  print: (...texts) => lines.push(...texts.flat()),
+  printTable: (rows) => lines.push(...formatTable(rows)),
+  printDetails: (rows) => lines.push(...formatDetails(rows)),
+};
+const fleetStatus = fleetStatusCommand(output as CliContext);
+
+/** What the commands print. They get the hub's answers without HTTP. */
+export async function show(snapshot: Snapshot): Promise<Shown> {
+  HubClient.prototype.sites = async () => fleetView(snapshot);
+  HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
+  HubClient.prototype.metrics = async () => "";
+  const { sites } = siteList(snapshot, new Map(), { selector: {}, conditions: [], waiting: false, limit: 100 });
+  return {
+    rollouts: Object.fromEntries(lastRuns(snapshot).map((run) => [run.rollout, runDetails(run, null).join("\n")])),
+    fleet: await printed(() => fleetStatus.parseAsync([], { from: "user" })),
+    sites: await printed(() => printSites(output as CliContext, sites, undefined)),
+  };
+}
+
+/** By rollout: the line of `skerry rollout watch`. */
+export function watch(snapshot: Snapshot): [rollout: string, line: string][] {
+  return lastRuns(snapshot).map((run) => [run.rollout, runLine(run)]);
+}
+
+export function lastRuns(snapshot: Snapshot): RunView[] {
+  return rolloutList(snapshot, { last: 1 }).runs;
+}
+
+async function printed(command: () => unknown): Promise<string> {
+  lines = [];
+  await command();
+  return lines.join("\n");
+}

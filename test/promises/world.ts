@@ -1,0 +1,232 @@
+import { setImmediate } from "node:timers/promises";
+import type { Engine } from "../../hub/engine/engine.ts";
+import type { Batch } from "../../hub/store/store.ts";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
+import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";
+import type { InvariantChecker } from "../sim/checks/invariant-checker.ts";
+import { EventQueue, promisesSettled } from "../sim/event-queue.ts";
+import { HubHost } from "../sim/hub/hub-host.ts";
+import { memoryStore } from "../sim/hub/memory-store.ts";
+import { SimRepository } from "../sim/hub/sim-repository.ts";
+import { Random } from "../sim/random.ts";
+import { FLEET, type SimContext } from "../sim/sim-context.ts";
+import { type Applied, SimCluster } from "../sim/site/sim-cluster.ts";
+import { SimSite } from "../sim/site/sim-site.ts";
+import { Trace } from "../sim/trace.ts";
+import type { Version } from "../sim/versions.ts";
+import { line, NOW, signedRoot, siteDocument, trustedRoot } from "../support/fleet.ts";
+import { emptyDisk } from "./agent-disks.ts";
+import type { Deed, Facts, Held, Signed } from "./facts.ts";
+import { show, watch } from "./terminal.ts";
+
+const ROOT = { root: trustedRoot(), document: signedRoot() };
+const KEYS = new Map<string, PrivateKey>();
+/** More events than any wait has: something repeats without end. */
+const ENDLESS = 20_000;
+
+/** Nothing is left to chance, and machines are fast. */
+class Steady extends Random {
+  override delay(usual: number): number {
+    return Math.min(usual, 100);
+  }
+
+  override between(least: number, most: number): number {
+    return (least + most) / 2;
+  }
+}
+
+/** The real hub and the agents' real decisions, over simulated clusters and without faults. */
+export class World {
+  readonly deeds: (Deed & { at: number })[] = [];
+  readonly signed = new Map<string, Signed>();
+  /** `site version` of what crashes. */
+  readonly crashes = new Set<string>();
+  readonly sites = new Map<string, { agent: SimSite; cluster: SimCluster }>();
+  readonly repository: SimRepository;
+  readonly host: HubHost;
+  readonly trace: Trace;
+  private readonly queue = new EventQueue(NOW);
+  private readonly context: SimContext;
+  private readonly versions = new Map<string, Version>();
+  /** By run. */
+  private readonly phases = new Map<string, string>();
+  private hasNewPhase = false;
+  private fault: string | null = null;
+
+  constructor(isTraced: boolean) {
+    const { queue } = this;
+    this.trace = new Trace(() => this.now, isTraced);
+    const network = { latency: 10, loss: 0, twice: 0, cut: 0 };
+    // With `stretch`, the hub seldom polls and renews its lease.
+    const stretch = 300;
+    this.context = { queue, random: new Steady(1), trace: this.trace, checker: this.observer(), network, stretch };
+    const machine = { boot: "boot-1", self: "hub", now: () => queue.now / stretch, isGone: () => true };
+    const disk = memoryStore({ machine, copy: (value) => value });
+    this.repository = new SimRepository(ROOT, queue);
+    const { context, repository } = this;
+    this.host = new HubHost("hub", { context, disk, gone: new Set(), repository, root: ROOT });
+  }
+
+  /** Since the start, ms. */
+  get now(): number {
+    return this.queue.now - NOW;
+  }
+
+  get hub(): Engine {
+    if (this.host.hub === null) throw new Error("the hub does not run");
+    return this.host.hub;
+  }
+
+  site(id: string): { agent: SimSite; cluster: SimCluster } {
+    const found = this.sites.get(id);
+    if (found === undefined) throw new Error(`there is no site ${id}`);
+    return found;
+  }
+
+  join(id: string): void {
+    const key = KEYS.get(id) ?? ed25519FromSeed(Buffer.from(sha256Hex(Buffer.from(id)), "hex"));
+    KEYS.set(id, key);
+    const record = siteDocument({ fleet: FLEET, id, labels: { name: id }, bundles: ["pos"], reportKeys: [line(key)] });
+    this.repository.sign(record);
+    const { context, versions } = this;
+    const cluster = new SimCluster(context.random, ({ version }) =>
+      this.crashes.has(`${id} ${version}`) ? "broken" : "good",
+    );
+    // Each state between takes a report, and so time. One slow site has these states.
+    Object.assign(cluster.slowness, { apply: 0, start: 0 });
+    const agent = new SimSite(context, {
+      id,
+      key,
+      root: ROOT.root,
+      record: record as VerifiedSiteRecord,
+      versions,
+      emptyDisk,
+      clusterOf: () => cluster,
+      broker: () => this.host.broker,
+    });
+    this.sites.set(id, { agent, cluster });
+  }
+
+  /** Returns the new version: `v1`, `v2` and so on. */
+  publish(signed: Signed = {}): string {
+    const seq = this.versions.size + 1;
+    const { floor = "v1", noReturn, notFor, laterAt, requires } = signed;
+    const others = (site: string) => ({
+      matchExpressions: [{ key: "name", operator: "NotIn" as const, values: [site] }],
+    });
+    const version: Version = {
+      bundle: "pos",
+      version: `v${seq}`,
+      digest: sha256Hex(Buffer.from(`pos ${seq}`)),
+      pair: [1, seq],
+      floor: [1, Number(floor.slice(1))],
+      createdAt: formatTimestamp(this.queue.now),
+      scope: [
+        ...(laterAt === undefined ? [] : [{ sites: { name: laterAt }, after: "6m" }]),
+        { sites: notFor === undefined ? {} : others(notFor) },
+      ],
+      ...(requires && { requires: [{ bundle: "web", atLeast: "1.0.0" }] }),
+      ...(noReturn && { phases: [{ name: "migrate", noReturn }] }),
+      hasJob: noReturn === true,
+      holdForMs: 0,
+      deadlineMs: 120_000,
+      holdAtMostMs: 3_600_000,
+      badAt: 0,
+      bad: [],
+    };
+    this.versions.set(version.digest, version);
+    this.signed.set(version.version, signed);
+    this.repository.publish(version);
+    for (const { agent } of this.sites.values()) agent.stock(version);
+    return version.version;
+  }
+
+  note(deed: Deed): void {
+    this.deeds.push({ ...deed, at: this.now });
+  }
+
+  /** Throws what the hub has logged as its own fault. */
+  async pass(ms: number): Promise<void> {
+    const { queue } = this;
+    const end = queue.now + ms;
+    queue.after(ms, () => {});
+    await promisesSettled();
+    for (let events = 0, run = queue.next(end); run !== null; events += 1, run = queue.next(end)) {
+      if (events > ENDLESS) throw new Error("the fleet does not come to rest");
+      run();
+      await promisesSettled();
+      // The hub's inbox goes on in the next turn of the event loop.
+      await setImmediate();
+      if (this.hasNewPhase) this.watch();
+    }
+    if (this.deeds.at(-1)?.did !== "watch" && this.host.hub !== null && ms > 1_000) this.watch();
+    if (this.fault !== null) throw new Error(this.fault);
+  }
+
+  async facts(isAtRest: boolean): Promise<Facts> {
+    const { now, deeds, signed } = this;
+    const all = [...this.sites];
+    const clusters = new Map(all.map(([id, { cluster }]) => [id, this.held(cluster.history)]));
+    const silent = new Set(all.flatMap(([id, { agent }]) => (agent.isMute || !agent.connected ? id : [])));
+    return { now, deeds, signed, clusters, silent, isAtRest, shown: await show(this.hub.read()) };
+  }
+
+  close(): void {
+    for (const { agent } of this.sites.values()) agent.cache.close();
+  }
+
+  private held(history: readonly Applied[]): Held[] {
+    return history.map(({ version, given, record, since, at, healthyAt, nature, migrates }, index) => {
+      const until = history[index + 1]?.since ?? this.queue.now;
+      return {
+        version,
+        replicas: Number(given["REPLICAS"] ?? 0),
+        record,
+        at: since - NOW,
+        healthyAt: nature === "good" && healthyAt <= until ? healthyAt - NOW : null,
+        hasFailed: nature !== "good" && healthyAt <= until,
+        hasMigrated: migrates && at <= until,
+      };
+    });
+  }
+
+  private watch(): void {
+    this.hasNewPhase = false;
+    for (const [rollout, line] of watch(this.hub.read())) {
+      const last = this.deeds.findLast((deed) => deed.did !== "watch" || deed.rollout === rollout);
+      if (last?.did !== "watch" || last.line.split(":")[0] !== line.split(":")[0])
+        this.note({ did: "watch", rollout, line });
+    }
+  }
+
+  /** In place of the simulation's checks, which know the product's rules. */
+  private observer(): InvariantChecker {
+    const ignore = (): void => {};
+    const observer = {
+      runs: new Map(),
+      committed: (_: string, { runs = [] }: Batch) => {
+        for (const { run } of runs) {
+          this.hasNewPhase ||= this.phases.get(run.id) !== run.phase.kind;
+          this.phases.set(run.id, run.phase.kind);
+        }
+      },
+      fail: (invariant: string, words: string) => {
+        if (invariant === "noFault") this.fault ??= words;
+      },
+      hubStarted: ignore,
+      published: ignore,
+      arrives: () => ignore,
+      atSites: {
+        watchStore: (_: string, store: unknown) => store,
+        assignmentAccepted: ignore,
+        updateStarted: ignore,
+        revisionCommitted: ignore,
+        diskLost: ignore,
+      },
+    };
+    return observer as unknown as InvariantChecker;
+  }
+}
