@@ -155,6 +155,8 @@ function itemOf(
   const { running, previous } = bundleState;
   // A retry has not failed yet.
   const isMoving = bundleState.state === "applying" || bundleState.state === "verifying";
+  // Without its content, a version has no objects to count. "0 of 0" would be read as healthy.
+  const isCounted = summary.total > 0 || summary.verdict.health === "healthy";
   const jobs = describeJobs(bundleState.jobs ?? []);
   const own: BundleFlag[] = bundleState.passed === undefined ? [...flags] : [...flags, "no-return"];
   const last = failedBefore ?? bundleState.failed.findLast((entry) => !(isMoving && isSameRevision(entry, running)));
@@ -173,7 +175,7 @@ function itemOf(
     ...(waitingOn === null ? {} : { waitingOn: cutWaitingText(waitingOn) }),
     ...(jobs.length === 0 ? {} : { jobs }),
     ...(own.length === 0 ? {} : { flags: own }),
-    objects: { total: summary.total, healthy: summary.healthy, drifted },
+    ...(isCounted && { objects: { total: summary.total, healthy: summary.healthy, drifted } }),
   };
 }
 

@@ -1,5 +1,6 @@
 import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { RUNNING_NOT_ON_DISK } from "../../shared/messages/blocked.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import { isHealing, restoresSameContent } from "../apply/apply-object.ts";
@@ -15,7 +16,7 @@ import type { Fingerprinter } from "../observe/fingerprint.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { type ApplyPlan, isPruning } from "../plan/apply-plan.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
-import type { Unseal } from "../sources/trust.ts";
+import type { Trust, Unseal } from "../sources/trust.ts";
 import type { Counters } from "../status/counters.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
 import type { Decision, DecisionInput } from "../target/decide.ts";
@@ -115,10 +116,10 @@ export class BundleReconciler {
       if (state === null) return null;
       const hasSteps = evaluation !== null && evaluation.plan.steps.length > 0;
       if (hasSteps && (await this.applyPlan(state, evaluation.plan))) continue;
-      return this.reportInput(state, evaluation, decision);
+      return this.reportInput(state, evaluation, decision, context.trust);
     }
     const state = this.bundleState();
-    return state === null ? null : this.reportInput(state, this.evaluate(state, context), null);
+    return state === null ? null : this.reportInput(state, this.evaluate(state, context), null, context.trust);
   }
 
   /** Milliseconds until the next call of `reconcile` is due; null: only after a change. */
@@ -145,7 +146,11 @@ export class BundleReconciler {
     const { store, live, clock, trial } = this.deps;
     this.recoveryTimes = [];
     const content = this.resolver.content(state.running, trust);
-    if (content === null || "unfit" in content) return null;
+    if (content === null || "unfit" in content) {
+      this.healthySince = null;
+      this.observed = null;
+      return null;
+    }
     const { manifest, rendered } = content;
     this.runningCreatedAt = manifest.createdAt;
     this.maxHoldMs = maxHoldMs(manifest);
@@ -331,10 +336,18 @@ export class BundleReconciler {
     return this.healthySince === null ? 0 : this.deps.clock.monotonic() - this.healthySince;
   }
 
+  /** Why the running version could not be compared with the cluster. */
+  private missingContent({ running }: BundleState, trust: Trust): string {
+    const content = this.resolver.content(running, trust);
+    if (content === null || !("unfit" in content)) return RUNNING_NOT_ON_DISK;
+    return `the running version cannot be rendered: ${content.unfit.words}`;
+  }
+
   private reportInput(
     bundleState: BundleState,
     evaluation: Evaluation | null,
     decision: Decision | null,
+    trust: Trust,
   ): BundleReportInput {
     return {
       bundleState,
@@ -343,7 +356,7 @@ export class BundleReconciler {
       summary: evaluation?.summary ?? { total: 0, healthy: 0, verdict: CONTENT_MISSING },
       drifted: evaluation?.plan.drifted.length ?? 0,
       healthyForMs: this.healthyForMs(),
-      waitingOn: waitingReason(evaluation, decision),
+      waitingOn: evaluation === null ? this.missingContent(bundleState, trust) : waitingReason(evaluation, decision),
     };
   }
 }

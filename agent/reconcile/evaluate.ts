@@ -63,13 +63,16 @@ export function evaluate(
   const jobs = { run: state.up === true, records: state.jobs ?? [] };
   const verdicts = healthOfObjects(desired, context.live, recordedJobHealth(desired, jobs), moves ? context.now : null);
   const startedAt = (moves ? context.updateBeganAt : undefined) ?? Number.POSITIVE_INFINITY;
-  const { health, ...pods } = withPodHealth(verdicts, context.live, rendered.health, { startedAt, now: context.now });
+  const { health: observed, ...pods } = withPodHealth(verdicts, context.live, rendered.health, {
+    startedAt,
+    now: context.now,
+  });
   const result = plan({
     ...context,
     // The old agent is not pruned while it may have to take back.
     inventory: context.inventory.filter(({ object }) => !isAgentIn(object, context.trial.predecessor)),
     desired,
-    health,
+    health: observed,
     isUpdating: moves,
     isSettled: isSettled(state),
     // After a commit, the objects to prune are those of the previous version. None is abandoned.
@@ -82,6 +85,7 @@ export function evaluate(
     removesBundle: removesBundle || isFailedAgent,
   });
   const isApplied = result.notApplied === null;
+  const health = isSettled(state) ? withUnapplied(observed, result) : observed;
   const summary = summariseHealth(health);
   if (newAgent === null)
     return { ...pods, manifest, flags, plan: result, summary, health, isApplied, newAgent, hasOwnAgent, refusal: null };
@@ -97,6 +101,17 @@ export function evaluate(
     hasOwnAgent,
     refusal: context.trial.deployment === null ? NOT_UPGRADABLE : null,
   };
+}
+
+/** An object that the agent cannot put back is not that of the version, whatever its status says. */
+function withUnapplied(health: Evaluation["health"], { waiting }: ApplyPlan): Evaluation["health"] {
+  if (waiting.length === 0) return health;
+  const messages = new Map(waiting.map(({ object, message }) => [object, message]));
+  return health.map(([name, verdict]) => {
+    const message = messages.get(name);
+    if (message === undefined || verdict.health !== "healthy") return [name, verdict];
+    return [name, { health: "progressing", reason: `is not as desired: ${message.replace(`${name}: `, "")}` }];
+  });
 }
 
 const NOT_UPGRADABLE = {

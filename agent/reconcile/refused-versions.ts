@@ -10,7 +10,7 @@ const MAX_REPORTED = 16;
 
 /**
  * Refused versions that the report names: those that no source has delivered since. One that is
- * older than the committed version no longer matters, unless its digest is among the `needed` ones.
+ * older than the committed version, or meant for other sites, matters only if it is `needed`.
  */
 export function refusedVersions(
   {
@@ -31,7 +31,7 @@ export function refusedVersions(
     if (digest === null || id === TARGET_REFUSAL_ID) continue;
     const committed = runningBundles.get(bundle);
     const isOlder = pair !== null && committed != null && compareVersionOrder(pair, committed.pair) < 0;
-    if (isOlder && !needed.includes(digest)) continue;
+    if ((isOlder || code === "scope") && !needed.includes(digest)) continue;
     const isCurrent = root === trust.root?.document.number && record === trust.record?.number;
     if (missing.has(digest) && isCurrent) found.set(`${bundle} ${digest}`, { bundle, digest, code });
   }

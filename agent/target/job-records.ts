@@ -3,20 +3,16 @@ import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import type { BundleState, JobRecord, JobUpdate, Revision, VersionMarks } from "../store/store.ts";
 
 /**
- * Whether an update runs the Jobs of its version: only an upgrade does. A version that was never
- * committed may run them again. The version marks tell whether it was committed before the site
- * lost its disk.
+ * Whether an update runs the Jobs of its version: an upgrade does, and each version at a site that
+ * has committed none. The version marks tell what was committed before the site lost its disk.
  */
 export function isUpgrade(
   state: BundleState | null,
   marks: VersionMarks | null,
   { pair }: Pick<Revision, "pair">,
 ): boolean {
-  const committed = state?.committed ?? null;
-  if (committed === null && marks !== null && compareVersionOrder(pair, marks.pair) <= 0) return false;
-  if (state === null) return true;
-  const order = compareVersionOrder(pair, state.running.pair);
-  return committed === null ? order >= 0 : order > 0;
+  if (state?.committed == null) return marks === null || compareVersionOrder(pair, marks.pair) > 0;
+  return compareVersionOrder(pair, state.running.pair) > 0;
 }
 
 /**
@@ -29,7 +25,10 @@ export function jobRecordsAtStart(
 ): Required<Pick<BundleState, "up" | "jobs">> {
   const before = state?.jobs ?? [];
   if (state?.running.digest === digest && state.committed?.digest !== digest) {
-    return { up: state.up ?? up, jobs: before.filter((job) => job.digest === digest && job.result === "complete") };
+    return {
+      up: state.up === true || up,
+      jobs: before.filter((job) => job.digest === digest && job.result === "complete"),
+    };
   }
   return { up, jobs: up ? [] : before };
 }

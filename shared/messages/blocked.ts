@@ -32,7 +32,6 @@ export type BlockReason = (typeof BLOCK_REASONS)[number];
 /** The error code of a reason. Those without one pass, or have the code of their cause. */
 export const BLOCK_CODES: Partial<Record<BlockReason, RefusalCode>> = {
   expired: "assignment",
-  "no-clock": "assignment",
   record: "record",
   retired: "record",
   scope: "scope",
@@ -46,6 +45,8 @@ export const BLOCK_CODES: Partial<Record<BlockReason, RefusalCode>> = {
 };
 
 export const WAITING_MAX_LENGTH = 200;
+
+export const RUNNING_NOT_ON_DISK = "the running version is not on disk, so its objects are not checked or corrected";
 
 export const blockedVersion = z.strictObject({
   bundle: dnsLabel,

@@ -68,6 +68,15 @@ describe("a Job of a bundle", () => {
     expect([await jobs(), ran(), events().filter((event) => event.includes("Job"))]).toEqual([[], 1, []]);
   });
 
+  it("runs at a site that has committed nothing, also if a higher version failed there first", async () => {
+    const { assign, until, state, hold } = await labSite();
+    assign(2, [migration("crash"), b], FIRST);
+    await until("failed", () => state() === "failed 1.1.0");
+    assign(1, [migration("ready"), a], FIRST);
+    await until("committed", () => state() === "committed 1.0.0");
+    expect(hold()?.jobs).toMatchObject([{ version: "1.0.0", result: "complete" }]);
+  });
+
   it("runs again with the next version, and not in a rollback", async () => {
     const { assign, rests, ran } = await site();
     assign(2, [migration("ready"), b], FIRST);

@@ -16,7 +16,8 @@ describe("an update runs Jobs", () => {
     ["not for a lower version during an update", { runs: "applying v3", committed: "v1" }, "v2", false],
     ["again for a retry of a failed version", { runs: "reverted v1", committed: "v1", failed: ["v2"] }, "v2", true],
     ["again for a retry of a failed first install", { runs: "failed v1", committed: "none" }, "v1", true],
-    ["not for a lower version after a failed first install", { runs: "failed v2", committed: "none" }, "v1", false],
+    ["for a lower version after a failed first install", { runs: "failed v2", committed: "none" }, "v1", true],
+    ["for a lower version during a first install", { runs: "verifying v2", committed: "none" }, "v1", true],
   ])("%s", (_title, site, to, expected) => {
     const state = site === null ? null : holdOf(site);
     expect(isUpgrade(state, site === null ? null : marksOf(site), version(to))).toBe(expected);

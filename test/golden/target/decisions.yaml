@@ -93,12 +93,12 @@
   assigned: v2
   clock: unknown
   site: { runs: committed v1 }
-  does: "stay, no-clock: refused, assignment"
+  does: "stay, no-clock"
 - case: no clock, and the assignment names an earlier start
   assigned: v2 other boot
   clock: unknown
   site: { runs: committed v1 }
-  does: "stay, no-clock: refused, assignment"
+  does: "stay, no-clock"
 - case: no clock, and the assignment names this start
   assigned: v2 this boot
   clock: unknown
@@ -778,7 +778,7 @@
   assigned: v3 other boot
   clock: unknown
   site: { runs: committed v2 }
-  does: "stay, no-clock: refused, assignment"
+  does: "stay, no-clock"
 - case: several versions behind
   assigned: v5!
   site: { runs: committed v1 }
