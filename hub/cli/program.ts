@@ -5,6 +5,7 @@ import { looksLikeAddress } from "../../shared/http/source-address.ts";
 import { plainJson, plainText } from "../../shared/plain-text.ts";
 import { noJournal } from "../../shared/ports.ts";
 import { VERSION } from "../../shared/version.ts";
+import { MissingRights } from "./build/checks/missing-rights.ts";
 import { agentCommand } from "./commands/agent.ts";
 import { auditCommand } from "./commands/audit.ts";
 import { bundleCommand } from "./commands/bundle.ts";
@@ -25,6 +26,7 @@ import type { CliContext, CliEnvironment } from "./context.ts";
 import { EXAMPLES } from "./examples.ts";
 import { Progress } from "./output/progress.ts";
 import { formatDetails, formatTable } from "./output/table.ts";
+import { rightsSteps } from "./release/rights-steps.ts";
 
 const COMMANDS = [
   initCommand,
@@ -88,7 +90,10 @@ export async function runSkerry(args: readonly string[], environment: CliEnviron
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
     const errors = allErrorsIn(error);
-    for (const each of errors) environment.printError(plainText(formatError(each)));
+    for (const each of errors) {
+      const steps = each instanceof MissingRights ? rightsSteps(each, context.env).map((line) => `  ${line}`) : [];
+      for (const line of [formatError(each), ...steps]) environment.printError(plainText(line));
+    }
     return errors.every((each) => each instanceof AppError && each.code === "usage") ? 2 : 1;
   }
 }

@@ -19,6 +19,7 @@ import { refuseSubmodule, withFilesOutsideGit } from "./checks/files-outside-git
 import { healthCheckErrors, withPortNumbers } from "./checks/health-checks.ts";
 import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
 import { dataWarnings, storageVersionWarnings } from "./checks/lasting-effects.ts";
+import { MissingRights } from "./checks/missing-rights.ts";
 import { checkMarksOfOtherTools } from "./checks/other-tools.ts";
 import { checkPhases } from "./checks/phases.ts";
 import { checkPlainSecrets, mayBePublic } from "./checks/plain-secrets.ts";
@@ -157,6 +158,7 @@ export async function tryBuild(
   const unsigned = { manifest: policy, delegation, files };
   const rendered = await errors.attempt(() => checkRenderedObjects(unsigned, validator, source.where), NOT_RENDERED);
   errors.add(rendered.faults);
+  if (rendered.needed !== null) errors.add([new MissingRights(rendered.needed, root, folder.path)]);
   warnings.push(...rendered.warnings);
   const history = await readHistory(source.name);
   warnings.push(...(await storageVersionWarnings(repository, history.versions[0], files)));
@@ -182,7 +184,7 @@ export async function tryBuild(
 }
 
 /** Results that stand in for a part with errors, so that the other parts can still be checked. */
-const NOT_RENDERED = { images: [], faults: [], warnings: [] };
+const NOT_RENDERED = { images: [], faults: [], warnings: [], needed: null };
 const NO_LOCK = { file: "lock.yaml", images: {}, where: () => "lock.yaml" };
 const NO_POSITION: ReturnType<typeof positionInHistory> = { epoch: 1, seq: 1, floor: [1, 1], prev: null };
 

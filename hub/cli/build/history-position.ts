@@ -64,6 +64,6 @@ export function requireDelegation(root: RootDocument, name: string, where: strin
   if (delegation !== undefined) return delegation;
   throw new AppError("undelegated", `the root has no delegation for a bundle named ${name}`, {
     where,
-    fix: "add a delegation to the root, or use a name that one covers",
+    fix: "the first `skerry release` of a bundle adds one, and checks the bundle with --dry-run; or use a name that one covers",
   });
 }

@@ -25,6 +25,7 @@ interface ReleaseOptions extends WorkplaceOptions, WatchOptions {
   all?: true;
   image?: string[];
   version?: string;
+  delegate?: true;
   to?: string;
 }
 
@@ -51,20 +52,26 @@ export function releaseCommand(context: CliContext): Command {
   const command = new Command("release")
     .description("commit, build, sign, publish and roll out bundles/<name>; does nothing if nothing is new")
     .argument("[name]", "folder in bundles/")
-    .addOption(new Option("--all", "all bundles that have a rollout file").conflicts(["image", "version"]))
+    .addOption(new Option("--all", "all bundles that have a rollout file").conflicts(["image", "version", "delegate"]))
     .option("--image <name:tag>", "use this tag of an image; repeat it for several images", collect)
     .option("--version <version>", "version of the release (default: its last number is raised)")
+    .option(
+      "--delegate",
+      "first sign a root that allows the bundle all namespaces, kinds and Pod settings that it needs",
+    )
+    .option("--second-key <file>", "also sign with this key; --delegate adds it to the root, and accepts a .pub file")
     .option("--to <folder>", "also publish the version to this mirror folder; its images go there, not to the hub");
   return withWatchOptions(withWorkplaceOptions(command)).action(
     async (name: string | undefined, options: ReleaseOptions) => {
-      const { image: images = [], version } = options;
+      const { image: images = [], version, delegate, secondKey } = options;
       checkArguments(name, options);
       const place = await openWorkplace(context, options);
       const errors = new ErrorList();
       const plans: ReleasePlan[] = [];
       // One broken bundle must not hold back the others.
       for (const folder of name === undefined ? await releasedFolders(place, errors) : [name]) {
-        const plan = await errors.attempt(() => release(place, { folder, images, version }, options), null);
+        const request = { folder, images, version, delegate, secondKey };
+        const plan = await errors.attempt(() => release(place, request, options), null);
         if (plan !== null) plans.push(plan);
       }
       const faults = errors.sorted();

@@ -1,6 +1,6 @@
-/** The next root for a bundle that needs a delegation, or one more namespace in it. */
+/** The next root for a bundle that needs a delegation, or more rights in it. */
 import { join } from "node:path";
-import { isSeq } from "yaml";
+import { isMap, isSeq } from "yaml";
 import { canonicalJson, equalJson } from "../../../shared/documents/canonical-json.ts";
 import {
   AGENT_NAMESPACE,
@@ -17,15 +17,21 @@ import { parseRoot } from "../../../shared/verify/root.ts";
 import type { ObjectFile } from "../build/content/manifests.ts";
 import type { CliContext } from "../context.ts";
 import { rightsNotes } from "../sign/new-rights.ts";
-import type { RootChain } from "../sign/root-chain.ts";
+import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { readSignedDocument, readTextOrEmpty, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
 import { editYaml } from "./edit-yaml.ts";
 import { missingSigners, waitsForSigner } from "./own-keys.ts";
+import { keyPath } from "./second-key.ts";
 import type { Workplace } from "./workplace.ts";
 
 /** The key that `skerry init` makes for bundles. */
 const RELEASE_KEY = "release";
 export const ROOT_PATHS = ["root", "root.yaml"];
+
+/** The files that a next root with this delegation changes. */
+export function rootPaths(delegation: Delegation | undefined): string[] {
+  return [...ROOT_PATHS, ...(delegation?.keys.map(keyPath) ?? [])];
+}
 
 export function namespacesOf(files: readonly ObjectFile[]): string[] {
   const names = files.map(({ object }) =>
@@ -85,24 +91,35 @@ export function withDelegation(root: RootDocument, delegation: Delegation, now: 
 
 export async function printNextRoot(
   { context, checkout }: Workplace,
-  { chain }: RootChain,
+  { chain, newest }: RootChain,
   next: RootDocument,
-  { pattern, keys, threshold, namespaces, kinds }: Delegation,
+  { pattern, keys, threshold, namespaces, kinds, podSecurity }: Delegation,
 ): Promise<void> {
-  const rights = `namespaces ${namespaces.join(", ") || "none"}; kinds ${kinds.join(", ")}`;
+  const level = podSecurity === undefined ? "" : `; Pod Security ${podSecurity}`;
+  const rights = `namespaces ${namespaces.join(", ") || "none"}; kinds ${kinds.join(", ")}${level}`;
   context.print(`sign root ${next.number}: ${pattern} is signed by ${threshold} of ${keys.join(", ")}; ${rights}`);
+  context.print(newKeys(newest.document, next).map(([name, line]) => `  new key ${name}: ${line}`));
+  if (threshold > (delegationFor(newest.document, pattern)?.threshold ?? threshold)) {
+    const note = `sites keep the version of ${pattern} that they run, but accept no other with fewer than ${threshold} signatures`;
+    context.printNotes("warning", [note]);
+  }
   context.print((await rightsNotes(checkout.repository.folder, chain, next)).map((note) => `  ${note}`));
+}
+
+function newKeys(current: RootDocument, next: RootDocument): [name: string, line: string][] {
+  return Object.entries(next.keys).filter(([name]) => !Object.hasOwn(current.keys, name));
 }
 
 /**
  * Writes, signs and commits the next root. Throws `threshold` after a push if others must sign it,
- * too: they run `command`.
+ * too: they run `command`. `secondKey`: the name of a key that the delegation gains.
  */
 export async function signNextRoot(
   { context, checkout, keys }: Workplace,
   root: RootDocument,
   delegation: Delegation,
   command: string,
+  secondKey?: string,
 ): Promise<void> {
   const { folder } = checkout.repository;
   const path = `root/${root.number}.json`;
@@ -116,31 +133,46 @@ export async function signNextRoot(
       fix: "sign it first with `skerry root sign`, or delete it",
     });
   }
-  await updateRootDraft(join(folder, "root.yaml"), delegation, context);
+  const current = (await readRootChain(folder)).newest.document;
+  // The next signer of the root names this file in the command.
+  if (secondKey !== undefined && (await readTextOrEmpty(join(folder, keyPath(secondKey)))) === "") {
+    await writeJournaled(join(folder, keyPath(secondKey)), `${root.keys[secondKey]} ${secondKey}\n`, context.journal);
+  }
+  const before = current.bundles.find(({ pattern }) => pattern === delegation.pattern);
+  const keyNames = newKeys(current, root).map(([name]) => name);
+  await updateRootDraft(join(folder, "root.yaml"), { delegation, before, keyNames }, context);
   if (pending === null) await writeUnsigned(file, content, context.journal);
   const rule = { root, role: root.roles.root, namespace: ROOT_NAMESPACE };
   const missing = missingSigners(await keys.sign(file, rule), rule);
-  await checkout.commit(ROOT_PATHS, `Delegate ${delegation.pattern} in root ${root.number}`);
+  await checkout.commit(rootPaths(delegation), `Delegate ${delegation.pattern} in root ${root.number}`);
   if (missing === null) return;
   await checkout.push();
   throw waitsForSigner(`root ${root.number}`, missing, checkout.continuation(command));
 }
 
-/** Otherwise the next `skerry root rotate` would drop the delegation. */
-async function updateRootDraft(file: string, delegation: Delegation, context: CliContext): Promise<void> {
+/** Otherwise the next `skerry root rotate` would drop the delegation. Other edits of it stay. */
+async function updateRootDraft(
+  file: string,
+  { delegation, before, keyNames }: { delegation: Delegation; before: Delegation | undefined; keyNames: string[] },
+  context: CliContext,
+): Promise<void> {
   const text = await readTextOrEmpty(file);
   if (text === "") {
     return context.printNotes("warning", ["there is no root.yaml here: add the delegation to your draft of the root"]);
   }
   const changed = editYaml(text, (document) => {
+    for (const name of keyNames) if (isMap(document.get("keys"))) document.setIn(["keys", name], keyPath(name));
     const list = document.get("bundles", true);
     if (!isSeq(list)) return;
     const present = (list.toJS(document) as Partial<Delegation>[]).findIndex(
       (each) => each.pattern === delegation.pattern,
     );
     if (list.items.length === 0) list.flow = false;
-    if (present === -1) list.add(document.createNode(delegation, { flow: true }));
-    else list.setIn([present, "namespaces"], document.createNode(delegation.namespaces, { flow: true }));
+    if (present === -1) return list.add(document.createNode(delegation, { flow: true }));
+    for (const [key, value] of Object.entries(delegation)) {
+      const isSame = equalJson(value, before?.[key as keyof Delegation] ?? null);
+      if (!isSame) list.setIn([present, key], document.createNode(value, { flow: true }));
+    }
   });
   await writeJournaled(file, changed, context.journal);
 }

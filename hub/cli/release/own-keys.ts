@@ -21,19 +21,26 @@ export interface SigningRule {
 export class OwnKeys {
   readonly #context: CliContext;
   readonly #named: readonly string[];
+  readonly #second: readonly string[];
 
-  /** `named`: the files of `--key`. Without any, the keys of `skerry init` are used. */
-  constructor(context: CliContext, named: readonly string[] = []) {
+  /**
+   * `named`: the files of `--key`. Without any, the keys of `skerry init` are used. `second` signs
+   * in addition, unless it is a public key: that belongs to another person.
+   */
+  constructor(context: CliContext, named: readonly string[] = [], second?: string) {
     this.#context = context;
     this.#named = named.map(context.path);
+    this.#second = second === undefined || second.endsWith(".pub") ? [] : [context.path(second)];
   }
 
   async filesFor({ root, role }: Omit<SigningRule, "namespace">): Promise<string[]> {
     const keys = roleKeys(root, role);
-    if (this.#named.length === 0) return localKeys(this.#context.env, root.fleet, keys);
+    const local = this.#named.length === 0 ? await localKeys(this.#context.env, root.fleet, keys) : [];
+    const named = [...this.#named, ...this.#second];
     const allowed = new Set(Object.values(keys).map((line) => parsePublicKey(line).spki));
-    const known = await Promise.all(this.#named.map(publicKeyOf));
-    return this.#named.filter((_, index) => known[index] == null || allowed.has(known[index].spki));
+    const known = await Promise.all(named.map(publicKeyOf));
+    const fitting = named.filter((_, index) => known[index] == null || allowed.has(known[index].spki));
+    return [...new Set([...local, ...fitting])];
   }
 
   /** Throws `usage` if the user has no key of the role. `what` needs the signature. */
@@ -56,7 +63,7 @@ export class OwnKeys {
 }
 
 /** Null for a key with a passphrase and without a `.pub` file: it is checked when it signs. */
-async function publicKeyOf(file: string): Promise<PublicKey | null> {
+export async function publicKeyOf(file: string): Promise<PublicKey | null> {
   const text = await readText(file);
   if (!text.startsWith("-----BEGIN ")) return parsePublicKeyFile(text);
   try {

@@ -5,6 +5,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
+import { MissingRights } from "../build/checks/missing-rights.ts";
 import { combineErrors } from "../build/error-list.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory } from "../git/bundle-history.ts";
@@ -18,6 +19,7 @@ import { editYaml, withVersion } from "./edit-yaml.ts";
 import { delegationToAdd, namespacesOf, withDelegation } from "./extend-root.ts";
 import { firstBundleYaml } from "./first-files.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
+import { readSecondKey, withSecondKey } from "./second-key.ts";
 import { updateImages } from "./update-images.ts";
 
 export interface ReleaseRequest {
@@ -27,6 +29,10 @@ export interface ReleaseRequest {
   version?: string | undefined;
   /** Release a version that removes the bundle from its sites. */
   remove?: boolean;
+  /** Widen the delegation to what the objects need. */
+  delegate?: boolean | undefined;
+  /** The file of a key, for a delegation that needs two. */
+  secondKey?: string | undefined;
 }
 
 export interface ReleasePlan {
@@ -42,6 +48,9 @@ export interface ReleasePlan {
   /** The root that the version needs, and the delegation that is new in it. */
   root: RootDocument;
   newDelegation: Delegation | null;
+  delegates: boolean;
+  /** The name of the key that `--second-key` adds to the delegation. */
+  secondKey: string | undefined;
   rollouts: RolloutOfBundle[];
   /** Those of `rollouts` that must get the version. */
   outdated: RolloutOfBundle[];
@@ -51,11 +60,12 @@ export interface ReleasePlan {
 
 /** Builds and checks everything that a release needs, and changes no file. */
 export async function planRelease(
-  { env, now, printNotes }: CliContext,
+  context: CliContext,
   checkout: Checkout,
   roots: RootChain,
   request: ReleaseRequest,
 ): Promise<ReleasePlan> {
+  const { env, printNotes } = context;
   const { repository } = checkout;
   const opened = await openBundle(repository, request.folder);
   const file = `${opened.path}/bundle.yaml`;
@@ -66,10 +76,16 @@ export async function planRelease(
   const source = readBundleSource(text, file);
   const { name } = source;
   const rollouts = await rolloutsToRelease(checkout, source);
-  const newDelegation = await firstDelegation(draft, name, roots.newest.document);
-  const root = newDelegation ? withDelegation(roots.newest.document, newDelegation, now) : roots.newest.document;
   const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
-  const { built, faults, warnings } = await tryBuild(repository, draft, root, history);
+  const current = roots.newest.document;
+  const buildUnder = async (base: RootDocument, newDelegation: Delegation | null) => {
+    const root = newDelegation === null ? base : withDelegation(base, newDelegation, context.now);
+    return { root, newDelegation, ...(await tryBuild(repository, draft, root, history)) };
+  };
+  const first = await buildUnder(current, await firstDelegation(draft, name, current));
+  const wider = request.delegate ? await widerRights(context, first.faults, current, repository, request) : null;
+  const { root, newDelegation, built, faults, warnings } =
+    wider === null ? first : await buildUnder(wider.root, wider.delegation);
   if (built === null) {
     printNotes("warning", warnings);
     throw combineErrors(faults);
@@ -106,6 +122,8 @@ export async function planRelease(
     before: contents.find(({ manifest }) => manifest.version !== version) ?? null,
     root,
     newDelegation,
+    delegates: request.delegate === true,
+    secondKey: wider?.secondKey,
     rollouts,
     outdated: behind.filter((rollout) => !wentBack.includes(rollout)),
     wentBack,
@@ -143,14 +161,29 @@ async function asRemoval(draft: Draft): Promise<Draft> {
   return withFile(await withFile(draft, file, text), `${draft.path}/lock.yaml`, null);
 }
 
-/** Only a new bundle gets namespaces by a release. Later ones need `skerry bundle add`. */
+/** Without `--delegate`, only a new bundle gets namespaces, and none of Kubernetes itself. */
 async function firstDelegation(draft: Draft, name: string, root: RootDocument): Promise<Delegation | null> {
   if (delegationFor(root, name) !== undefined) return null;
   const namespaces = namespacesOf((await readBundle(draft)).files);
-  const system = namespaces.find((namespace) => namespace.startsWith("kube-"));
-  if (system === undefined) return delegationToAdd(root, name, namespaces);
-  throw new AppError("privilege", `a release does not give a bundle the namespace ${system}`, {
-    where: draft.path,
-    fix: `if the bundle needs it, run \`skerry bundle add ${name}\``,
-  });
+  return delegationToAdd(
+    root,
+    name,
+    namespaces.filter((namespace) => !namespace.startsWith("kube-")),
+  );
+}
+
+/** What `--delegate` grants. Null if no right is missing, or if a second key is. */
+async function widerRights(
+  { path }: CliContext,
+  faults: readonly AppError[],
+  root: RootDocument,
+  { folder }: Repository,
+  { secondKey }: ReleaseRequest,
+): Promise<{ root: RootDocument; delegation: Delegation; secondKey?: string } | null> {
+  const missing = faults.find((fault) => fault instanceof MissingRights);
+  if (missing === undefined) return null;
+  const { needed, lacksKey } = missing;
+  if (secondKey === undefined || needed.threshold < 2) return lacksKey ? null : { root, delegation: needed };
+  const key = await readSecondKey(path(secondKey), root, folder);
+  return { ...withSecondKey(root, needed, key), secondKey: key.name };
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../../shared/documents/rollout-authorization.ts";
-import type { RootDocument } from "../../../shared/documents/root.ts";
+import { delegationFor, type RootDocument } from "../../../shared/documents/root.ts";
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
@@ -26,12 +26,13 @@ import { readSiteRecord } from "../sign/write-site-records.ts";
 import type { Checkout } from "./checkout.ts";
 import { saveDraft } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
-import { printNextRoot, ROOT_PATHS, signNextRoot } from "./extend-root.ts";
+import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
 import { firstRolloutYaml } from "./first-files.ts";
 import { type MissingSigners, missingSigners, type SigningRule, signersOf, waitsForSigner } from "./own-keys.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import { printCommit } from "./print-commit.ts";
 import type { RolloutOfBundle } from "./rollout-files.ts";
+import { keyPath } from "./second-key.ts";
 import type { Workplace } from "./workplace.ts";
 
 /**
@@ -70,9 +71,9 @@ export async function release(place: Workplace, request: ReleaseRequest, mirror:
   const author = await authorOfChange(checkout, plan);
   await saveDraft(draft, context.journal);
   await checkout.commit([draft.path], `${request.remove ? "Remove" : "Release"} ${name} ${version}`, author);
-  if (newDelegation !== null) await signNextRoot(place, root, newDelegation, command);
-  // An interrupted first release may have left its root.
-  else if (plan.before === null) await checkout.commit(ROOT_PATHS, `Delegate ${name} in root ${root.number}`);
+  if (newDelegation !== null) await signNextRoot(place, root, newDelegation, withRights(command, plan), plan.secondKey);
+  // An interrupted release may have left its root.
+  else await checkout.commit(rootFilesOf(plan), `Delegate ${name} in root ${root.number}`);
   if (!plan.isPublished) await publishVersion(place, plan, command, mirror);
   const unsigned = await writeRollouts(place, plan, toSign, sites);
   const files = (await listFolder(join(draft.folder, "rollouts"))).map((file) => `rollouts/${file}`);
@@ -82,6 +83,17 @@ export async function release(place: Workplace, request: ReleaseRequest, mirror:
   if (unsigned !== null) throw waitsForSigner(unsigned.file, unsigned.missing, checkout.continuation(command));
   if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${version}`);
   return plan;
+}
+
+/** Only a release that can sign a root commits the files of one. */
+function rootFilesOf({ root, name, newDelegation, before, delegates }: ReleasePlan): string[] {
+  return newDelegation !== null || before === null || delegates ? rootPaths(delegationFor(root, name)) : [];
+}
+
+/** The command by which the next signer comes to the same root. */
+function withRights(command: string, { delegates, secondKey }: ReleasePlan): string {
+  if (!delegates) return command;
+  return `${command} --delegate${secondKey === undefined ? "" : ` --second-key ${keyPath(secondKey)}`}`;
 }
 
 async function printPlan({ context }: Workplace, plan: ReleasePlan): Promise<void> {
@@ -100,8 +112,7 @@ async function printPlan({ context }: Workplace, plan: ReleasePlan): Promise<voi
 async function printRollouts(place: Workplace, plan: ReleasePlan, toSign: readonly RolloutOfBundle[], sites: number) {
   const { context } = place;
   const { version, draft } = plan;
-  const roots = plan.newDelegation !== null || plan.before === null ? ROOT_PATHS : [];
-  await printCommit(place, [draft.path, ...roots, ...toSign.map(({ file }) => file)], draft.edits.keys());
+  await printCommit(place, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits.keys());
   for (const { file, deployed } of plan.outdated)
     context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
   for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {

@@ -13,10 +13,11 @@ export interface Workplace {
 
 export interface WorkplaceOptions extends CheckoutOptions {
   key?: string[];
+  secondKey?: string;
 }
 
 export async function openWorkplace(context: CliContext, options: WorkplaceOptions): Promise<Workplace> {
-  const keys = new OwnKeys(context, options.key);
+  const keys = new OwnKeys(context, options.key, options.secondKey);
   const dryRun = options.dryRun === true;
   const checkout = await openCheckout(context, options);
   await requirePinnedRoot(checkout.repository.folder, dryRun);

@@ -10,19 +10,50 @@ import { otherImages, pinnableImages } from "../images/custom-images.ts";
 import { schemaCheck } from "../schema/object-check.ts";
 import type { Validator } from "../schema/validator.ts";
 import { checkedServiceErrors } from "./health-checks.ts";
+import { type NeededRights, neededRights } from "./needed-rights.ts";
 import { pullPolicyWarnings } from "./pull-policy.ts";
 
-/** Renders the bundle, and checks the objects as the sites and Kubernetes do. */
+type Draft = BundleDraft & { manifest: Pick<BundleManifest, "health">; files: readonly ObjectFile[] };
+
+interface Checked {
+  images: BundleManifest["images"];
+  faults: AppError[];
+  warnings: string[];
+}
+
+/**
+ * Renders the bundle, and checks the objects as the sites and Kubernetes do. Refusals that a wider
+ * delegation would end are not among the errors: `needed` stands for them.
+ */
 export function checkRenderedObjects(
-  bundle: BundleDraft & { manifest: Pick<BundleManifest, "health">; files: readonly ObjectFile[] },
+  bundle: Draft,
   validator: Validator,
   where: (pointer: string) => string,
-): { images: BundleManifest["images"]; faults: AppError[]; warnings: string[] } {
+): Checked & { needed: NeededRights | null } {
+  const objects: RenderedFile[] = [];
+  const checked = checkUnderDelegation(bundle, validator, where, objects);
+  const isRefused = checked.faults.some(({ code }) => code === "privilege");
+  const needed = isRefused ? neededRights(bundle.manifest.name, bundle.delegation, objects) : null;
+  if (needed === null) return { ...checked, needed };
+  const { delegation } = needed;
+  const atSource = (error: AppError) => atSourceLine(error, bundle.files, where);
+  const reasons = new Map([...needed.reasons].map(([right, refusals]) => [right, refusals.map(atSource)]));
+  return { ...checkUnderDelegation({ ...bundle, delegation }, validator, where), needed: { delegation, reasons } };
+}
+
+/** `objects` collects each form of each object. */
+function checkUnderDelegation(
+  bundle: Draft,
+  validator: Validator,
+  where: (pointer: string) => string,
+  objects: RenderedFile[] = [],
+): Checked {
   const atSource = (error: AppError) => atSourceLine(error, bundle.files, where);
   try {
     const { check, warnings } = schemaCheck(validator, bundle.delegation);
     const others: string[] = [];
     const { images, refusals } = renderForBuild(bundle, (rendered, sampled) => {
+      objects.push(rendered);
       others.push(...otherImages(rendered.object).map(({ image }) => image));
       warnings.push(...pullPolicyWarnings(rendered), ...unpinnedImageWarnings(rendered));
       return [...check(rendered, sampled), ...checkedServiceErrors(bundle.manifest.health, rendered.object)];

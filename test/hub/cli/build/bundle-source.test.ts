@@ -97,7 +97,7 @@ describe("keys of bundle.yaml", () => {
       "p.yaml":
         "apiVersion: apps/v1\nkind: Deployment\nmetadata: { name: till, namespace: shop }\nspec: { template: { spec: { hostNetwork: true } } }\n",
     });
-    expect(err).toEqual([expect.stringMatching(/^privilege: .*forbids hostNetwork/)]);
+    expect(err.join()).toMatch(/^privilege: .*forbids hostNetwork/);
   });
 });
 

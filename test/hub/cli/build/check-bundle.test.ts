@@ -48,27 +48,31 @@ test("prints all errors of a bundle, sorted by file and line", async () => {
     `${BUNDLE_YAML}variables: { PORT: { type: integer }, SITE: { label: site } }\n`,
   );
   const before = fleet.git("status", "--porcelain", "--ignored");
-  const { code, out, err } = await fleet.skerry("bundle", "check", "bundles/pos");
+  const { code, out, err: all } = await fleet.skerry("bundle", "check", "bundles/pos");
   expect([code, out]).toEqual([1, []]);
+  expect(all.slice(0, 4)).toEqual([
+    "privilege: the root does not allow all that pos needs (bundles/pos)",
+    expect.stringMatching(/namespace bank .*pump.yaml:1 /),
+    expect.stringMatching(/forbids hostNetwork .*pump.yaml:10 /),
+    expect.stringMatching(/forbids hostPID .*pump.yaml:11 /),
+  ]);
+  const err = all.slice(1).filter((line) => !line.startsWith(" "));
   expect(locations(err.slice(0, -1))).toEqual([
-    "manifests/pump.yaml:1 privilege",
     "manifests/pump.yaml:5 schema /spec/replica",
-    "manifests/pump.yaml:10 privilege /spec/template/spec/hostNetwork",
-    "manifests/pump.yaml:11 privilege /spec/template/spec/hostPID",
     "manifests/pump.yaml:14 image /spec/template/spec/containers/0/image",
     "manifests/pump.yaml:15 schema /spec/template/spec/containers/0/prot",
     "manifests/pump.yaml:17 unsupported",
     "manifests/pump.yaml:24 variable /metadata/name",
   ]);
   expect(err.at(-1)).toMatch(/^malformed: not YAML: .*\(bundles\/pos\/manifests\/torn\.yaml:2\)$/);
-  expect(err[5]).toBe(
+  expect(err[2]).toBe(
     "schema: unknown field `prot` (bundles/pos/manifests/pump.yaml:15 apps/v1 Deployment bank/pump " +
       "/spec/template/spec/containers/0/prot); did you mean `ports`?",
   );
   expect(fleet.git("status", "--porcelain", "--ignored")).toBe(before);
   // A build prints the same errors.
   fleet.commit("broken");
-  expect(await fleet.skerry("bundle", "build", "bundles/pos")).toEqual({ code, out, err });
+  expect(await fleet.skerry("bundle", "build", "bundles/pos")).toEqual({ code, out, err: all });
 });
 
 test("a missing folder is refused", async () => {

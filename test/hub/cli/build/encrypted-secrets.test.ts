@@ -50,7 +50,7 @@ describe("a bundle with a Secret that sops encrypted", () => {
     const check = `checks: [{ cel: "object.kind != 'Secret' || object.data.password.startsWith('sealed:')", message: sealed }]\n`;
     expect(await build(SEALED, check)).toMatchObject({ code: 0 });
     const { code, err } = await build(SEALED.replace("namespace: shop", "namespace: kube-system"));
-    expect([code, err[0]]).toEqual([1, expect.stringMatching(/privilege: .*kube-system.*db\.sops\.yaml/)]);
+    expect([code, err.join()]).toEqual([1, expect.stringMatching(/privilege: .*kube-system.*db\.sops\.yaml/)]);
   });
 
   it.each<[string, string, string, RegExp]>([

@@ -175,9 +175,9 @@ test("a release that is refused changes nothing", async () => {
   expect(await refusal("pso")).toContain("there is no folder bundles/pso");
   expect(await refusal("pos", "--branch", "trust")).toContain("cannot be a branch for review");
   await fleet.write(TILL, TILL_YAML.replaceAll("namespace: shop", "namespace: other"));
-  expect(await refusal("pos", ...ADA)).toContain("does not allow namespace other");
+  expect(await refusal("pos", ...ADA)).toContain("skerry release pos --delegate");
   await fleet.write("bundles/dns/dns.yaml", SIGNAGE_YAML.replace("signage", "kube-system"));
-  expect(await refusal("dns", ...ADA)).toContain("does not give a bundle the namespace kube-system");
+  expect(await refusal("dns", ...ADA)).toContain("skerry release dns --delegate");
   await fleet.write("bundles/dns/dns.yaml", SIGNAGE_YAML);
   expect((await fleet.skerry("bundle", "remove", "dns", ...ADA)).err[0]).toContain("no version of dns is published");
   expect([fleet.refs(), fleet.git("status", "--short")]).toEqual([refs, ` M ${TILL}\n?? bundles/dns/\n`]);
