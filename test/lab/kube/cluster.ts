@@ -37,6 +37,8 @@ export interface LabOptions {
    * Default: refuses it, because the product must work on the others.
    */
   hasWatchList?: boolean;
+  /** Stores Nodes and ResourceQuotas as they are sent. An agent needs both to keep images. */
+  hasNodes?: boolean;
   /** The number of changes that a watch can resume. Default 10000. */
   history?: number;
   now?: () => Date;
@@ -68,6 +70,10 @@ export async function startLabCluster(options: LabOptions = {}): Promise<LabClus
   const now = options.now ?? (() => new Date());
   const store = new Store(options.history ?? 10_000);
   const catalog = new Catalog();
+  if (options.hasNodes === true) {
+    defineCoreKind(catalog, "Node", "Cluster");
+    defineCoreKind(catalog, "ResourceQuota", "Namespaced");
+  }
   const resources = new Resources(store, catalog, now);
   const watches = new Watches(store, {
     bookmarkMs: options.bookmarkMs ?? 60_000,
@@ -135,4 +141,15 @@ export async function startLabCluster(options: LabOptions = {}): Promise<LabClus
       await closed;
     },
   };
+}
+
+function defineCoreKind(catalog: Catalog, kind: string, scope: "Cluster" | "Namespaced"): void {
+  const plural = `${kind.toLowerCase()}s`;
+  const schema = { openAPIV3Schema: { "x-kubernetes-preserve-unknown-fields": true } };
+  catalog.define({
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: plural },
+    spec: { group: "", scope, names: { kind, plural }, versions: [{ name: "v1", served: true, schema }] },
+  });
 }

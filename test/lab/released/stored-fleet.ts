@@ -2,7 +2,7 @@ import { execFile, execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { freePort } from "../../support/free-port.ts";
 import { ask, type Cluster } from "../demo/cluster.ts";
 import { labClusters } from "../demo/clusters.ts";
@@ -11,7 +11,11 @@ import type { Undo } from "../demo/undo.ts";
 import { startGitServer } from "../git/server.ts";
 
 /** Shortly after each fleet was copied. Nothing has expired then but the lease of its hub. */
-export const OPENED_AT = { "0.1.0": "2026-12-18T03:02:47Z", "0.2.0": "2026-12-25T12:48:10Z" } as const;
+export const OPENED_AT = {
+  "0.1.0": "2026-12-18T03:02:47Z",
+  "0.2.0": "2026-12-25T12:48:10Z",
+  "0.3.0": "2026-12-26T04:16:00Z",
+} as const;
 export type Release = keyof typeof OPENED_AT;
 
 const TREE = join(import.meta.dirname, "../../..");
@@ -28,7 +32,7 @@ export interface StoredFleet {
   token: string;
   read(file: string): string;
   edit(file: string, change: (text: string) => string): void;
-  /** Gives a site a cluster that has only the backup of its keys, where the archive has one. */
+  /** Gives a site a cluster with the objects that the archive has of it. */
   addCluster(site: string): Promise<Cluster>;
   /** Runs `git` or a program in the operator's checkout. Spaces separate the arguments. */
   run(command: string): Promise<{ code: number; out: string; err: string }>;
@@ -68,10 +72,14 @@ export async function openStoredFleet(
     GIT_COMMITTER_DATE: OPENED_AT[release],
     SKERRY_HUB: hubUrl,
     SKERRY_TOKEN_FILE: join(dir, "token"),
+    XDG_CONFIG_HOME: join(dir, "config"),
   };
   const start = (program: string, name: string): Program => {
     const args = [join(programs, `${program}.js`), "run", "--config", join(dir, `${name}.yaml`)];
-    const started = startProgram(name, PAST_CLOCK, args, join(dir, `${name}.log`), { ...env, SKERRY_NODE: name });
+    // Only an agent in a Pod writes this file.
+    const pod = existsSync(join(dir, name, "acting")) && { SKERRY_DEPLOYMENT: "skerry-agent" };
+    const log = join(dir, `${name}.log`);
+    const started = startProgram(name, PAST_CLOCK, args, log, { ...env, ...pod, SKERRY_NODE: name });
     undo.add(() => started.kill());
     return started;
   };
@@ -82,11 +90,14 @@ export async function openStoredFleet(
     read,
     edit,
     addCluster: async (site) => {
-      const [cluster] = (await labClusters(1, undo, { hasWatchList: release === "0.1.0" })) as [Cluster];
+      const [cluster] = (await labClusters(1, undo, { hasWatchList: release === "0.1.0", hasNodes: true })) as [
+        Cluster,
+      ];
       const kube = `kube: { server: "${cluster.server}", tokenFile: ${cluster.agentTokenFile} }`;
       edit(`${site}.yaml`, (text) => text.replace(/kube: .*/, kube));
-      const backup = `${site}.secret.json`;
+      const [backup, objects] = [`${site}.secret.json`, `${site}.cluster.json`];
       if (existsSync(join(dir, backup))) await restoreSecret(cluster, JSON.parse(read(backup)) as KubeObject);
+      if (existsSync(join(dir, objects))) await restoreObjects(cluster, JSON.parse(read(objects)) as ObjectsByPath);
       return cluster;
     },
     run: (command) => {
@@ -103,6 +114,25 @@ export async function openStoredFleet(
     startHub: async () => void (await start("skerry-hub", "hub").line(({ msg }) => msg === "ready", 120_000)),
     startAgent: (site) => start("skerry-agent", site),
   };
+}
+
+type ObjectsByPath = Record<string, KubeObject>;
+
+/** Each object gets the field manager that it had. The controllers make the Pods again. */
+async function restoreObjects(cluster: Cluster, objects: ObjectsByPath): Promise<void> {
+  for (const [path, object] of Object.entries(objects)) {
+    const { name, namespace, labels, annotations } = object.metadata;
+    const manager = String(objectsAt(object.metadata, "managedFields")[0]?.["manager"]);
+    const applied = { ...object, metadata: { name, namespace, labels, annotations } };
+    const answer = await ask(
+      cluster,
+      "PATCH",
+      `${path}?fieldManager=${manager}`,
+      applied,
+      "application/apply-patch+yaml",
+    );
+    if (answer.status !== 201) throw new Error(`${path} was not created: ${JSON.stringify(answer.body)}`);
+  }
 }
 
 async function restoreSecret(cluster: Cluster, secret: KubeObject): Promise<void> {

@@ -16,10 +16,48 @@ const SINCE_0_1_0 = [
   "skerry-hub run --config ../hub.yaml --print-config",
 ];
 
-/** Requests and commands, in this order. Those that change the fleet come last. */
-const USES: Record<Release, { heldSite: string; uses: readonly string[] }> = {
+const SINCE_0_2_0 = [
+  ...SINCE_0_1_0,
+  ...["/metrics", "/roots?after=0", "/mirror/index.zst", "/login", "/login/command"].map((path) => `GET ${path}`),
+  ...["/rollouts/pos", "/sites/s-1", "/bundles/pos", "/events", "/audit"].map((path) => `GET ${path}`),
+  ...["/hooks/git", "/join", "/login", "/login/command", "/login/command/session", "/logout"].map(
+    (path) => `POST ${path}`,
+  ),
+  ...gets("openapi.json", "changes", "sites", "sites/s-1", "bundles", "bundles/pos", "people", "audit", "joins"),
+  ...gets("rollouts/pos", "rollouts/pos/runs/pos-2"),
+  "skerry audit export",
+  ...json(
+    "skerry-hub doctor --config ../hub.yaml",
+    "skerry-agent doctor --config ../s-1.yaml",
+    "skerry doctor",
+    "skerry fleet status",
+    "skerry fleet events --since 1d",
+    "skerry root show",
+    "skerry join ls",
+    "skerry site ls",
+    "skerry site ls --waiting",
+    "skerry site show s-1",
+    "skerry bundle where pos@1.2.0",
+    "skerry rollout history pos",
+    "skerry who-can approve --rollout pos",
+  ),
+];
+
+const CHANGES_SINCE_0_2_0 = json(
+  "skerry join create summer --from ../spare.csv --for 1d --each",
+  "skerry join revoke summer",
+  "skerry site hold s-2 --reason x",
+  "skerry rollout pause pos --reason x",
+  "skerry fleet pause --reason x",
+);
+
+/**
+ * Requests and commands, in this order. Those that change the fleet come last. `site`: its agent
+ * is asked, too.
+ */
+const USES: Record<Release, { site: string; uses: readonly string[] }> = {
   "0.1.0": {
-    heldSite: "s-3",
+    site: "s-3",
     uses: [
       ...SINCE_0_1_0,
       ...json("skerry rollout pause pos --reason x"),
@@ -27,50 +65,40 @@ const USES: Record<Release, { heldSite: string; uses: readonly string[] }> = {
     ],
   },
   "0.2.0": {
-    heldSite: "s-4",
+    site: "s-4",
     uses: [
-      ...SINCE_0_1_0,
-      ...["/metrics", "/roots?after=0", "/mirror/index.zst", "/login", "/login/command"].map((path) => `GET ${path}`),
-      ...["/rollouts/pos", "/sites/s-1", "/bundles/pos", "/events", "/audit"].map((path) => `GET ${path}`),
-      ...["/hooks/git", "/join", "/login", "/login/command", "/login/command/session", "/logout"].map(
-        (path) => `POST ${path}`,
-      ),
-      ...gets("openapi.json", "changes", "sites", "sites/s-1", "bundles", "bundles/pos", "people", "audit", "joins"),
-      ...gets(
-        "rollouts/pos",
-        "rollouts/pos/runs/pos-2",
-        "rollouts/pos/runs/pos-4/diffs/84a379f8f32cde5417d2b2f242e438fb",
-      ),
-      "skerry audit export",
+      ...SINCE_0_2_0,
+      ...gets("rollouts/pos/runs/pos-4/diffs/84a379f8f32cde5417d2b2f242e438fb"),
       ...json(
-        "skerry-hub doctor --config ../hub.yaml",
-        "skerry-agent doctor --config ../s-1.yaml",
-        "skerry doctor",
-        "skerry fleet status",
-        "skerry fleet events --since 1d",
-        "skerry root show",
-        "skerry join ls",
-        "skerry site ls",
-        "skerry site ls --waiting",
-        "skerry site show s-1",
         "skerry bundle show pos@1.3.0",
-        "skerry bundle where pos@1.2.0",
-        "skerry rollout history pos",
-        "skerry who-can approve --rollout pos",
         "skerry site accept s-5 --batch spring --key ../keys/site --group-key north=../keys/north.key --dry-run",
-        "skerry join create summer --from ../spare.csv --for 1d --each",
-        "skerry join revoke summer",
-        "skerry site hold s-2 --reason x",
-        "skerry rollout pause pos --reason x",
-        "skerry fleet pause --reason x",
       ),
+      ...CHANGES_SINCE_0_2_0,
+    ],
+  },
+  "0.3.0": {
+    site: "s-4",
+    uses: [
+      ...SINCE_0_2_0,
+      ...gets("rollouts?rollout=pos&last=1", "rollouts?run=pos-1", "rollouts/pos/runs/pos-1", "sites/s-4"),
+      "GET /mirror/images/blobs/sha256/326145130cb96484dbfec7563b617af0208781047ec35e9ea5d64da803a4c396",
+      ...json(
+        "skerry bundle show pos@1.2.0",
+        "skerry rollout status pos --run pos-1",
+        "skerry rollout status signage",
+        "skerry rollout history signage",
+      ),
+      "skerry release signage --version 1.3.0 --dry-run",
+      "skerry site label s-1 town=bonn --dry-run",
+      ...CHANGES_SINCE_0_2_0,
+      ...json("skerry rollout revert pos --reason x"),
     ],
   },
 };
 
 /** Uses a stored fleet as scripts do, and notes what they get. Its clock must stand still. */
 export async function useFleet(fleet: StoredFleet, release: Release, found: Interface): Promise<void> {
-  const { heldSite, uses } = USES[release];
+  const { site, uses } = USES[release];
   const use = async (what: string, subject = what): Promise<void> => {
     const { result, text } = await (what.startsWith("skerry") ? runCommand(fleet, what) : sendRequest(fleet, what));
     // What a doctor finds depends on this machine.
@@ -80,18 +108,18 @@ export async function useFleet(fleet: StoredFleet, release: Release, found: Inte
     if (what.endsWith("openapi.json")) found.addOpenApi(JSON.parse(text) as Json);
     else for (const value of jsonIn(text)) found.addJson(subject, value);
   };
-  const atSite = (command: string) => `skerry-agent ${command} --config ../${heldSite}.yaml`;
+  const atSite = (command: string) => `skerry-agent ${command} --config ../${site}.yaml`;
   const until = (command: string, pattern: RegExp) =>
     vi.waitUntil(async () => pattern.test((await fleet.run(command)).out), { timeout: 120_000, interval: 1_000 });
 
-  for (const site of ["s-1", heldSite]) await fleet.addCluster(site);
+  for (const id of ["s-1", site]) await fleet.addCluster(id);
   for (const command of [...json("status", "plan", "diff"), "run --print-config"]) await use(atSite(command));
   await fleet.startHub();
   // A hub of 0.1.0 does not tell whether it has read a commit.
   const commit = (await fleet.run("git rev-parse origin/main")).out.trim();
   await until(release === "0.1.0" ? "skerry rollout ls" : `skerry rollout status pos --commit ${commit}`, /pos-\d/);
   for (const what of uses) await use(what);
-  fleet.startAgent(heldSite);
+  fleet.startAgent(site);
   await until(atSite("status -o json"), /^(?=.*"connected": true)(?=.*"sourcedAt": ")(?=.*"healthy": [1-9])/s);
   await use(atSite("status -o json"), "the status of an agent that runs");
 }
