@@ -5,7 +5,7 @@ import { SPARE, sitesReturn } from "./scenes.ts";
 export interface Action {
   /** Left out: always. */
   isPossible?(people: People, shown: Shown): boolean;
-  /** Of all sequences of three and more actions, those with this one are played only by seed. */
+  /** Long sequences with this action are played only by seed. */
   isRare?: true;
   play(people: People): Promise<void>;
 }
@@ -81,7 +81,10 @@ const TABLE = {
     ),
   ),
   "longer soak": rare(commit((people) => people.edit({ soakMs: (people.file().soakMs ?? 0) + 1_000 }))),
-  "new record": rare({ play: (people) => people.newRecord(CANARY.site) }),
+  "new record": rare({ play: (people) => people.newRecord("frail") }),
+  "minSample 9": rare(commit((people) => people.edit({ minSample: 9 }))),
+  "release bad for slow": rare(commit((people) => people.release({}, ["slow"]))),
+  "redeploy slow": rare({ play: (people) => people.site("redeploy", "slow") }),
   /** To a site where the version of the file crashes. */
   widen: rare(
     commit(
@@ -115,8 +118,14 @@ const TABLE = {
   "release with floor v2": rare(commit((people) => people.release({ floor: "v2" }))),
   "release bad with noReturn": rare(commit((people) => people.release({ noReturn: true }, ["frail"]))),
   "release with scope": rare(commit((people) => people.release({ notFor: "frail" }))),
-  "release with delay": rare(commit((people) => people.release({ laterAt: "frail" }))),
+  "release with delay": rare(commit((people) => people.release({ laterAt: ["frail", "offline"] }))),
   "release with requires": rare(commit((people) => people.release({ requires: true }))),
+  "disks are lost": rare({
+    play: ({ world }) => {
+      for (const site of [CANARY.site, "last"]) world.site(site).agent.loseDisk(1_000);
+      return world.pass(10_000);
+    },
+  }),
   "hub restarts": rare({
     play: ({ world }) => {
       world.host.crash(1_000);

@@ -6,17 +6,21 @@ import { SCENES, type Scene } from "./scenes.ts";
 
 export type Result = { sequence: Sequence; played: Played; isMerged: boolean };
 
-/** Up to this length, sequences have the rare actions too. */
-const RARE_UP_TO = 2;
+export interface Search {
+  depth: number;
+  /** Up to this length, sequences have the rare actions too. */
+  rare: number;
+  /** Only this share of the sequences. */
+  part: readonly [number, of: number];
+}
 
 /**
  * Every sequence up to a length, the short ones first. None goes on after a broken promise, or from
- * a state that another one has reached. `part`: plays only one of several shares.
+ * a state that another one has reached.
  */
 export async function* everySequence(
   scene: Scene,
-  depth: number,
-  [part, parts]: readonly [number, number],
+  { depth, rare, part: [part, parts] }: Search,
 ): AsyncGenerator<Result> {
   const states = new Set<string>();
   // Until a run stops by itself, a sequence under `pause` stands for that under `revertAll`, too.
@@ -39,7 +43,7 @@ export async function* everySequence(
     if (actions.length === depth || (played.breaches.length > 0 && played.facts?.isAtRest !== true)) continue;
     for (const [index, name] of played.possible.entries()) {
       const longer = [...actions, name];
-      if (longer.length > RARE_UP_TO && longer.some((each) => ACTIONS[each].isRare)) continue;
+      if (longer.length > rare && longer.some((each) => ACTIONS[each].isRare)) continue;
       if (longer.length === 1 && index % parts !== part - 1) continue;
       waiting.push({
         sequence: { ...sequence, actions: longer },

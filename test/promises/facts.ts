@@ -15,8 +15,8 @@ export interface Signed {
   noReturn?: true;
   /** A site that its scope leaves out. */
   notFor?: string;
-  /** A site that its scope delays. */
-  laterAt?: string;
+  /** Sites that its scope delays. */
+  laterAt?: readonly string[];
   /** It requires a bundle that no site has. */
   requires?: true;
 }

@@ -1,6 +1,7 @@
 import { parseArgs } from "node:util";
 import { leaveOutSignatures } from "../sim/unsigned-frames.ts";
 import { closeWith } from "../support/run-vitest.ts";
+import { CASES } from "./cases.ts";
 import { everySequence, type Result, seededSequences } from "./explore.ts";
 import type { Facts, Held } from "./facts.ts";
 import { formatSequence, parseSequence, play } from "./play.ts";
@@ -16,6 +17,8 @@ export async function main(args: string[]): Promise<void> {
     args,
     options: {
       depth: { type: "string", default: "2" },
+      rare: { type: "string", default: "2" },
+      cases: { type: "boolean", default: false },
       scene: { type: "string" },
       part: { type: "string", default: "1/1" },
       seeds: { type: "string" },
@@ -26,12 +29,14 @@ export async function main(args: string[]): Promise<void> {
   });
   leaveOutSignatures();
   if (values.play !== undefined) return playOne(values.play);
+  if (values.cases) return playCases();
   if (values.seeds !== undefined)
     return report([seededSequences(Number(values.seed), Number(values.seeds), Number(values.length))]);
   const scenes =
     values.scene === undefined ? (Object.keys(SCENES) as Scene[]) : [parseSequence(`${values.scene}, pause`).scene];
   const [part = 1, parts = 1] = values.part.split("/").map(Number);
-  return report(scenes.map((scene) => everySequence(scene, Number(values.depth), [part, parts])));
+  const search = { depth: Number(values.depth), rare: Number(values.rare), part: [part, parts] as const };
+  return report(scenes.map((scene) => everySequence(scene, search)));
 }
 
 async function playOne(text: string): Promise<void> {
@@ -76,10 +81,35 @@ async function report(sources: readonly AsyncIterable<Result>[]): Promise<void> 
   closeWith(counts);
 }
 
+async function playCases(): Promise<void> {
+  const counts = { passed: 0, failed: 0, skipped: 0 };
+  for (const { name, sequence, ends, shows } of CASES) {
+    const { breaches, facts, atRest } = await play(parseSequence(sequence));
+    const faults = breaches.map(({ kind, detail }) => `promise ${kind}: ${detail}`);
+    for (const [site, history] of atRest?.clusters ?? []) {
+      const end = ends[site] ?? ends.others;
+      if (!describeHistory(history).endsWith(end)) faults.push(`${site} does not end with ${end}`);
+    }
+    if (atRest !== null && shows?.test(describe(atRest)) === false) faults.push(`nothing shows ${shows}`);
+    counts[faults.length === 0 ? "passed" : "failed"] += 1;
+    if (faults.length === 0) continue;
+    print([name, ...faults, `npm run promises -- --play "${sequence}"`].join("\n  "));
+    const seen = breaches.length > 0 ? facts : atRest;
+    if (seen !== null) print(describe(seen));
+  }
+  closeWith(counts);
+}
+
+function describeHistory(history: readonly Held[]): string {
+  const steps = history.map(({ version, replicas, record, healthyAt, hasFailed }) => {
+    const state = hasFailed ? " (crashed)" : healthyAt === null ? " (not healthy)" : "";
+    return `${version}${replicas === 0 ? "" : `+${replicas}`}${record === 1 ? "" : `@${record}`}${state}`;
+  });
+  return steps.join(" > ") || "nothing";
+}
+
 function describe({ clusters, shown }: Facts): string {
-  const held = ({ version, replicas, record, healthyAt, hasFailed }: Held) =>
-    `${version}${replicas === 0 ? "" : `+${replicas}`}${record === 1 ? "" : `@${record}`}${hasFailed ? " (crashed)" : healthyAt === null ? " (not healthy)" : ""}`;
-  const lines = [...clusters].map(([site, all]) => `${site.padEnd(8)} ${all.map(held).join(" > ") || "nothing"}`);
+  const lines = [...clusters].map(([site, history]) => `${site.padEnd(8)} ${describeHistory(history)}`);
   const texts = [lines.join("\n"), ...Object.values(shown.rollouts), shown.fleet, shown.sites];
   return texts.join("\n--\n").replaceAll(/\n+/g, "\n").replaceAll(/^/gm, "    | ");
 }

@@ -222,6 +222,15 @@ export class Oracle {
     if (from?.healthyAt === null && isSame(committed.at(-1), held)) return void this.returns.delete(site);
     const wish = [...this.wishes.values()].find(({ sites }) => sites.includes(site));
     if (wish === undefined) return this.breach("2: a site changes that no rollout selects", step);
+    const crashed = earlier.findLastIndex(
+      (each) => each.hasFailed && isSame(each, held) && each.record === held.record,
+    );
+    const crashedAt = crashed === -1 ? null : (history[crashed + 1]?.at ?? null);
+    if (
+      crashedAt !== null &&
+      !this.facts.deeds.some(({ did, at }) => did !== "watch" && at > crashedAt - ACCEPTED_MS && at <= this.now)
+    )
+      this.breach("5: a version that has failed runs again, and nobody has asked", step);
     const isWanted = isSame(wish.release, held);
     const isRedeploy = isSame(from, held);
     const isLater = this.asked.indexOf(name(held)) > (from === undefined ? -1 : this.asked.indexOf(name(from)));

@@ -2,7 +2,7 @@ import { AppError } from "../../shared/errors.ts";
 import type { FleetVerb, SiteVerb } from "../../shared/run-verbs.ts";
 import { CANARY, type Deed, type Release, type RunVerb, type Signed } from "./facts.ts";
 import { lastRuns } from "./terminal.ts";
-import type { World } from "./world.ts";
+import { named, type World } from "./world.ts";
 
 export type Policy = "pause" | "revertAll";
 
@@ -11,6 +11,7 @@ export interface RolloutFile extends Release {
   /** Left out: it has one wave. */
   soakMs?: number;
   after?: string;
+  minSample?: number;
   comment?: string;
 }
 
@@ -121,10 +122,7 @@ export class People {
     if (deed !== null) world.deeds.splice(index, 1);
   }
 
-  private text({ version, replicas, sites, soakMs, after, comment = "" }: RolloutFile): string {
-    const named = (operator: string, values: readonly string[]) => ({
-      matchExpressions: [{ key: "name", operator, values }],
-    });
+  private text({ version, replicas, sites, soakMs, after, minSample = 1, comment = "" }: RolloutFile): string {
     const waves = [
       { name: "first", sites: { name: CANARY.site }, soak: `${(soakMs ?? 0) / 1000}s` },
       { name: "second", sites: named("NotIn", [CANARY.site, "last"]) },
@@ -138,7 +136,7 @@ export class People {
       waves: [...(soakMs === undefined ? [] : waves), { name: "rest" }],
       quorum: "10%",
       // oxlint-disable-next-line unicorn/no-thenable -- the file's own key, and never a function
-      failure: { over: "0%", minSample: 1, then: this.policy },
+      failure: { over: "0%", minSample, then: this.policy },
       site: { deadline: "3m", offlineAfter: "20s", reportEvery: "10m" },
       ...(after !== undefined && { after: [{ rollout: after, soak: "20s" }] }),
     };

@@ -13,8 +13,10 @@ export interface Sequence {
 
 export interface Played {
   breaches: Breach[];
-  /** When the first promise was broken, or else at rest; null if the hub has failed before. */
+  /** When the first promise was broken, or else at the end; null if the hub has failed before. */
   facts: Facts | null;
+  /** Before people repair anything; null if a promise was broken earlier. */
+  atRest: Facts | null;
   /** Equal for sequences that leave the fleet in the same state. */
   state: string;
   /** What people can do after the last action. */
@@ -45,6 +47,7 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
   const played: Played = {
     breaches: [],
     facts: null,
+    atRest: null,
     state: "",
     possible: [],
     stoppedIn: null,
@@ -76,8 +79,8 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
     if (!world.sites.has("late")) await sitesReturn(people);
     await world.pass(REST_MS);
     seen = await look(true);
+    played.atRest = seen.facts;
     if (played.breaches.length > 0) return played;
-    const atRest = played.facts;
     for (const names of RECOVERY) {
       const before = world.deeds.length;
       if (hasArrived(people, seen.facts)) break;
@@ -88,7 +91,6 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
       if (played.breaches.length > 0) return played;
     }
     played.breaches = seen.oracle.afterRecovery();
-    if (played.breaches.length === 0) played.facts = atRest;
   } catch (error) {
     played.breaches = [
       { kind: "0: the hub or the check fails", detail: error instanceof Error ? `${error.stack}` : `${error}` },

@@ -10,7 +10,7 @@ const SELECTED = [CANARY.site, "frail", "slow", "mute", "offline", "held", "last
 /** Not selected at first. It is the site of staging, or of a wider selector. */
 export const SPARE = "spare";
 
-/** Where a sequence begins. Before, the selected sites have committed v1 and then v2. */
+/** Where a sequence begins. Before, all have committed v2, and `canary` and `slow` v1 too. */
 export const SCENES = {
   /** v3 is in its second wave. */
   "half way": async (people) => {
@@ -38,8 +38,8 @@ export async function begin(people: People, scene: Scene): Promise<void> {
   void world.host.start();
   for (const site of SELECTED) if (site !== "late") world.join(site);
   await world.pass(4_000);
-  await people.push({ pos: { version: world.publish(), replicas: 0, sites: SELECTED } });
-  await people.release();
+  await people.push({ pos: { version: world.publish(), replicas: 0, sites: [CANARY.site, "slow"] } });
+  await people.edit({ version: world.publish(), sites: SELECTED });
   // Waves would only have made the start slow.
   people.amend({ soakMs: CANARY.soakMs });
   await SCENES[scene](people);

@@ -1,11 +1,13 @@
 import { setImmediate } from "node:timers/promises";
+import type { AgentStore } from "../../agent/store/store.ts";
 import type { Engine } from "../../hub/engine/engine.ts";
 import type { Batch } from "../../hub/store/store.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp, type LabelSelector } from "../../shared/documents/schema-types.ts";
 import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";
+import { VERSION } from "../../shared/version.ts";
 import type { InvariantChecker } from "../sim/checks/invariant-checker.ts";
 import { EventQueue, promisesSettled } from "../sim/event-queue.ts";
 import { HubHost } from "../sim/hub/hub-host.ts";
@@ -24,8 +26,15 @@ import { show, watch } from "./terminal.ts";
 
 const ROOT = { root: trustedRoot(), document: signedRoot() };
 const KEYS = new Map<string, PrivateKey>();
+/** These send only what the first releases did. */
+const WITH_OLD_AGENT = new Set(["offline", "last"]);
 /** More events than any wait has: something repeats without end. */
 const ENDLESS = 20_000;
+
+/** Selects sites by their ids. */
+export function named(operator: "In" | "NotIn", sites: readonly string[]): LabelSelector {
+  return { matchExpressions: [{ key: "name", operator, values: [...sites] }] };
+}
 
 /** Nothing is left to chance, and machines are fast. */
 class Steady extends Random {
@@ -51,6 +60,7 @@ export class World {
   private readonly queue = new EventQueue(NOW);
   private readonly context: SimContext;
   private readonly versions = new Map<string, Version>();
+  private readonly disks: AgentStore[] = [];
   /** By run. */
   private readonly phases = new Map<string, string>();
   private hasNewPhase = false;
@@ -99,11 +109,16 @@ export class World {
     Object.assign(cluster.slowness, { apply: 0, start: 0 });
     const agent = new SimSite(context, {
       id,
+      agent: WITH_OLD_AGENT.has(id) ? "0.2.0" : VERSION,
       key,
       root: ROOT.root,
       record: record as VerifiedSiteRecord,
       versions,
-      emptyDisk,
+      emptyDisk: () => {
+        const disk = emptyDisk();
+        this.disks.push(disk);
+        return disk;
+      },
       clusterOf: () => cluster,
       broker: () => this.host.broker,
     });
@@ -114,9 +129,6 @@ export class World {
   publish(signed: Signed = {}): string {
     const seq = this.versions.size + 1;
     const { floor = "v1", noReturn, notFor, laterAt, requires } = signed;
-    const others = (site: string) => ({
-      matchExpressions: [{ key: "name", operator: "NotIn" as const, values: [site] }],
-    });
     const version: Version = {
       bundle: "pos",
       version: `v${seq}`,
@@ -125,8 +137,8 @@ export class World {
       floor: [1, Number(floor.slice(1))],
       createdAt: formatTimestamp(this.queue.now),
       scope: [
-        ...(laterAt === undefined ? [] : [{ sites: { name: laterAt }, after: "6m" }]),
-        { sites: notFor === undefined ? {} : others(notFor) },
+        ...(laterAt === undefined ? [] : [{ sites: named("In", laterAt), after: "6m" }]),
+        { sites: notFor === undefined ? {} : named("NotIn", [notFor]) },
       ],
       ...(requires && { requires: [{ bundle: "web", atLeast: "1.0.0" }] }),
       ...(noReturn && { phases: [{ name: "migrate", noReturn }] }),
@@ -175,7 +187,7 @@ export class World {
   }
 
   close(): void {
-    for (const { agent } of this.sites.values()) agent.cache.close();
+    for (const disk of this.disks) disk.close();
   }
 
   private held(history: readonly Applied[]): Held[] {

@@ -60,7 +60,7 @@ export class SimRepository {
     return found;
   }
 
-  publish({ bundle, version, digest, pair, floor }: Version): void {
+  publish({ bundle, version, digest, pair, floor, phases }: Version): void {
     const versions = this.bundles.get(bundle) ?? new Map<string, SeenVersion>();
     const ref = { branch: `bundles/${bundle}`, id: digest.slice(0, 8), version };
     const publication = {
@@ -69,7 +69,8 @@ export class SimRepository {
       source: { repo: "", commit: "", path: "" },
     };
     const read = { ref, digest, pair, floor, variables: VARIABLES, filesChecked: true, publication };
-    versions.set(version, { kind: "accepted", ...read });
+    const noReturn = phases?.some((phase) => phase.noReturn === true) === true;
+    versions.set(version, { kind: "accepted", ...read, ...(noReturn && { noReturn }) });
     this.bundles.set(bundle, versions);
     this.commits += 1;
   }

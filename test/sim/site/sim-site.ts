@@ -28,6 +28,8 @@ import { SimPreparer } from "./sim-preparer.ts";
 
 export interface SiteOptions {
   id: string;
+  /** The version in its hello. It decides what hub and site may send each other. */
+  agent: string;
   key: PrivateKey;
   root: TrustedRoot;
   record: VerifiedSiteRecord;
@@ -205,7 +207,7 @@ export class SimSite {
         log: quiet,
         sender: { fleet: FLEET, site: this.id, key: options.key, format: "plain" },
         boot,
-        agent: "0.1.0",
+        agent: options.agent,
         trust: () => this.trust(),
         onChange: () => this.wake(),
         requestPull: () => {},

@@ -1,0 +1,170 @@
+/** Sequences with the result that people expect, written down without the oracle. */
+export interface Case {
+  name: string;
+  sequence: string;
+  /**
+   * By site: how the history of its cluster ends when the fleet is at rest. `others`: of all sites
+   * that are not named. `v3+1` has values, and `v3@2` the second site record.
+   */
+  ends: Readonly<Record<string, string> & { others: string }>;
+  /** In what the commands print then. */
+  shows?: RegExp;
+}
+
+export const CASES: readonly Case[] = [
+  {
+    name: "a site that verifies goes back one version, not two",
+    sequence: "half way, pause: revert",
+    ends: { slow: "v2 > v3 (not healthy) > v2", others: "v2" },
+  },
+  {
+    name: "revertAll sends a site that verifies back one version, not two",
+    sequence: "failed, revertAll:",
+    ends: { slow: "v2 > v3 (not healthy) > v2", others: "v2" },
+  },
+  {
+    name: "a site that took the version unreported goes back when it reports",
+    sequence: "half way, pause: revert, wait, wait",
+    ends: { mute: "v2 > v3 > v2", others: "v2" },
+  },
+  {
+    name: "a site that took the version unreported follows the file down",
+    sequence: "half way, pause: git revert",
+    ends: { mute: "v2 > v3 > v2", others: "v2" },
+  },
+  {
+    name: "a revert after an edit takes back what the run before did",
+    sequence: "half way, pause: longer soak, revert",
+    ends: { others: "v2" },
+  },
+  {
+    name: "a revert after a redeploy goes back to the version before",
+    sequence: "completed, pause: site redeploy, revert",
+    ends: { canary: "v3 > v3@2 > v2", others: "v2" },
+  },
+  {
+    name: "a fix does not cancel the rollback of sites that are away",
+    sequence: "completed, pause: revert, release, revert",
+    ends: { offline: "v3 > v2", held: "v3 > v2", others: "v2" },
+  },
+  {
+    name: "revertAll leaves sites that the run did not change",
+    sequence: "completed, revertAll: sites return, widen",
+    ends: { spare: "v3 (crashed)", others: "v3" },
+  },
+  {
+    name: "revertAll does not return to a version that the file went back from",
+    sequence: "completed, revertAll: sites return, release, wait, wait, git revert, wait, wait, widen",
+    ends: { spare: "v3 (crashed)", others: "v4 > v3" },
+  },
+  {
+    name: "revertAll puts no old programs on migrated data",
+    sequence: "completed, revertAll: release bad with noReturn",
+    ends: { frail: "v4 (crashed)", last: "v3", others: "v4" },
+    shows: /needs you:[^]*canary/,
+  },
+  {
+    name: "revertAll acts when the wave cannot pass, also below minSample",
+    sequence: "completed, revertAll: sites return, minSample 9, release bad",
+    ends: { others: "v3" },
+    shows: /v4 reverted:/,
+  },
+  {
+    name: "an edit of a file that went down does not stop the way down",
+    sequence: "completed, pause: git revert, comment",
+    ends: { others: "v2" },
+  },
+  {
+    name: "the file names a version below the floor, and then one that it allows",
+    sequence: "completed, pause: sites return, release with floor v2, wait, wait, name v1, name v2",
+    ends: { others: "v4 > v2" },
+  },
+  {
+    name: "production does not get what staging has reverted",
+    sequence: "completed, pause: sites return, stage, revert staging",
+    ends: { spare: "v4 > v2", others: "v3" },
+    shows: /waiting for rollout staging/,
+  },
+  {
+    name: "production does not get what staging went back from by a commit",
+    sequence: "completed, pause: sites return, stage, git revert staging",
+    ends: { spare: "v4 > v2", others: "v3" },
+    shows: /waiting for rollout staging/,
+  },
+  {
+    name: "a git revert of the fix does not release the reverted version",
+    sequence: "completed, pause: sites return, release, revert, release, git revert",
+    ends: { canary: "v4 > v3 > v5", others: "v3" },
+  },
+  {
+    name: "a comment does not end a pause",
+    sequence: "completed, pause: sites return, release, pause, comment",
+    ends: { canary: "v4", others: "v3" },
+    shows: /v4 paused: by kim/,
+  },
+  {
+    name: "sites that return or join keep what they run while the fleet is paused",
+    sequence: "completed, pause: release, wait, wait, wait, fleet pause",
+    ends: { offline: "v3", held: "v3", late: "nothing", others: "v4" },
+  },
+  {
+    name: "a restored file does not end the pause of the fleet",
+    sequence: "completed, pause: sites return, release, delete file, fleet pause, restore file",
+    ends: { canary: "v4", others: "v3" },
+  },
+  {
+    name: "a site that has lost its disk gets what it should run, also in a pause",
+    sequence: "completed, pause: sites return, release, pause, fleet pause, disks are lost",
+    ends: { canary: "v3 > v4", others: "v3" },
+    shows: /canary +healthy +pos v4[^]*last +healthy +pos v3/,
+  },
+  {
+    name: "site retry does not pass a pause",
+    sequence: "failed, pause: sites return, repair, site retry",
+    ends: { frail: "v2 > v3 (crashed) > v2", canary: "v3", slow: "v3", mute: "v3", late: "", others: "v2" },
+  },
+  {
+    name: "a site that a new record has repaired is healthy",
+    sequence: "failed, pause: repair, new record, retry",
+    ends: { frail: "v3@2", others: "v3" },
+    shows: /frail +healthy/,
+  },
+  {
+    name: "retry can be repeated",
+    sequence: "failed, pause: retry, repair, retry",
+    ends: { others: "v3" },
+  },
+  {
+    name: "start lets a repaired site try again",
+    sequence: "failed, revertAll: wait, wait, repair, start",
+    ends: { others: "v3" },
+  },
+  {
+    name: "a site can try a version again that was not the last to fail there",
+    sequence: "failed, pause: sites return, release bad, wait, git revert, repair, retry",
+    ends: { others: "v3" },
+  },
+  {
+    name: "a redeploy while a site verifies is no retry",
+    sequence: "completed, pause: sites return, release bad for slow, wait, redeploy slow",
+    ends: { slow: "v2 > v3 > v4 (crashed) > v3", last: "v3", others: "v4" },
+    shows: /v4 paused:/,
+  },
+  {
+    name: "a site that waits for its signed delay has not failed",
+    sequence: "completed, revertAll: release with delay",
+    ends: { others: "v4" },
+  },
+  {
+    name: "a site that waits for another bundle has not failed",
+    sequence: "completed, revertAll: sites return, release with requires",
+    ends: { others: "v3" },
+    shows: /v4 rolling:[^]*needs web/,
+  },
+  {
+    name: "a site outside the scope stays as it is, and stops no run",
+    sequence: "completed, revertAll: release with scope",
+    ends: { frail: "v3", others: "v4" },
+    shows: /frail +healthy/,
+  },
+];
