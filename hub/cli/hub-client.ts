@@ -91,6 +91,12 @@ export class HubClient {
     return { url, pins };
   }
 
+  /** Whether the person has a login for the hub, or has named it. This sends no request. */
+  async isInUse(): Promise<boolean> {
+    const { login } = await this.#connect();
+    return login !== "none" || (this.#options.hub ?? this.#context.env["SKERRY_HUB"]) !== undefined;
+  }
+
   /** For routes that hubs of version 0.1.0 lack: there it throws `unsupported`. */
   get<T>(schema: z.ZodMiniType<T>, path: string, query: Readonly<Record<string, string | undefined>> = {}): Promise<T> {
     const given = Object.entries(query).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));

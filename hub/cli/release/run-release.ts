@@ -31,6 +31,7 @@ import { firstRolloutYaml } from "./first-files.ts";
 import { type MissingSigners, missingSigners, type SigningRule, signersOf, waitsForSigner } from "./own-keys.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import { printCommit } from "./print-commit.ts";
+import { warnOfLostEffects } from "./release-warnings.ts";
 import type { RolloutOfBundle } from "./rollout-files.ts";
 import { keyPath } from "./second-key.ts";
 import type { Workplace } from "./workplace.ts";
@@ -61,6 +62,7 @@ export async function release(place: Workplace, request: ReleaseRequest, mirror:
   }
   const sites = await countSites(checkout, plan);
   if (newDelegation !== null) await printNextRoot(place, roots, root, newDelegation);
+  await warnOfLostEffects(place, plan);
   await printPlan(place, plan);
   await printRollouts(place, plan, toSign, sites);
   if (place.dryRun) return plan;

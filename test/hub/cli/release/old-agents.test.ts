@@ -1,0 +1,46 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { runSkerry } from "../../../../hub/cli/program.ts";
+import { apiServer } from "../../../../hub/http/server.ts";
+import { systemClock } from "../../../../shared/process/system-clock.ts";
+import { quiet } from "../../../support/quiet-log.ts";
+import { rollingHub } from "../../http/hub.ts";
+import { siteJoins } from "../../http/joins.ts";
+import { memberOf } from "../../rollout/samples.ts";
+import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
+import { addSites, releaseFleet } from "./release-fleet.ts";
+
+test("a release names the sites whose agent is too old, or says that it cannot", async () => {
+  const fleet = await releaseFleet();
+  await addSites(fleet, { old: "role: store", new: "role: store" });
+  const hub = rollingHub();
+  const members = Object.entries({ old: "0.3.0", new: "0.4.0", "without-pos": "0.1.0" }).map(([id, agent]) =>
+    memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
+  );
+  hub.show({ members, runs: [] });
+  for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
+  const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
+  const connections = () => new Map();
+  const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
+  onTestFinished(() => api.stop());
+  const warnings = async (lines: string, env: Record<string, string> = { SKERRY_HUB: api.url }): Promise<string[]> => {
+    await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + lines);
+    const err: string[] = [];
+    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
+    expect(await runSkerry(["release", "pos", "--dry-run"], environment), err.join("\n")).toBe(0);
+    return err.filter((line) => line.includes("agent before"));
+  };
+  const config = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: prices, namespace: shop }\n";
+  const reading = TILL_YAML.replace(/^( *)image:/m, "$1envFrom: [{ configMapRef: { name: prices } }]\n$&");
+  await fleet.write("bundles/pos/manifests/till.yaml", `${reading}---\n${config}`);
+  const start = "warning: these sites have an agent before 0.4.0, so they";
+  expect(await warnings("")).toEqual([]);
+  expect(await warnings("minAgent: 0.4.0\n")).toEqual([
+    `${start} refuse this version and keep what they run: old (0.3.0); upgrade their agents`,
+  ]);
+  expect(await warnings("minAgent: 0.4.0\n", {})).toEqual([
+    expect.stringMatching(/cannot name the sites.*skerry login/),
+  ]);
+});
