@@ -170,8 +170,9 @@ export class BundleReconciler {
       now,
       updateBeganAt: this.updateBeganAt,
     });
-    this.recoveryTimes = ofObjects.recoveryTimes;
-    const evaluation = this.withChecks(ofObjects, rendered, isUpdating(state));
+    const checked = this.withChecks(ofObjects, rendered, isUpdating(state));
+    const evaluation = isUpdating(state) ? checked : this.driftTracker.otherTools.withHealth(checked, now);
+    this.recoveryTimes = evaluation.recoveryTimes;
     this.retries.forgetUnneeded(evaluation.plan.steps, now);
     this.observed = { health: evaluation.health, drifted: evaluation.plan.drifted };
     if (!evaluation.isApplied || evaluation.summary.verdict.health !== "healthy") this.healthySince = null;

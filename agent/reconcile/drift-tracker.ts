@@ -3,6 +3,7 @@ import type { FieldDifference } from "../apply/differences.ts";
 import type { ExecutorDeps } from "../apply/execute-plan.ts";
 import { type HealHistory, mayHealNow, recordHeal } from "../apply/heal-limits.ts";
 import type { ToleratedDrift } from "../plan/apply-plan.ts";
+import { OtherTools } from "./other-tools.ts";
 
 /**
  * Remembers, for one bundle, which drifted objects are healed and which stay as they are. Times are
@@ -11,6 +12,7 @@ import type { ToleratedDrift } from "../plan/apply-plan.ts";
 export class DriftTracker {
   /** Drifted objects that are not healed now, by name. */
   readonly toleratedDrift = new Map<string, ToleratedDrift>();
+  readonly otherTools = new OtherTools();
   /** Tolerated objects that the API server refused to heal during an update. */
   private readonly rejectedHeals = new Set<string>();
   private readonly histories = new Map<string, HealHistory>();
@@ -22,6 +24,7 @@ export class DriftTracker {
     return {
       mayHeal: (object, differences) => {
         const decision = mayHealNow(historyOf(object), fieldNames(differences), now());
+        this.otherTools.recordDrift(object, differences, decision.heal ? now() : decision.until);
         if (decision.heal) return true;
         this.histories.set(object, decision.contests);
         this.postponed.set(object, decision);

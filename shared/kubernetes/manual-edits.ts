@@ -75,6 +75,10 @@ export function manualEdits(object: KubeObject, ignored: readonly ObjectPath[]):
   return manual.filter(({ entry }) => !GITOPS_MANAGERS.has(entry.manager) || entry.time >= appliedAt);
 }
 
+export function isGitOpsManager(manager: string): boolean {
+  return GITOPS_MANAGERS.has(manager);
+}
+
 function isManualManager({ manager, subresource }: ManagedFieldsEntry, kind: string): boolean {
   if (subresource !== "" || manager === "kubectl-rollout") return false;
   const controlledKinds = GITOPS_MANAGERS.get(manager);
