@@ -27,8 +27,8 @@ export const VERBS = {
   skip: ["planned", "preparing", "rolling", "paused"],
   /** Tries failed sites again, and asks sites again that were not ready. */
   retry: ["preparing", "rolling", "paused", "completed"],
-  /** Returns every site to its previous version. */
-  revert: ["rolling", "paused", "completed"],
+  /** Returns every site to its previous version, also those that an automatic rollback has left. */
+  revert: ["rolling", "paused", "completed", "reverting", "reverted"],
   /** Stops the run. Sites keep what they have. */
   abort: ["planned", "preparing", "rolling", "paused", "reverting"],
   /** Starts a new run with the same version; the phase is that of the last run. */

@@ -1,13 +1,16 @@
-import { compareVersionOrder, durationMs, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder, durationMs } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Assignment } from "../../shared/messages/assignment.ts";
 import { isReportOf, isSettled } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { isAtLeast } from "../../shared/semver.ts";
+import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
 import type { AnyRun, ArchivedRun } from "../rollout/archived-run.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
+import { isOver } from "../rollout/phase.ts";
 import type { Effect, Run, Target } from "../rollout/run.ts";
+import { highestVersionOrder, itemOf } from "../rollout/sites/evidence.ts";
 
 /** The items of a site's set, and by bundle which run and set introduced the one that runs. */
 export interface SetContent {
@@ -51,7 +54,8 @@ export function applyEffects(
 function markEmergencies(content: SetContent, { site }: FleetMember, { runs }: SetContext): SetContent {
   const items = content.items.map((item) => {
     const { emergency = false, ...rest } = item;
-    const isEmergency = runs.get(item.run)?.spec.lane === "emergency" && isAtLeast(site.agent ?? "", "0.3.0");
+    const run = (item.mode === "run" ? ownValue(content.assigned, item.bundle)?.run : undefined) ?? item.run;
+    const isEmergency = runs.get(run)?.spec.lane === "emergency" && isAtLeast(site.agent ?? "", "0.3.0");
     return isEmergency === emergency ? item : { ...rest, ...(isEmergency && { emergency: isEmergency }) };
   });
   return items.every((item, index) => item === content.items[index]) ? content : { ...content, items };
@@ -103,15 +107,28 @@ function unprepare(content: SetContent, { bundle, run }: BundleOfRun): SetConten
 
 function assign(
   content: SetContent,
-  { run, bundle, target, back, retry }: EffectOf<"assign">,
+  { run, bundle, target, back, retry, returnsWith }: EffectOf<"assign">,
   member: FleetMember,
   context: SetContext,
 ): SetContent {
   const before = ownValue(content.assigned, bundle);
-  const isAssigned = before?.run === run && isTarget(before, target) && before.ended === undefined;
-  if (isAssigned && !retry) return content;
-  const item = itemFor(runOf(context.runs, run), target, member.id, member.record);
-  return introduce(content, { ...item, ...(back && { back }), ...(retry && { retry }) }, target.values, context);
+  const isAssigned =
+    before?.run === run && isTarget(before, target) && before.ended === undefined && !before.repeatsReport;
+  if (isAssigned && retry === undefined && returnsWith === undefined) return content;
+  const item = itemFor(runOf(context.runs, run), target, member.id, returnsWith ?? member.record);
+  const marks = returnsWith === undefined ? {} : ({ isReturn: true, ...(back && { back }) } as const);
+  const again = retry === undefined ? {} : retryAs(retry.toString(36));
+  return introduce(
+    content,
+    { ...item, ...(back && { back }), ...again },
+    { run, values: target.values, ...marks },
+    context,
+  );
+}
+
+/** Sites retry a failed version once for each run, so each retry needs a name of its own. */
+function retryAs(name: string): Pick<Assignment, "retry" | "run"> {
+  return { retry: true, run: `again-${name}` };
 }
 
 /**
@@ -128,11 +145,11 @@ function withdraw(
   const withdrawn = ownValue(content.assigned, bundle);
   if (withdrawn?.run !== run) return content;
   const report = member.site.report?.body;
-  const settled = report?.items.find((item) => item.bundle === bundle && isSettled(item));
+  const settled = settledOn(member, bundle);
   const isSource = ({ id, target }: AnyRun) =>
     target.bundle === bundle &&
-    shortenDigest(target.digest) === settled?.digest &&
-    target.values === settled.values &&
+    settled !== undefined &&
+    versionKey(target) === versionKey(settled) &&
     // In a rollback, the target of the same run may be what the site settled on.
     (id !== run || !isTarget(withdrawn, target));
   const [live] = [...context.runs.values()]
@@ -143,11 +160,26 @@ function withdraw(
     const { [bundle]: _, ...assigned } = content.assigned;
     return { items: withoutRunning(content.items, bundle), assigned };
   }
-  const item = itemFor(source, source.target, member.id, settled.record);
-  const replaced = introduce(content, item, source.target.values, context);
+  const { pair, values } = source.target;
+  const back = compareVersionOrder(highestVersionOrder(member.site, bundle) ?? pair, pair) > 0;
+  const item = { ...itemFor(source, source.target, member.id, settled.record), ...(back && { back }) };
+  const replaced = introduce(content, item, { run: source.id, values, repeatsReport: true }, context);
   // A report from before this hub was restored may be outdated, so nothing may begin by it.
   const isFromEarlierTerm = context.introduced[0] > (report?.assignment?.[0] ?? FIRST_TERM);
-  return isFromEarlierTerm ? end(replaced, { bundle, run: source.id }, context) : replaced;
+  // The site may have left a reverted version without a report, and must not start it again.
+  const mayNotBegin = isFromEarlierTerm || source.takesBack === true;
+  return mayNotBegin ? end(replaced, { bundle, run: source.id }, context) : replaced;
+}
+
+/** For a machine that runs nothing: what its site had committed. Undefined during an update. */
+function settledOn(
+  { site, record }: FleetMember,
+  bundle: string,
+): { digest: string; values: string; record: number } | undefined {
+  const item = itemOf(site, bundle);
+  if (item !== undefined) return isSettled(item) ? item : undefined;
+  const committed = commitsOf(site, bundle).at(-1);
+  return committed && { ...committed, record };
 }
 
 const FIRST_TERM = 1;
@@ -161,8 +193,7 @@ function assignAgain(
 ): SetContent {
   const assigned = ownValue(content.assigned, bundle);
   if (assigned?.run !== run || assigned.ended !== undefined) return content;
-  // Sites retry a failed version once for each run, so a retry needs a run of its own.
-  const change = { record, ...(retry && { retry, run: `again-${introduced.join("-")}` }) };
+  const change = { record, ...(retry && retryAs(introduced.join("-"))) };
   return {
     items: changeRunning(content.items, bundle, (item) => ({ ...item, ...change })),
     assigned: { ...content.assigned, [bundle]: { ...assigned, record, alone: true } },
@@ -224,7 +255,7 @@ function withoutEnded(item: Assignment): Assignment {
 
 /** A run that ends in this turn has effects of its own for its assignments. */
 function endedBefore({ phase }: AnyRun, now: number): boolean {
-  return (phase.kind === "aborted" || phase.kind === "superseded") && phase.at < now;
+  return isOver({ phase }) && "at" in phase && phase.at < now;
 }
 
 /** Sites report often until the gate of their wave has passed, or until they are back. */
@@ -273,10 +304,15 @@ function itemFor(run: AnyRun, target: Target, site: string, record: number): Ass
 }
 
 /** The new set introduces the item. Only reports that acknowledge this set count for the run. */
-function introduce(content: SetContent, item: Assignment, values: string, context: SetContext): SetContent {
-  const { bundle, run, digest, record } = item;
-  const others = withoutRunning(unprepare(content, item).items, bundle);
-  const assigned: Assigned = { run, digest, values, record, introduced: context.introduced, at: context.now };
+function introduce(
+  content: SetContent,
+  item: Assignment,
+  by: Pick<Assigned, "run" | "values" | "isReturn" | "back" | "repeatsReport">,
+  context: SetContext,
+): SetContent {
+  const { bundle, digest, record } = item;
+  const others = withoutRunning(unprepare(content, { bundle, run: by.run }).items, bundle);
+  const assigned: Assigned = { ...by, digest, record, introduced: context.introduced, at: context.now };
   return { items: sortItems([...others, item]), assigned: { ...content.assigned, [bundle]: assigned } };
 }
 

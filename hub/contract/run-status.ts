@@ -77,8 +77,14 @@ export const runStatus = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("queued"), run: dnsLabel, rollout: dnsLabel, site: siteId, sites: count }),
   z.object({ kind: z.literal("reverting"), ...rollback }),
   z.object({ kind: z.literal("reverted"), ...rollback }),
-  z.object({ kind: z.literal("paused"), why: pauseReason }),
-  z.object({ kind: z.literal("completed"), healthy: count, of: count, behind: some }),
+  z.object({ kind: z.literal("paused"), why: pauseReason, finishing: z.exactOptional(some) }),
+  z.object({
+    kind: z.literal("completed"),
+    healthy: count,
+    of: count,
+    behind: some,
+    fleetPaused: z.exactOptional(z.literal(true)),
+  }),
   z.object({ kind: z.literal("aborted"), who: z.string(), reason: z.string() }),
   z.object({ kind: z.literal("superseded"), by: z.string() }),
 ]);

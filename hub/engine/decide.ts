@@ -4,16 +4,21 @@ import type { AuditEntry } from "../audit/entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { withLocation } from "../repository/with-location.ts";
 import { pauseInputs, suspendSettled } from "../rollout/after-restore.ts";
-import { type AnyRun, type ArchivedRun, earlierTargets, runLookup, runsToArchive } from "../rollout/archived-run.ts";
+import { type AnyRun, type ArchivedRun, runLookup, runsToArchive } from "../rollout/archived-run.ts";
+import { fleetPauseInputs } from "../rollout/fleet-pause.ts";
+import { inheritedPause, startNextRun } from "../rollout/next-run.ts";
+import { isOver } from "../rollout/phase.ts";
 import { approvalWarnings } from "../rollout/plan/approvals.ts";
+import { promotionInputs } from "../rollout/promotions.ts";
 import type { ReconnectStatus } from "../rollout/reconnect-status.ts";
+import { withoutFinishedRollback } from "../rollout/rollback.ts";
 import type { Effect, Run, RunInput } from "../rollout/run.ts";
+import { runNumber } from "../rollout/run-id.ts";
 import { nextRunCheck } from "../rollout/run-next-check.ts";
-import { inheritedPlace, isBlockedByOtherRollout, isFinal, orderInputs, SiteOverlaps } from "../rollout/run-order.ts";
+import { isBlockedByOtherRollout, isFinal, orderInputs, SiteOverlaps } from "../rollout/run-order.ts";
 import { describeJobs, type RunStatus } from "../rollout/run-status.ts";
 import { reassignForNewRecord } from "../rollout/sites/reassign.ts";
 import type { SiteCounts } from "../rollout/sites/site-counts.ts";
-import { startRun } from "../rollout/start-run.ts";
 import { step } from "../rollout/step.ts";
 import { notice } from "../store/notice.ts";
 import type { FleetPause, Notice, SeenRollout, SiteAssignment } from "../store/store.ts";
@@ -108,7 +113,9 @@ class DecisionTurn {
   private readonly now: number;
   private readonly since: SinceLastDecision | undefined;
   private readonly runs: Map<string, Run>;
-  private readonly inputs: Map<string, RunInput[]>;
+  private readonly commands: NonNullable<DecisionInput["inputs"]>;
+  /** What changed files mean, by run. */
+  private readonly inputs = new Map<string, RunInput[]>();
   private readonly rollouts: SeenRollout[] = [];
   private readonly notices: Notice[] = [];
 
@@ -123,12 +130,12 @@ class DecisionTurn {
     // While the hub waits for sites it assigns nothing, so the next decision evaluates all of them.
     this.since = since?.cache.wasReconnecting === (fleet.returning !== null) ? since : undefined;
     this.runs = new Map(fleet.runs);
-    this.inputs = new Map([...inputs].map(([run, list]) => [run, [...list]]));
+    this.commands = inputs;
   }
 
   applyChange(change: RolloutChange): void {
     const { name, commit } = change.seen;
-    const runs = [...this.runs.values()].filter((run) => run.rollout === name && !isFinal(run));
+    const runs = [...this.runs.values()].filter((run) => run.rollout === name && !isOver(run));
     if (change.kind === "start") {
       this.startRun(change, runs);
       return;
@@ -188,20 +195,25 @@ class DecisionTurn {
     const siteOverlap = new SiteOverlaps(since?.cache.siteOverlap);
     let nextCheckAt = now + MAX_IDLE_MS;
     for (const before of this.runs.values()) {
-      if (isFinal(before) && fleet.runStatuses.has(before.id)) continue;
+      const own = this.inputs.get(before.id) ?? [];
+      // After a restore, the rollback of a superseded run waits for a person, too.
+      const standsStill = isOver(before) || (isFinal(before) && fleet.restored !== null && own.length === 0);
+      if (standsStill && fleet.runStatuses.has(before.id)) continue;
       const run = fleet.restored === null ? before : suspendSettled(before, fleet.restored, now);
-      const own = this.inputs.get(run.id) ?? [];
+      const commands = this.commands.get(run.id) ?? [];
       // The order of rollouts comes first, because it decides which commands are allowed.
       const inputs = [
         ...orderInputs(run, this.runs, now, siteOverlap),
+        ...commands,
         ...own,
-        ...(fleet.restored === null ? [] : pauseInputs(run, fleet.restored, own)),
-        ...this.promotions(run),
+        ...(fleet.restored === null ? [] : pauseInputs(run, fleet.restored, [...commands, ...own])),
+        ...promotionInputs(run, () => this.allRuns()),
+        ...fleetPauseInputs(run, this.fleetPauseOf(run), commands, own),
       ];
       const counts = since?.cache.tallies.get(run.id);
       const previous = counts && { counts, changed: since?.changed ?? [] };
       const result = step(run, fleet.members, inputs, now, previous, fleet.returning);
-      this.runs.set(run.id, result.run);
+      this.runs.set(run.id, withoutFinishedRollback(result.run, result.counts, this.runs.values()));
       runStatuses.set(run.id, result.status);
       effects.push(...result.effects);
       if (result.counts === null) continue;
@@ -224,62 +236,45 @@ class DecisionTurn {
   }
 
   private startRun(change: Extract<RolloutChange, { kind: "start" }>, older: readonly Run[]): void {
-    const { seen, spec, target, back, startedBy, reason, commitTime } = change;
+    const { seen, spec, target, isLower, published, startedBy, reason, commitTime, author } = change;
     const { name: rollout, commit } = seen;
     const id = this.nextId(rollout);
     // The seed depends on the file alone, so `skerry rollout plan` shows the same plan.
     const seed = seen.sha256 ?? commit;
     const by = { ...commitTime, ...(startedBy !== null && { startedBy }), ...(reason !== undefined && { reason }) };
-    const known = earlierTargets(target, this.allRuns(), this.fleet.members.values());
-    const order = {
-      id,
-      rollout,
-      commit,
-      spec,
-      target,
-      back,
-      seed,
-      known,
-      ...(change.author && { author: change.author }),
-    };
+    const order = { id, rollout, commit, spec, target, isLower, published, seed, ...by, ...(author && { author }) };
     let run: Run;
     try {
-      run = startRun({ ...order, ...by, ...inheritedPlace(older) }, [...this.fleet.members.values()], this.now);
+      run = startNextRun(order, this.allRuns(), [...this.fleet.members.values()], this.now);
     } catch (error) {
       const refusal = withLocation(error, change.where);
       if (!(refusal instanceof AppError)) throw refusal;
       this.applyChange(refusedChange(seen, refusal));
       return;
     }
-    for (const other of older) this.addInput(other, { kind: "superseded", by: id });
+    for (const other of older) this.addInput(other, { kind: "superseded", by: run });
     this.runs.set(id, run);
     this.rollouts.push(seen);
     this.notices.push(notice(this.now, "run", describeStart(run), { who: startedBy ?? undefined }));
     for (const warning of approvalWarnings(spec, run.plan))
       this.notices.push(notice(this.now, "run", `${id}: ${warning}`));
-    const pause = this.fleet.paused?.by.at(-1);
-    if (pause !== undefined) this.addInput(run, { kind: "pause", ...pause });
+    const [because] = older.flatMap((other) => inheritedPause(other, target) ?? []);
+    if (because !== undefined) this.addInput(run, { kind: "inheritedPause", because });
+  }
+
+  /** Undefined where the pause of the fleet does not concern this run. */
+  private fleetPauseOf(run: Run): FleetPause["by"][number] | undefined {
+    return isFinal(run) ? undefined : this.fleet.paused?.by.at(-1);
   }
 
   private allRuns(): AnyRun[] {
     return [...this.fleet.archive.values(), ...this.runs.values()];
   }
 
-  /** The rollouts of `after` that have completed with the same target. */
-  private promotions({ phase, spec, target, promoted }: Run): RunInput[] {
-    if (phase.kind !== "planned") return [];
-    return (spec.after ?? []).flatMap(({ rollout }): RunInput[] => {
-      const last = [...this.runs.values()].findLast((run) => run.rollout === rollout);
-      if (last?.phase.kind !== "completed" || last.target.digest !== target.digest) return [];
-      const { at } = last.phase;
-      return promoted?.[rollout] === at ? [] : [{ kind: "promoted", rollout, at }];
-    });
-  }
-
   private nextId(rollout: string): string {
     const numbers = this.allRuns()
       .filter((run) => run.rollout === rollout)
-      .map(({ id }) => Number(id.slice(rollout.length + 1)));
+      .map(({ id }) => runNumber(id));
     return `${rollout}-${Math.max(0, ...numbers) + 1}`;
   }
 

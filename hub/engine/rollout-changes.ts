@@ -1,16 +1,19 @@
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { isVerbAllowed, VERBS } from "../../shared/run-verbs.ts";
 import { type AuthorizedContent, refuseOlderAuthorization } from "../../shared/verify/rollout-authorization.ts";
-import type { RepositoryState, RolloutFile } from "../repository/repository-state.ts";
+import { versionKey } from "../fleet/commits.ts";
+import type { BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
 import { withLocation } from "../repository/with-location.ts";
 import { suspendedRun } from "../rollout/after-restore.ts";
+import type { AnyRun } from "../rollout/archived-run.ts";
+import { isLowerThan, type RunOrder } from "../rollout/next-run.ts";
 import { checkHubValues } from "../rollout/plan/hub-values.ts";
 import type { Run, Target } from "../rollout/run.ts";
 import { describePause } from "../rollout/run-status.ts";
+import { completionOf, type VersionHistory, versionHistory } from "../rollout/version-history.ts";
 import type { Person, SeenRollout } from "../store/store.ts";
 
 /** What a rollout file that changed means for its runs. `seen` is what to remember of the file. */
@@ -20,8 +23,8 @@ export type RolloutChange =
       seen: SeenRollout;
       spec: Rollout;
       target: Target;
-      /** The target is older than that of the last run. */
-      back: boolean;
+      isLower: RunOrder["isLower"];
+      published: RunOrder["published"];
       startedBy: string | null;
       author?: string;
       /** Of the commit that starts it, as far as it is known. */
@@ -39,6 +42,7 @@ export type RolloutChange =
 export interface ProcessedRollouts {
   seen: ReadonlyMap<string, SeenRollout>;
   runs: Iterable<Run>;
+  archive?: Iterable<AnyRun>;
   /** People with a token: a commit of theirs counts as started by them. */
   people: readonly Person[];
 }
@@ -53,7 +57,8 @@ export function rolloutChanges(
   past: ProcessedRollouts,
 ): RolloutChange[] {
   if (rollouts === null) return [];
-  const latest = latestRuns(past.runs);
+  const runs = [...past.runs];
+  const [latest, all] = [latestRuns(runs), [...(past.archive ?? []), ...runs]];
   const deleted = [...past.seen.values()].filter(({ name, sha256 }) => sha256 !== null && !rollouts.has(name));
   const changes = deleted.map((seen): RolloutChange => {
     const words = `rollouts/${seen.name}.yaml was deleted`;
@@ -62,7 +67,14 @@ export function rolloutChanges(
   for (const [name, file] of rollouts) {
     const seen = past.seen.get(name);
     if (isProcessed(file, seen) && (file.move === null || file.move.number === seen?.move?.number)) continue;
-    const change = changeOf(name, file, { bundles, mainCommits, seen, last: latest.get(name), people: past.people });
+    const change = changeOf(name, file, {
+      bundles,
+      mainCommits,
+      seen,
+      last: latest.get(name),
+      all,
+      people: past.people,
+    });
     const isRepeated =
       change.kind === "stopped" && seen?.sha256 === file.sha256 && seen.refused === change.seen.refused;
     if (!isRepeated) changes.push(change);
@@ -97,9 +109,9 @@ export function restartRollout(
   }
   const { commit, sha256, spec, where } = file;
   const target = resolveTarget(spec, bundles, where);
-  const back = isDowngrade(target, last);
+  const order = { isLower: isLowerThan(last, target), published: publishedTargets(spec.bundle, bundles) };
   const next = { ...seen, commit, sha256, refused: null, version: spec.version };
-  return { kind: "start", seen: next, spec, target, back, startedBy: who, reason, where };
+  return { kind: "start", seen: next, spec, target, ...order, startedBy: who, reason, where };
 }
 
 interface RestartState {
@@ -119,6 +131,8 @@ interface FileContext {
   mainCommits: RepositoryState["mainCommits"];
   seen: SeenRollout | undefined;
   last: Run | undefined;
+  /** The runs of all rollouts. */
+  all: readonly AnyRun[];
   people: readonly Person[];
 }
 
@@ -142,14 +156,15 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
   if (wasInterrupted && last !== undefined && stringifySorted(last.spec) === stringifySorted(spec)) {
     return { kind: "restored", seen: next };
   }
-  const words = last === undefined ? null : whyNotRestarted(name, spec, last);
-  if (words !== null) return { kind: "stopped", seen: { ...next, refused: words }, words, code: null };
   try {
     const target = resolveTarget(spec, bundles, where);
+    const history = versionHistory(context.all, name, target.bundle);
+    const words = last && (whyNotRestarted(target, last, history) ?? whyNoReturn(target, last, history));
+    if (words != null) return { kind: "stopped", seen: { ...next, refused: words }, words, code: null };
     const startedBy = authorName(file.author, people);
     const committedAt = file.author?.at;
-    const back = isDowngrade(target, last);
-    const isNew = !back && last?.target.digest !== target.digest;
+    const isLower = isLowerThan(last, target);
+    const isNew = !isLower && last?.target.digest !== target.digest;
     // An author without a token may be a pipeline.
     const author = isNew && !people.some((person) => person.name === startedBy) ? sourceAuthor(target, context) : null;
     const start = {
@@ -157,7 +172,8 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
       seen: next,
       spec,
       target,
-      back,
+      isLower,
+      published: publishedTargets(spec.bundle, bundles),
       startedBy,
       ...(author !== null && { author }),
       where,
@@ -170,17 +186,30 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
 }
 
 /** An edit of another line must not restart a version that was aborted or reverted. */
-function whyNotRestarted(name: string, { bundle, version }: Rollout, last: Run): string | null {
+function whyNotRestarted(next: Target, last: Run, { completed }: VersionHistory): string | null {
+  const { bundle, version } = next;
   // A restored hub pauses runs that had ended: what counts is how they ended.
-  const { id, target, phase } = suspendedRun(last)?.original ?? last;
+  const { id, rollout, target, phase } = suspendedRun(last)?.original ?? last;
   if (target.bundle !== bundle || target.version !== version) return null;
+  // The file has the values again that it had before the stopped change.
+  if (next.values !== target.values && completed.has(versionKey(next))) return null;
   if (phase.kind !== "aborted" && phase.kind !== "reverting" && phase.kind !== "reverted") return null;
   const end =
     phase.kind === "aborted"
       ? `was aborted by ${phase.who}: ${phase.reason}`
       : `was reverted: ${describePause(phase.because)}`;
-  const fix = `name another version, or start it again: \`skerry rollout start ${name}\``;
+  const fix = `name another version, or start it again: \`skerry rollout start ${rollout}\``;
   return `${id} of ${bundle} ${version} ${end}; an edit of another line does not start it again; ${fix}`;
+}
+
+/** `git revert` of a fix names the version that the fix replaced. That is no request to run it. */
+function whyNoReturn(next: Target, last: Run, history: VersionHistory): string | null {
+  if (!isLowerThan(last, next) || completionOf(history, next.digest) !== undefined) return null;
+  const stopped = [...history.stopped.values()].find(({ target }) => target.digest === next.digest);
+  if (stopped === undefined) return null;
+  const how = stopped.phase.kind === "aborted" ? "aborted" : "reverted";
+  const fix = `name another version, or end ${last.id} and run \`skerry rollout start ${last.rollout}\``;
+  return `${stopped.id} of ${next.bundle} ${next.version} was ${how}, so a rollback does not start that version; ${fix}`;
 }
 
 /** Null where the commit that the version was built from is not among the known ones of `main`. */
@@ -250,12 +279,19 @@ function resolveTarget(spec: Rollout, bundles: RepositoryState["bundles"], where
   } catch (error) {
     throw withLocation(error, where);
   }
-  const { digest, pair, floor } = published;
-  return { bundle, version, digest, pair, floor, given: spec.values, values: hashValues(spec.values) };
+  return { ...targetOf(bundle, version, published), given: spec.values, values: hashValues(spec.values) };
 }
 
-function isDowngrade({ bundle, pair }: Target, last: Run | undefined): boolean {
-  return last?.target.bundle === bundle && compareVersionOrder(pair, last.target.pair) < 0;
+function publishedTargets(bundle: string, bundles: RepositoryState["bundles"]): Target[] {
+  return [...(bundles.get(bundle) ?? [])].flatMap(([version, published]) =>
+    published.kind === "accepted" ? [targetOf(bundle, version, published)] : [],
+  );
+}
+
+/** Without values. */
+function targetOf(bundle: string, version: string, published: Extract<BundleVersion, { kind: "accepted" }>): Target {
+  const { digest, pair, floor, noReturn } = published;
+  return { bundle, version, digest, pair, floor, given: {}, values: "", ...(noReturn && { noReturn }) };
 }
 
 /** `runs`: oldest first. */

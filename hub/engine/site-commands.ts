@@ -18,7 +18,7 @@ interface PlannedSiteCommand {
 /** Throws `not-found`, and `usage` with the reason why the command cannot be done now. */
 export function planSiteCommand(
   command: SiteCommand,
-  { members, runs, archive }: Pick<EngineState, "members" | "runs" | "archive">,
+  { members, runs, archive, meta }: Pick<EngineState, "members" | "runs" | "archive" | "meta">,
   now: number,
 ): PlannedSiteCommand {
   const { site, verb, who, reason, origin, bundles } = command;
@@ -27,7 +27,9 @@ export function planSiteCommand(
   if (verb === "hold" || verb === "release") return { input: {}, ...planHold(command, known.site, now) };
   const member = bundles === undefined ? known : withBundles(known, bundles);
   const { effects, refused } =
-    verb === "sync" ? checkConnected(member) : reassignOnRequest(member, verb, runLookup(runs, archive));
+    verb === "sync"
+      ? checkConnected(member)
+      : reassignOnRequest(member, verb, runLookup(runs, archive), meta.paused !== undefined);
   if (effects.length === 0 && refused.length > 0) throw new AppError("usage", refused.join("; "));
   const assigned = effects.map(({ bundle }) => `${bundle} is assigned again with site record ${member.record}`);
   const words = verb === "sync" ? "checks its sources now" : [...assigned, ...refused].join("; ");

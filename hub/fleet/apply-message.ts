@@ -2,6 +2,7 @@ import type { EventBatch, EventKind, SiteEvent } from "../../shared/messages/eve
 import type { Answer, Hello, Presence } from "../../shared/messages/protocol.ts";
 import type { Report } from "../../shared/messages/report.ts";
 import { withBlockCodes, withBlocksOfEvents } from "./blocked.ts";
+import { rememberCommits } from "./commits.ts";
 import type { Refusal, Site } from "./site.ts";
 
 /** A report names at most as many. */
@@ -36,7 +37,7 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       const body = withBlockCodes(message.body, site.report?.body);
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
       return withRefusals(
-        { ...site, boot: body.boot, heardAt: at, presence: "online", report: { body, at } },
+        { ...rememberCommits(site, body), boot: body.boot, heardAt: at, presence: "online", report: { body, at } },
         refusals,
       );
     }

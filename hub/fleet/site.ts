@@ -15,6 +15,8 @@ export interface Site {
   presence: "online" | "offline" | "unknown";
   /** The newest report, and when it was stored. */
   report: { body: Report; at: number } | null;
+  /** By bundle, oldest first: what it committed before the newest report. Read it with `commitsOf`. */
+  commits?: Readonly<Record<string, readonly Commit[]>>;
   /** Highest stored event number. */
   event: number;
   /** Explanations from events, for versions that the newest report names as refused or failed. */
@@ -29,6 +31,15 @@ export interface Site {
   cloned?: { since: number; connectedAt: number };
   /** People hold it from the hub: it is assigned nothing new until they release it. */
   hold?: { who: string; reason: string; at: number };
+}
+
+/** A version that was healthy at a site for long enough. */
+export interface Commit {
+  /** Shortened. */
+  digest: string;
+  values: string;
+  /** Left out where the hub knows the commit only as `previous` of a later report. */
+  record?: number;
 }
 
 /** A password of MQTT that the hub has accepted. */
@@ -88,6 +99,12 @@ export interface Assigned {
   at: number;
   /** Assigned again to this site alone, by a person. Its run may have ended before. */
   alone?: true;
+  /** A rollback sends the site to its own previous version, which no pause stops. */
+  isReturn?: true;
+  /** Of such a return: the site takes it also if it has committed a higher version meanwhile. */
+  back?: true;
+  /** It replaces a withdrawn assignment, and only names what the site had settled on. */
+  repeatsReport?: true;
   /** The assignment set since which the site may not start it any more. */
   ended?: readonly [term: number, number: number];
 }

@@ -109,6 +109,7 @@ async function readVersion(
       floor,
       variables,
       removes: manifest.remove === true,
+      noReturn: (manifest.phases ?? []).some(({ noReturn }) => noReturn === true),
       readsLabels:
         (manifest.overlays ?? []).length > 0 || Object.values(variables).some(({ label }) => label !== undefined),
       filesChecked: false,

@@ -82,6 +82,8 @@ export type BundleVersion =
       variables: Readonly<Record<string, VariableDeclaration>>;
       /** It deletes the bundle. */
       removes?: boolean;
+      /** It has a phase with `noReturn`. */
+      noReturn?: boolean;
       /** Its objects depend on the labels of a site. */
       readsLabels?: boolean;
       filesChecked: boolean;

@@ -1,8 +1,7 @@
 import type { PauseReason, Run, RunInput, SettledPhase } from "./run.ts";
 import type { Fleet } from "./site-evaluator.ts";
 import { currentAssignment, isTakenOver } from "./sites/outcome.ts";
-import type { SiteProgress } from "./sites/site-progress.ts";
-import { pendingProgress } from "./start-run.ts";
+import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 
 /** A restored hub does not know what its runs did since the backup, so each waits for a person. */
 

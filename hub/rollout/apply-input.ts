@@ -1,11 +1,11 @@
 import { isVerbAllowed } from "../../shared/run-verbs.ts";
 import { resetWithdrawn, suspendedRun } from "./after-restore.ts";
-import { enterWave, openWave, pauseRun } from "./phase.ts";
-import { startRollback } from "./rollback.ts";
+import { isPausedWithFleet } from "./fleet-pause.ts";
+import { enterWave, isOver, openWave, pauseRun } from "./phase.ts";
+import { startRollback, supersededPhase } from "./rollback.ts";
 import type { Effect, PauseReason, ResumePoint, Run, RunAction, RunInput } from "./run.ts";
 import type { Fleet } from "./site-evaluator.ts";
-import type { SiteProgress } from "./sites/site-progress.ts";
-import { pendingProgress } from "./start-run.ts";
+import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 import { canRetry, isAlreadyDone, refusalReason, withApproval } from "./verb-rules.ts";
 
 interface Applied {
@@ -15,20 +15,20 @@ interface Applied {
 
 /** An input that the phase does not allow changes nothing: it may come late. */
 export function applyInput(run: Run, input: RunInput, fleet: Fleet, now: number): Applied {
-  const { phase } = run;
   switch (input.kind) {
-    case "file": {
+    case "file":
       // A deleted file pauses the run too: it must not release the sites.
-      const isRunning = isVerbAllowed("pause", phase.kind);
-      return unnoticed(isRunning ? paused(run, { kind: "file", words: input.words }, now) : run);
-    }
+      return unnoticed(paused(run, { kind: "file", words: input.words }, now));
+    case "inheritedPause":
+      return unnoticed(paused(run, input.because, now));
+    case "fleetPause":
+      return unnoticed(withFleetPause(run, input.pause, now));
     case "superseded":
-      if (phase.kind === "aborted" || phase.kind === "superseded") return unnoticed(run);
-      return unnoticed({ ...run, phase: { kind: "superseded", by: input.by, at: now } });
+      return unnoticed(isOver(run) ? run : { ...run, phase: supersededPhase(run, input.by, now) });
     case "queue":
       return unnoticed({ ...run, behind: input.behind });
     case "promoted":
-      return unnoticed({ ...run, promoted: { ...run.promoted, [input.rollout]: input.at } });
+      return unnoticed(withPromotion(run, input, now));
     default:
       if (refusalReason(run, input) !== null || isAlreadyDone(run, input)) return unnoticed(run);
       return applyAction(run, input, fleet, now);
@@ -62,10 +62,26 @@ function applyAction(run: Run, action: RunAction, fleet: Fleet, now: number): Ap
     case "retry":
       return retried(run, action, fleet, now);
     case "revert":
-      return unnoticed(startRollback(run, fleet, null, { kind: "person", who, reason }, now));
+      return unnoticed(startRollback(run, fleet, { wave: null, because: { kind: "person", who, reason } }, now));
     case "abort":
       return unnoticed({ ...run, phase: { kind: "aborted", who, reason, at: now } });
   }
+}
+
+function withFleetPause({ fleetPause: _, ...run }: Run, fleetPause: Run["fleetPause"], now: number): Run {
+  if (fleetPause === undefined) return run;
+  const [marked, { who, reason }] = [{ ...run, fleetPause }, fleetPause];
+  return isPausedWithFleet(marked) ? paused(marked, { kind: "person", who, reason }, now) : marked;
+}
+
+/** A run that has not begun waits again. One that has begun pauses. */
+function withPromotion(run: Run, { rollout, at }: Extract<RunInput, { kind: "promoted" }>, now: number): Run {
+  const { [rollout]: _, ...others } = run.promoted ?? {};
+  if (at !== null) return { ...run, promoted: { ...others, [rollout]: at } };
+  const waiting = { ...run, promoted: others };
+  if (run.phase.kind === "planned" || run.back) return waiting;
+  const reason = `it has taken ${run.target.version} back`;
+  return paused(waiting, { kind: "person", who: `rollout ${rollout}`, reason }, now);
 }
 
 function retried(run: Run, action: RunAction, fleet: Fleet, now: number): Applied {
@@ -101,8 +117,10 @@ function resumed(run: Run, fleet: Fleet, now: number): Run {
   return { ...run, phase: wasPreparing ? { kind: "preparing", since: now } : { kind: "planned" } };
 }
 
+/** A run that is paused or has ended stays as it is. */
 function paused(run: Run, because: PauseReason, now: number): Run {
   const { phase } = run;
+  if (!isVerbAllowed("pause", phase.kind)) return run;
   const before = phase.kind === "preparing" ? phase.kind : "planned";
   const resume: ResumePoint = phase.kind === "rolling" ? { wave: phase.wave } : { wave: 0, before };
   return pauseRun(run, because, resume, now);

@@ -1,13 +1,10 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
-import { shortenDigest } from "../../shared/documents/schema-types.ts";
-import { ownValue } from "../../shared/own-value.ts";
-import type { FleetMember } from "../fleet/site.ts";
-import type { Phase, PlannedWave, Run, Target } from "./run.ts";
-import { itemOf } from "./sites/evidence.ts";
+import { isRollback } from "./phase.ts";
+import type { Phase, PlannedWave, Run } from "./run.ts";
+import { runNumber } from "./run-id.ts";
 
 /** Of each rollout. Most sites go back to the run before the last one, if that one is stopped. */
 const LIVE_RUNS = 2;
-const RECENT_TARGETS = 20;
 
 export type OutcomeCounts = Partial<Record<SiteOutcome, number>>;
 
@@ -36,6 +33,7 @@ export function runsToArchive(runs: Iterable<Run>): ArchivedRun[] {
 function summarize(run: Run): ArchivedRun | null {
   const { spec: _spec, plan: _plan, given: _given, ran: _ran, sites, known = [], phase, ...kept } = run;
   if (phase.kind !== "aborted" && phase.kind !== "superseded") return null;
+  if (isRollback(run)) return null;
   const used = new Set([...sites].map(([, { returnTo }]) => returnTo));
   return { ...kept, phase, known: known.filter((_, index) => used.has(index)), waves: countedWaves(run) };
 }
@@ -56,29 +54,13 @@ export function countedWaves(run: AnyRun): ArchivedRun["waves"] {
 /** By their start. The runs of one rollout keep their order, also if the clock went back. */
 export function oldestFirst(runs: readonly AnyRun[]): AnyRun[] {
   const latest = new Map<string, number>();
-  const timed = runs.map((run) => {
+  // A run whose rollback goes on is archived after newer ones.
+  const numbered = runs.toSorted((a, b) => runNumber(a.id) - runNumber(b.id));
+  const timed = numbered.map((run) => {
     const { rollout, startedAt } = run;
     const at = Math.max(startedAt, latest.get(rollout) ?? startedAt);
     latest.set(rollout, at);
     return { run, at };
   });
   return timed.toSorted((a, b) => a.at - b.at).map(({ run }) => run);
-}
-
-/**
- * Other targets of the bundle, to which a new run may send its sites back: the recent ones, and all
- * that a site runs, ran before or is assigned. The run stores them with each of its steps.
- */
-export function earlierTargets(current: Target, runs: readonly AnyRun[], members: Iterable<FleetMember>): Target[] {
-  const { bundle } = current;
-  const keyOf = (digest = "", values = "") => `${shortenDigest(digest)} ${values}`;
-  const targets = runs.map(({ target }) => target).filter((target) => target.bundle === bundle);
-  const wanted = new Set(targets.slice(-RECENT_TARGETS).map(({ digest, values }) => keyOf(digest, values)));
-  for (const member of members) {
-    const [item, assigned] = [itemOf(member.site, bundle), ownValue(member.assigned, bundle)];
-    wanted.add(keyOf(item?.digest, item?.values)).add(keyOf(item?.previous, item?.previousValues));
-    wanted.add(keyOf(assigned?.digest, assigned?.values));
-  }
-  wanted.delete(keyOf(current.digest, current.values));
-  return targets.filter(({ digest, values }) => wanted.delete(keyOf(digest, values)));
 }

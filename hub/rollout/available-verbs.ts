@@ -1,7 +1,7 @@
 import { allowedVerbs, type Verb } from "../../shared/run-verbs.ts";
 import { openWave } from "./phase.ts";
-import { rollbackPlan } from "./rollback.ts";
-import type { Rollback, Run } from "./run.ts";
+import { type RollbackPlan, rollbackPlan } from "./rollback.ts";
+import type { Run } from "./run.ts";
 import type { Fleet } from "./site-evaluator.ts";
 import { approvalsFor, verbBlocker } from "./verb-rules.ts";
 
@@ -23,14 +23,10 @@ export function availableVerbs(run: Run): AvailableVerbs {
   return { openWave: open, verbs };
 }
 
-/** What a rollback does, for people who decide about it. */
-export interface RollbackPreview extends Pick<Rollback, "left" | "jobs"> {
-  /** Sites that go back. */
-  sites: number;
-}
+/** What `revert` does, for people who decide about it. */
+export type RollbackPreview = RollbackPlan;
 
 export function rollbackPreview(run: Run, fleet: Fleet): RollbackPreview {
   if (run.back) return { sites: run.sites.size, left: run.plan.left, jobs: run.ran ?? [] };
-  const { back, left, jobs } = rollbackPlan(run, fleet, null);
-  return { sites: back.length, left, jobs };
+  return rollbackPlan(run, fleet, { wave: null, because: { kind: "person", who: "", reason: "" } });
 }

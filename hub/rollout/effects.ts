@@ -1,13 +1,15 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { isReportOf, isSettled } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
+import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { openWave } from "./phase.ts";
 import type { Effect, Phase, Run } from "./run.ts";
 import { describePause, describeRollback } from "./run-status.ts";
 import type { Fleet } from "./site-evaluator.ts";
-import { hasAcknowledged, itemOf } from "./sites/evidence.ts";
-import { currentAssignment, isAssigning, isTakenOver, targetFor } from "./sites/outcome.ts";
+import { needsBack } from "./sites/direction.ts";
+import { failureOf, hasAcknowledged, itemOf } from "./sites/evidence.ts";
+import { currentAssignment, isAssigning, isTakenOver, returnsFromCommit, targetFor } from "./sites/outcome.ts";
 import { canPrepare, canPrepareOrPaused, preparesFirst } from "./sites/readiness.ts";
 import type { SiteProgress } from "./sites/site-progress.ts";
 
@@ -28,16 +30,19 @@ export function effectsAt(run: Run, index: number, fleet: Fleet): Effect[] {
 
 function assignEffects(run: Run, member: FleetMember, progress: SiteProgress): Effect[] {
   if (currentAssignment(run, member, progress) !== undefined || isTakenOver(run, member, progress)) return [];
-  const target = targetFor(run, progress);
-  const back = run.back || target !== run.target;
-  return [{ kind: "assign", ...subject(run, member), target, back, ...retryOf(progress) }];
+  const assign = { kind: "assign", ...subject(run, member), target: targetFor(run, progress) } as const;
+  if (progress.returnTo !== undefined) {
+    return [{ ...assign, back: returnsFromCommit(run), returnsWith: progress.record ?? member.record }];
+  }
+  const retry = retryOf(run, member, progress);
+  return [{ ...assign, back: needsBack(run, member), ...(retry !== undefined && { retry }) }];
 }
 
 function prepareEffects(run: Run, member: FleetMember, progress: SiteProgress): Effect[] {
   const { bundle } = run.target;
   const request = ownValue(member.prepares, bundle);
   const isAsked = request?.run === run.id;
-  const retry = retryOf(progress);
+  const retry = retryOf(run, member, progress) === undefined ? {} : ({ retry: true } as const);
   if (shouldPrepare(run, progress)) {
     const isCurrent = isAsked && request.record === member.record && request.retry === retry.retry;
     return isCurrent ? [] : [{ kind: "prepare", ...subject(run, member), target: run.target, ...retry }];
@@ -51,7 +56,9 @@ function withdrawEffects(run: Run, member: FleetMember, progress: SiteProgress):
   const isRunning = isAssigning(run, progress);
   const isWithdrawn = !isRunning || shouldPrepare(run, progress) || WITHDRAWN.has(progress.outcome);
   if (isWithdrawn && isUnused(run, member)) return [{ kind: "withdraw", ...subject(run, member) }];
-  const isStopped = !isRunning && STOPPED.has(run.phase.kind);
+  // A site that waits for its return must not begin the reverted version meanwhile.
+  const hasReturn = isRunning && ownValue(member.assigned, run.target.bundle)?.isReturn === true;
+  const isStopped = !hasReturn && STOPPED.has(run.phase.kind);
   // A site that is held from the hub does not know that.
   const isHeldFromHub = progress.outcome === "held" && member.site.hold !== undefined;
   return (isStopped || isHeldFromHub) && mayStillBegin(run, member) ? [{ kind: "end", ...subject(run, member) }] : [];
@@ -61,8 +68,10 @@ function subject({ id, target }: Run, { id: site }: FleetMember): { run: string;
   return { run: id, site, bundle: target.bundle };
 }
 
-function retryOf({ retriedAt, askedAgain }: SiteProgress): { retry?: true } {
-  return retriedAt !== undefined || askedAgain !== undefined ? { retry: true } : {};
+/** When a person asked for another try. `start` does so for sites where the version had failed. */
+function retryOf(run: Run, { site, record }: FleetMember, { retriedAt, askedAgain }: SiteProgress): number | undefined {
+  const hadFailed = run.reason !== undefined && failureOf(itemOf(site, run.target.bundle), { ...run.target, record });
+  return retriedAt ?? askedAgain ?? (hadFailed ? run.startedAt : undefined);
 }
 
 /**
@@ -81,7 +90,10 @@ function isUnused({ id, target }: Run, { site, assigned }: FleetMember): boolean
   const assignment = ownValue(assigned, target.bundle);
   if (assignment?.run !== id || hasAcknowledged(site, assignment)) return false;
   const item = itemOf(site, target.bundle);
-  return item === undefined || !isReportOf(item, assignment);
+  if (item !== undefined) return !isReportOf(item, assignment);
+  // A machine that has lost its disk needs what its site had committed.
+  const committed = commitsOf(site, target.bundle).at(-1);
+  return committed === undefined || versionKey(committed) !== versionKey(assignment);
 }
 
 function shouldPrepare(run: Run, { outcome, assignedAt, notReady }: SiteProgress): boolean {
@@ -119,7 +131,8 @@ function actorOf(phase: Phase): string | null {
   return "because" in phase && phase.because.kind === "person" ? phase.because.who : null;
 }
 
-function describePhaseChange(before: Run, { id, phase, plan, target }: Run): string | null {
+function describePhaseChange(before: Run, after: Run): string | null {
+  const { id, phase, plan, target } = after;
   if (before.phase === phase) return null;
   const isNew = before.phase.kind !== phase.kind;
   switch (phase.kind) {
@@ -132,7 +145,7 @@ function describePhaseChange(before: Run, { id, phase, plan, target }: Run): str
     case "paused":
       return `${id} paused: ${describePause(phase.because)}`;
     case "reverting":
-      return isNew ? `${id} ${describeRollback(phase, plan)}` : null;
+      return `${id} ${describeRollback(phase, after)}`;
     case "reverted":
       return isNew ? `${id} reverted` : null;
     case "completed":
@@ -140,6 +153,6 @@ function describePhaseChange(before: Run, { id, phase, plan, target }: Run): str
     case "aborted":
       return `${id} aborted by ${phase.who}: ${phase.reason}`;
     case "superseded":
-      return `${id} superseded by ${phase.by}`;
+      return isNew ? `${id} superseded by ${phase.by}` : null;
   }
 }

@@ -1,4 +1,5 @@
 import { SITE_OUTCOMES } from "../../shared/documents/rollout.ts";
+import { isPausedWithFleet } from "./fleet-pause.ts";
 import { readyGate } from "./gates/ready-gate.ts";
 import { missingApproval, startBlocker } from "./gates/start-gate.ts";
 import {
@@ -9,6 +10,7 @@ import {
   tooManyOffline,
   waveGate,
 } from "./gates/wave-gate.ts";
+import { exceeds } from "./percent.ts";
 import { enterWave, pauseRun } from "./phase.ts";
 import { mostCommonTarget, startRollback } from "./rollback.ts";
 import type { PauseReason, Phase, Run } from "./run.ts";
@@ -43,7 +45,7 @@ function nextTransition({ run, counts, fleet, now }: SiteEvaluator): Transition 
     case "rolling":
       return leaveWave(run, phase, counts, fleet, now);
     case "paused":
-      return { status: { kind: "paused", why: phase.because } };
+      return { status: pausedStatus(phase.because, counts) };
     case "reverting": {
       if (counts.count(null, ["pending", ...UPDATING], ["back"]) > 0) return { status: rollbackStatus(phase, counts) };
       const { since: _, ...rollback } = phase;
@@ -53,7 +55,7 @@ function nextTransition({ run, counts, fleet, now }: SiteEvaluator): Transition 
       if (phase.forNewSites !== undefined) return { status: rollbackStatus(phase, counts) };
       return { run: { ...run, phase: { ...phase, forNewSites: mostCommonTarget(run, fleet) } } };
     case "completed":
-      return { status: completedStatus(counts) };
+      return { status: completedStatus(run, counts) };
     case "aborted":
     case "superseded":
       return { status: finalStatus(phase) };
@@ -112,16 +114,27 @@ function judgeWaves(run: Run, current: number, counts: SiteCounts): GateVerdict 
  * version only pauses.
  */
 function stop(run: Run, wave: number, because: PauseReason, fleet: Fleet, now: number): Run {
-  const { then } = run.spec.failure;
-  if (because.kind !== "failures" || then === "pause" || run.back) return pauseRun(run, because, { wave }, now);
+  const { then, over } = run.spec.failure;
+  // The other sites of a wave that cannot pass need not end first: the share cannot get lower.
+  const hasFailed =
+    because.kind === "failures" ||
+    (because.kind === "cannotPass" && exceeds(because.failed.length, over, because.counted));
+  if (!hasFailed || then === "pause" || run.back) return pauseRun(run, because, { wave }, now);
   const failedWave = run.plan.waves.findIndex(({ name }) => name === because.wave);
-  return startRollback(run, fleet, then === "revertWave" ? failedWave : null, because, now);
+  return startRollback(run, fleet, { wave: then === "revertWave" ? failedWave : null, because }, now);
+}
+
+/** A pause takes back what sites have not accepted. The others may finish. */
+function pausedStatus(why: PauseReason, counts: SiteCounts): RunStatus {
+  const finishing = counts.sample(null, ["applying", "verifying", "deferred"]);
+  return { kind: "paused", why, ...(finishing.count > 0 && { finishing }) };
 }
 
 function rollbackStatus(
-  { kind, because, left, jobs }: Extract<Phase, { kind: "reverting" | "reverted" }>,
+  { kind, because, jobs }: Extract<Phase, { kind: "reverting" | "reverted" }>,
   counts: SiteCounts,
 ): RunStatus {
+  const left = counts.list(null, ["ineligible"], ["stays"]);
   const back = counts.count(null, ["reverted"], ["back"]);
   const notBack = SITE_OUTCOMES.filter((outcome) => outcome !== "reverted");
   const behind = counts.sample(null, notBack, ["back"]);
@@ -129,11 +142,12 @@ function rollbackStatus(
   return { kind, why: because, back, of, behind, left: left.map(({ site }) => site), jobs };
 }
 
-function completedStatus(counts: SiteCounts): RunStatus {
+function completedStatus(run: Run, counts: SiteCounts): RunStatus {
   const healthy = counts.count(null, ["succeeded"]);
   const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
   const behind = counts.sample(null, unfinished);
-  return { kind: "completed", healthy, of: healthy + behind.count, behind };
+  const isHeldBack = behind.count > 0 && isPausedWithFleet(run);
+  return { kind: "completed", healthy, of: healthy + behind.count, behind, ...(isHeldBack && { fleetPaused: true }) };
 }
 
 export function finalStatus(phase: Extract<Phase, { kind: "aborted" | "superseded" }>): RunStatus {

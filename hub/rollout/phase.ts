@@ -1,5 +1,5 @@
 import { assertNever } from "../../shared/errors.ts";
-import type { PauseReason, ResumePoint, Run } from "./run.ts";
+import type { PauseReason, ResumePoint, Rollback, Run } from "./run.ts";
 
 /** Index of the wave that is open, also while the run is paused; null if no wave is. */
 export function openWave({ phase }: Pick<Run, "phase">): number | null {
@@ -8,9 +8,24 @@ export function openWave({ phase }: Pick<Run, "phase">): number | null {
   return phase.resume.wave;
 }
 
-/** The run sends sites back to what they ran before, or has done so. */
-export function isRollback({ phase }: Pick<Run, "phase">): boolean {
-  return phase.kind === "reverting" || phase.kind === "reverted";
+/** Null unless the run sends sites back to what they ran before, or has done so. */
+export function rollbackOf({ phase }: Pick<Run, "phase">): Rollback | null {
+  if (phase.kind === "superseded") return phase.rollback ?? null;
+  return phase.kind === "reverting" || phase.kind === "reverted" ? phase : null;
+}
+
+export function isRollback(run: Pick<Run, "phase">): boolean {
+  return rollbackOf(run) !== null;
+}
+
+/** `revertAll` or `revertWave` started it. */
+export function isAutomatic({ because }: Pick<Rollback, "because">): boolean {
+  return because.kind === "failures" || because.kind === "cannotPass";
+}
+
+/** The run takes no more steps. */
+export function isOver(run: Pick<Run, "phase">): boolean {
+  return run.phase.kind === "aborted" || (run.phase.kind === "superseded" && !isRollback(run));
 }
 
 /** Opens the wave with this index, or completes the run if there is none. */

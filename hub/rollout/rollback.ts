@@ -1,96 +1,106 @@
-import { shortenDigest } from "../../shared/documents/schema-types.ts";
-import { isReportOf, type ReportItem } from "../../shared/messages/report.ts";
-import { ownValue } from "../../shared/own-value.ts";
-import type { Assigned } from "../fleet/site.ts";
+import { versionKey } from "../fleet/commits.ts";
+import type { FleetMember } from "../fleet/site.ts";
 import { finishedJobsAt } from "./finished-jobs.ts";
-import type { ExcludedSite, FinishedJob, PauseReason, Run } from "./run.ts";
+import { isAutomatic, rollbackOf } from "./phase.ts";
+import type { ExcludedSite, FinishedJob, Phase, Rollback, Run } from "./run.ts";
+import { runNumber } from "./run-id.ts";
 import type { Fleet } from "./site-evaluator.ts";
-import { ineligibleReason } from "./sites/eligibility.ts";
-import { hasAcknowledged, itemOf } from "./sites/evidence.ts";
-import type { SiteProgress } from "./sites/site-progress.ts";
-import { pendingProgress } from "./start-run.ts";
+import { itemOf } from "./sites/evidence.ts";
+import type { SiteCounts } from "./sites/site-counts.ts";
+import { type RollbackScope, returnOf, returnTargets, revertedKeys, runsRevertedVersion } from "./sites/site-return.ts";
 
-/** Sends the sites of a wave back to what each of them ran before; `null`: those of all waves. */
-export function startRollback(run: Run, fleet: Fleet, wave: number | null, because: PauseReason, now: number): Run {
-  const { back, left, jobs } = rollbackPlan(run, fleet, wave);
-  const reset = (site: string) => pendingProgress(run.sites.get(site)?.wave ?? 0, now);
-  const sites = [
-    ...back.map(([site, returnTo]): [string, SiteProgress] => [site, { ...reset(site), returnTo }]),
-    ...left.map(({ site, code }): [string, SiteProgress] => [
-      site,
-      { ...reset(site), outcome: "ineligible", code, returnTo: null },
-    ]),
-  ];
-  return { ...run, phase: { kind: "reverting", wave, because, left, jobs, since: now }, sites: run.sites.with(sites) };
+/** The steps of the run then decide for each site where it goes (`withReturn`). */
+export function startRollback(run: Run, fleet: Fleet, scope: RollbackScope, now: number): Run {
+  const { jobs } = rollbackPlan(run, fleet, scope);
+  const keepsVersion = run.repeats === "records" || (run.repeats === "sites" && isAutomatic(scope));
+  const takesBack = scope.wave === null && !keepsVersion;
+  return { ...run, takesBack, phase: { kind: "reverting", ...scope, jobs, since: now } };
+}
+
+/** What a rollback would do now. */
+export interface RollbackPlan {
+  /** Sites that go back. */
+  sites: number;
+  /** Of these: sites where a phase with `noReturn` has migrated the data. */
+  migrated?: number;
+  /** Sites that took the version and cannot go back. */
+  left: readonly ExcludedSite[];
+  /** Jobs that ran, and are not undone. */
+  jobs: readonly FinishedJob[];
+}
+
+export function rollbackPlan(run: Run, fleet: Fleet, scope: RollbackScope): RollbackPlan {
+  const unselected = [...fleet.values()].filter((member) => isUnselected(run, scope, member));
+  const members = [...[...run.sites].flatMap(([site]) => fleet.get(site) ?? []), ...unselected];
+  const back: FleetMember[] = [];
+  const left: ExcludedSite[] = [];
+  let migrated = 0;
+  for (const member of members) {
+    const found = returnOf(run, scope, run.sites.get(member.id) ?? { wave: 0 }, member);
+    if (found?.kind === "stays") left.push({ site: member.id, code: found.code, why: found.why });
+    if (found?.kind !== "back") continue;
+    back.push(member);
+    if (found.isMigrated) migrated += 1;
+  }
+  const jobs = finishedJobsAt(back, run.target.bundle);
+  return { sites: back.length, ...(migrated > 0 && { migrated }), left, jobs };
+}
+
+/** An earlier run of the rollout gave the site this version, and the file no longer selects it. */
+export function isUnselected(run: Run, scope: RollbackScope, member: FleetMember): boolean {
+  if (scope.wave !== null || run.sites.has(member.id) || member.barred !== undefined) return false;
+  const wasAssigned = Object.hasOwn(member.assigned, run.target.bundle);
+  return wasAssigned && runsRevertedVersion(run, member) && returnOf(run, scope, { wave: 0 }, member) !== null;
 }
 
 /**
- * Index in `known` of what most sites run after the rollback; null if they run none of these. The
- * sites that went back do not decide alone: canaries may have been ahead of the fleet.
+ * Index in `returnTargets` of what most sites run after the rollback; null if they run none of
+ * these. The sites that went back do not decide alone: canaries may have been ahead of the fleet.
  */
 export function mostCommonTarget(run: Run, fleet: Fleet): number | null {
-  const counts = (run.known ?? []).map(() => 0);
+  const avoided = new Set([...(run.takenBack ?? []), ...(run.repeats === "records" ? [] : [versionKey(run.target)])]);
+  const keys = returnTargets(run).map(versionKey);
+  const counts = keys.map(() => 0);
   for (const [site, { returnTo }] of run.sites) {
     const member = fleet.get(site);
     const item = member && itemOf(member.site, run.target.bundle);
-    const index = returnTo ?? (item === undefined ? -1 : knownIndex(run, item));
-    if (index !== -1) counts[index] = (counts[index] ?? 0) + 1;
+    const index = returnTo ?? (item === undefined ? -1 : keys.indexOf(versionKey(item)));
+    if (index !== -1 && !avoided.has(keys[index] ?? "")) counts[index] = (counts[index] ?? 0) + 1;
   }
   const most = Math.max(0, ...counts);
   return most === 0 ? null : counts.lastIndexOf(most);
 }
 
-interface RollbackPlan {
-  /** Sites that go back, with the index of their old version in `known` of the run. */
-  back: [site: string, returnTo: number][];
-  /** Sites that took the version and cannot go back. */
-  left: ExcludedSite[];
-  /** Jobs that ran, and are not undone. */
-  jobs: FinishedJob[];
+/**
+ * The phase of a run that `next` supersedes. Its rollback goes on, because the wave of a site may
+ * be days away. So does a return by commit. Both end where `next` asks for their version again.
+ */
+export function supersededPhase(run: Run, next: Pick<Run, "id" | "target" | "back">, now: number): Phase {
+  const { by, at } = run.phase.kind === "superseded" ? run.phase : { by: next.id, at: now };
+  const isAskedAgain = [versionKey(run.target), ...revertedKeys(run)].includes(versionKey(next.target));
+  const rollback = isAskedAgain ? null : lastingRollback(run, next);
+  return { kind: "superseded", by, at, ...(rollback && { rollback }) };
 }
 
-export function rollbackPlan(run: Run, fleet: Fleet, wave: number | null): RollbackPlan {
-  const back: RollbackPlan["back"] = [];
-  const left: ExcludedSite[] = [];
-  for (const [site, progress] of run.sites) {
-    if ((wave !== null && progress.wave !== wave) || progress.outcome === "ahead") continue;
-    const returnTo = previousTarget(run, site, fleet);
-    if (typeof returnTo === "number") back.push([site, returnTo]);
-    else if (returnTo !== undefined) left.push(returnTo);
-  }
-  const members = back.flatMap(([site]) => fleet.get(site) ?? []);
-  return { back, left, jobs: finishedJobsAt(members, run.target.bundle) };
+function lastingRollback({ phase, back, target }: Run, next: Pick<Run, "back">): Rollback | null {
+  const rollback = rollbackOf({ phase: phase.kind === "paused" ? (phase.resume.to ?? phase) : phase });
+  if (rollback !== null) return { wave: rollback.wave, because: rollback.because, jobs: rollback.jobs };
+  if (!back || next.back || (phase.kind !== "rolling" && phase.kind !== "completed")) return null;
+  return { wave: null, because: { kind: "file", words: `the file went back to ${target.version}` }, jobs: [] };
 }
 
 /**
- * Index of the site's old version in `known`, or why it cannot go back; undefined if it took
- * nothing of this run.
+ * The superseded run without its rollback, once no site has its version. A site may have it without
+ * a report, so a later run must have completed: that one reaches such a site.
  */
-function previousTarget(run: Run, site: string, fleet: Fleet): number | ExcludedSite | undefined {
-  const member = fleet.get(site);
-  const { bundle } = run.target;
-  const assigned = ownValue(member?.assigned, bundle);
-  if (member === undefined || assigned?.run !== run.id || !hasAcknowledged(member.site, assigned)) return undefined;
-  const item = itemOf(member.site, bundle);
-  const previous = item === undefined ? undefined : previousState(item, assigned);
-  if (previous === undefined) return { site, code: "not-found", why: `it did not run ${bundle} before` };
-  const index = knownIndex(run, previous);
-  const target = run.known?.[index];
-  if (target === undefined) {
-    const why = `no run of this hub assigned what it ran before (digest ${previous.digest.slice(0, 8)})`;
-    return { site, code: "not-found", why };
-  }
-  const refusal = ineligibleReason(member, target);
-  return refusal === null ? index : { site, ...refusal };
-}
-
-/** -1 where no earlier run assigned it. `state` is of a report. */
-function knownIndex({ known = [] }: Run, state: { digest: string; values: string }): number {
-  return known.findIndex(({ digest, values }) => shortenDigest(digest) === state.digest && values === state.values);
-}
-
-/** A site that has not begun the update still runs its old version. */
-function previousState(item: ReportItem, assigned: Assigned): { digest: string; values: string } | undefined {
-  if (!isReportOf(item, assigned)) return item;
-  return item.previous === undefined ? undefined : { digest: item.previous, values: item.previousValues ?? "" };
+export function withoutFinishedRollback(run: Run, counts: SiteCounts | null, runs: Iterable<Run>): Run {
+  const { phase } = run;
+  if (phase.kind !== "superseded" || phase.rollback === undefined || counts === null) return run;
+  const back = counts.count(null, ["reverted", "ineligible"], ["back"]);
+  if (counts.ofRoles(["back", "stays"]) > back) return run;
+  const isFollowed = [...runs].some(
+    ({ id, rollout, milestones }) =>
+      rollout === run.rollout && runNumber(id) > runNumber(run.id) && milestones?.completed !== undefined,
+  );
+  return isFollowed ? { ...run, phase: { kind: "superseded", by: phase.by, at: phase.at } } : run;
 }

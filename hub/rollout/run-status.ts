@@ -1,6 +1,6 @@
 import { downloadsImages } from "../../shared/documents/rollout.ts";
-import { assertNever } from "../../shared/errors.ts";
-import type { BlockingRun, Failure, FinishedJob, PauseReason, Plan, Rollback } from "./run.ts";
+import { assertNever, type ErrorCode } from "../../shared/errors.ts";
+import type { BlockingRun, Failure, FinishedJob, PauseReason, Rollback, Run } from "./run.ts";
 
 /** A number of sites, and the first few of them in the order of the plan. */
 export interface SiteSample {
@@ -57,9 +57,10 @@ export type RunStatus =
   /** `rollout` completed with the same version `forSeconds` ago; `null`: it has not. */
   | { kind: "after"; rollout: string; forSeconds: number | null; soakSeconds: number }
   | ({ kind: "queued" } & BlockingRun)
-  | { kind: "paused"; why: PauseReason }
-  /** The sites in `behind` still get the version when they can. */
-  | { kind: "completed"; healthy: number; of: number; behind: SiteSample }
+  /** The sites in `finishing` had accepted the version, and go on. */
+  | { kind: "paused"; why: PauseReason; finishing?: SiteSample }
+  /** The sites in `behind` still get the version when they can, but not while `fleetPaused`. */
+  | { kind: "completed"; healthy: number; of: number; behind: SiteSample; fleetPaused?: true }
   /** `back` of `of` sites run their previous version again. Those in `left` cannot go back. */
   | {
       kind: "reverting" | "reverted";
@@ -118,12 +119,15 @@ export function describeStatus(status: RunStatus): string {
       const stopped = kind === "reverted" && back === 0 && of > 0 ? "the run is stopped, but " : "";
       return `${kind}: ${stopped}${back} of ${of} back on their previous version${sites}${describeJobs(jobs)}; ${describePause(why)}`;
     }
-    case "paused":
-      return `paused: ${describePause(status.why)}`;
+    case "paused": {
+      const { why, finishing } = status;
+      return `paused: ${describePause(why)}${finishing === undefined ? "" : list("may still finish:", finishing, withOutcome)}`;
+    }
     case "completed": {
-      const { healthy, of, behind } = status;
+      const { healthy, of, behind, fleetPaused } = status;
+      const pause = fleetPaused ? "; the fleet is paused" : "";
       const passed = healthy === 0 && of > 0 ? "all waves passed, but now " : "";
-      return `completed: ${passed}${healthy} of ${of} healthy${list("waiting for", behind, withOutcome)}`;
+      return `completed: ${passed}${healthy} of ${of} healthy${list("waiting for", behind, withOutcome)}${pause}`;
     }
     case "aborted":
       return `aborted by ${status.who}: ${status.reason}`;
@@ -161,9 +165,10 @@ export function describePause(why: PauseReason): string {
   }
 }
 
-export function describeRollback({ wave, because, left, jobs }: Rollback, { waves }: Pick<Plan, "waves">): string {
-  const sites = wave === null ? "all sites" : `wave ${waves[wave]?.name}`;
-  const reasons = left.map(({ site, why }) => `${site} (${why})`).join(", ");
+export function describeRollback({ wave, because, jobs }: Rollback, run: Pick<Run, "plan" | "sites">): string {
+  const sites = wave === null ? "all sites" : `wave ${run.plan.waves[wave]?.name}`;
+  const left = [...run.sites].flatMap(([site, { why }]) => (why === undefined ? [] : [`${site} (${why})`]));
+  const reasons = firstOf(left);
   const notBack = left.length === 0 ? "" : `; cannot go back: ${reasons}`;
   return `sends ${sites} back to the previous version: ${describePause(because)}${notBack}${describeJobs(jobs)}`;
 }
@@ -187,11 +192,16 @@ function describeWaiting(progress: WaveProgress): string {
 }
 
 function describeNotCounted({ offline, held, deferred }: NotCounted): string {
-  return list("offline:", offline, siteOnly) + list("held:", held, siteOnly) + list("deferred:", deferred, siteOnly);
+  return list("offline:", offline, siteOnly) + list("held:", held, siteOnly) + list("deferred:", deferred, withReason);
+}
+
+function describeWait(code: ErrorCode): string {
+  return code === "rushed" ? "waits for its signed delay" : "waits for another bundle";
 }
 
 const siteOnly = ({ site }: Failure) => site;
 const withOutcome = (site: Failure) => `${site.site} (${downloadsImages(site) ? "downloading images" : site.outcome})`;
+const withReason = ({ site, code }: Failure) => (code === null ? site : `${site} (${describeWait(code)})`);
 const withCode = ({ site, code }: Failure) => `${site} (${code})`;
 const withOutcomeAndCode = ({ site, outcome, code }: Failure) =>
   `${site} (${code === null ? outcome : `${outcome}, ${code}`})`;

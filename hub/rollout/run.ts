@@ -26,8 +26,21 @@ export interface Run {
   milestones?: Milestones;
   /** The sites of the plan, and those that joined later. */
   sites: ProgressMap;
-  /** A return: the target is older than the version that the file named before. */
+  /** A return to an older version: it needs no soak, window, preparation or `after`. */
   back: boolean;
+  /** Of the earlier runs of this rollout. The run takes sites down from versions up to this one. */
+  highest?: VersionOrder;
+  /** Versions that the rollout took back before this run, as `versionKey`. No site returns to them. */
+  takenBack?: readonly string[];
+  /** Set by its rollback. False: the version stays at some sites by intent, as with `revertWave`. */
+  takesBack?: boolean;
+  /**
+   * The rollout has completed with this target before. `records`: a person started the run to bring
+   * newer site records, and a revert takes back only these. `sites`: any other run.
+   */
+  repeats?: "records" | "sites";
+  /** While the fleet is paused. `isLifted`: a person has let this run go on. */
+  fleetPause?: { who: string; reason: string; isLifted?: true };
   startedBy?: string;
   /** Who wrote the version, where a pipeline may have started the run for them. */
   author?: string;
@@ -90,6 +103,8 @@ export interface Target {
   given: VariableValues;
   /** The hash of these values. */
   values: string;
+  /** The version has a phase with `noReturn`. */
+  noReturn?: true;
 }
 
 /** Does not change during the run. Each site that the file selects is in one wave, or in `left`. */
@@ -103,6 +118,8 @@ export interface Plan {
    * Sites whose own record sets some of the variables that the file sets. There the record wins.
    */
   own?: readonly { site: string; names: readonly string[] }[];
+  /** Sites that had committed the target before this change began, each with its record then. */
+  had?: Readonly<Record<string, number>>;
 }
 
 export interface PlannedWave {
@@ -130,11 +147,12 @@ export type Phase =
   | { kind: "rolling"; wave: number; step: "opening" | "soaking" | "gating"; since: number }
   | { kind: "paused"; because: PauseReason; resume: ResumePoint; since: number }
   | ({ kind: "reverting"; since: number } & Rollback)
-  /** `forNewSites`: index into `known` of what most sites run since; null if there is none. */
+  /** `forNewSites`: index into `returnTargets` of what most sites run since; null if there is none. */
   | ({ kind: "reverted"; at: number; forNewSites?: number | null } & Rollback)
   | { kind: "completed"; at: number }
   | { kind: "aborted"; who: string; reason: string; at: number }
-  | { kind: "superseded"; by: string; at: number };
+  /** `rollback`: it still sends sites back, until the newer runs reach them. */
+  | { kind: "superseded"; by: string; at: number; rollback?: Rollback };
 
 /** Where a paused run continues. */
 export interface ResumePoint {
@@ -152,8 +170,6 @@ export interface Rollback {
   /** Index of the wave whose sites go back; null: all. */
   wave: number | null;
   because: PauseReason;
-  /** Sites that took the version and cannot go back. */
-  left: readonly ExcludedSite[];
   /** Jobs that ran and are not undone. */
   jobs: readonly FinishedJob[];
 }
@@ -193,11 +209,14 @@ export type PauseReason =
 export type RunInput =
   | RunAction
   | { kind: "file"; words: string }
-  | { kind: "superseded"; by: string }
+  | { kind: "superseded"; by: Pick<Run, "id" | "target" | "back"> }
+  /** The run before was paused for this reason. */
+  | { kind: "inheritedPause"; because: PauseReason }
+  | { kind: "fleetPause"; pause: Run["fleetPause"] }
   /** The run waits for another run than before, or for none. */
   | { kind: "queue"; behind: BlockingRun | null }
-  /** A rollout in `after` completed with the same version. */
-  | { kind: "promoted"; rollout: string; at: number };
+  /** A rollout in `after` completed with the same version. Null: it has taken that back. */
+  | { kind: "promoted"; rollout: string; at: number | null };
 
 /**
  * What a person asks of a run. `wave` is the one that the person saw open; if it is not open now,
@@ -213,8 +232,18 @@ export type RunAction = Pick<Approval, "who" | "aliases" | "reason"> & { wave?: 
  * assignments show that it is done. Only notices come once.
  */
 export type Effect =
-  /** Assign the target. `retry`: also if the site failed with it before. */
-  | { kind: "assign"; run: string; site: string; bundle: string; target: Target; back: boolean; retry?: true }
+  | {
+      kind: "assign";
+      run: string;
+      site: string;
+      bundle: string;
+      target: Target;
+      back: boolean;
+      /** When a person asked for one more try of a version that failed at the site. */
+      retry?: number;
+      /** In a rollback: the site record with which the site returns. */
+      returnsWith?: number;
+    }
   /** Remove an assignment that the site has not acknowledged. */
   | { kind: "withdraw"; run: string; site: string; bundle: string }
   /** The site acknowledged the assignment: an update in progress continues, and no other begins. */

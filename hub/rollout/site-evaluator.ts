@@ -2,11 +2,12 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import { isPausedWithFleet } from "./fleet-pause.ts";
 import { soakOf } from "./gates/wave-gate.ts";
 import { freeSlots, recordAssignments } from "./pace.ts";
-import { isRollback, openWave } from "./phase.ts";
+import { isOver, isRollback, openWave, rollbackOf } from "./phase.ts";
+import { isUnselected } from "./rollback.ts";
 import type { Phase, Run } from "./run.ts";
-import { isFinal } from "./run-order.ts";
 import { ineligibleReason } from "./sites/eligibility.ts";
 import { itemOf } from "./sites/evidence.ts";
 import { isAssigning, nextProgress, takenOverSinceStart } from "./sites/outcome.ts";
@@ -14,8 +15,8 @@ import { canPrepare, preparesFirst } from "./sites/readiness.ts";
 import type { SiteContext, SiteTimeouts, WaveState } from "./sites/site-context.ts";
 import { SiteCounts } from "./sites/site-counts.ts";
 import { nextSiteCheck } from "./sites/site-next-check.ts";
-import type { SiteProgress } from "./sites/site-progress.ts";
-import { pendingProgress } from "./start-run.ts";
+import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
+import { returnTargets, withReturn } from "./sites/site-return.ts";
 import { type WindowStates, windowsAt } from "./windows.ts";
 
 export type Fleet = ReadonlyMap<string, FleetMember>;
@@ -89,14 +90,16 @@ export class SiteEvaluator {
    */
   addNewSites(): void {
     const run = this.#run;
-    const wave = waveForNewSites(run);
-    if (wave === null && (run.phase.kind !== "reverted" || run.spec.late === "ignore")) return;
+    const [wave, rollback] = [waveForNewSites(run), rollbackOf(run)];
+    if (wave === null && rollback === null) return;
     const members = this.#changedMembers?.map((id) => this.fleet.get(id)) ?? this.fleet.values();
     const joined: [string, SiteProgress][] = [];
     for (const member of members) {
-      if (member === undefined || !matchesLabels(run.spec.sites, member.labels)) continue;
+      if (member === undefined) continue;
       const progress =
-        wave === null ? progressAfterRollback(run, member, this.now) : progressInWave(run, member, wave, this.now);
+        rollback !== null && isUnselected(run, rollback, member)
+          ? pendingProgress(run.plan.waves.length - 1, this.now)
+          : progressOfNewSite(run, member, wave, this.now);
       if (progress !== null) joined.push([member.id, progress]);
     }
     if (joined.length > 0) this.update({ ...run, sites: run.sites.with(joined) });
@@ -110,7 +113,7 @@ export class SiteEvaluator {
   }
 
   #evaluate(indexes: readonly number[]): void {
-    if (isFinal(this.#run)) this.#releaseUnacknowledged();
+    if (isOver(this.#run)) this.#releaseUnacknowledged();
     else if (!this.#mayAssign) this.#evaluateSites(indexes, () => false);
     else if (this.#run.spec.pace === undefined) this.#evaluateSites(indexes, () => true);
     else {
@@ -150,20 +153,22 @@ export class SiteEvaluator {
   #evaluateSites(indexes: Iterable<number>, reserveSlot: SiteContext["reserveSlot"]): void {
     const { counts, fleet, now } = this;
     const run = this.#run;
-    const ignoresWindows = run.back || run.spec.lane === "emergency" || isRollback(run);
+    const rollback = rollbackOf(run);
+    const ignoresWindows = run.back || run.spec.lane === "emergency" || rollback !== null;
     const isWindowOpen: SiteContext["isWindowOpen"] = ignoresWindows ? () => true : this.#windows.isOpen;
     const common = { run, timeouts: this.#timeouts, now, isWindowOpen, reserveSlot };
     const changes: [string, SiteProgress][] = [];
     for (const index of indexes) {
       this.evaluated?.add(index);
-      const before = run.sites.at(index);
+      const stored = run.sites.at(index);
       const site = run.sites.idAt(index);
       const member = fleet.get(site);
+      const before = rollback && member ? withReturn(run, rollback, stored, member, now) : stored;
       const context = { ...common, waveState: waveStateOf(run, before), isAssigning: isAssigning(run, before) };
       const after = nextProgress(before, member, context);
       counts.update(index, after, member, run.target.bundle);
       counts.deadlines.add(index, nextSiteCheck(after, member, context));
-      if (after !== before) changes.push([site, after]);
+      if (after !== stored) changes.push([site, after]);
     }
     this.#save(changes);
   }
@@ -176,7 +181,9 @@ export class SiteEvaluator {
 }
 
 /** Null where the run has the site already, or must leave it alone. */
-function progressInWave(run: Run, member: FleetMember, wave: number, now: number): SiteProgress | null {
+function progressOfNewSite(run: Run, member: FleetMember, wave: number | null, now: number): SiteProgress | null {
+  if (run.spec.late === "ignore" || !matchesLabels(run.spec.sites, member.labels)) return null;
+  if (wave === null) return progressAfterRollback(run, member, now);
   if (run.sites.has(member.id) || ineligibleReason(member, run.target) !== null) return null;
   return takenOverSinceStart(run, member) ? null : pendingProgress(wave, now);
 }
@@ -188,7 +195,7 @@ function progressInWave(run: Run, member: FleetMember, wave: number, now: number
 function progressAfterRollback(run: Run, member: FleetMember, now: number): SiteProgress | null {
   const { phase, plan, sites, target } = run;
   const returnTo = phase.kind === "reverted" ? (phase.forNewSites ?? -1) : -1;
-  const wanted = run.known?.[returnTo];
+  const wanted = isPausedWithFleet(run) ? undefined : returnTargets(run)[returnTo];
   const planned = plan.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
   if (wanted === undefined || (sites.indexOf(member.id) ?? planned) < planned) return null;
   const before = sites.get(member.id);
@@ -215,10 +222,11 @@ function* waitingSites(run: Run, counts: SiteCounts): Generator<number> {
   for (let wave = last + 1; wave < plan.waves.length; wave += 1) yield* counts.indexes(wave, ["pending"], ["out"]);
 }
 
-/** Changes whenever the state of a wave does. */
-function waveKey({ phase }: Run): string {
-  if (phase.kind === "rolling") return `${phase.kind} ${phase.wave}`;
-  return phase.kind === "paused" ? `${phase.kind} ${phase.resume.wave}` : phase.kind;
+/** Changes whenever all sites must be evaluated again. */
+function waveKey(run: Run): string {
+  const { phase } = run;
+  const wave = phase.kind === "rolling" ? phase.wave : phase.kind === "paused" ? phase.resume.wave : "";
+  return `${phase.kind} ${wave} ${rollbackOf(run)?.because.kind} ${isPausedWithFleet(run)}`;
 }
 
 function waveStateOf(run: Run, { wave, returnTo, outcome }: SiteProgress): WaveState {
@@ -241,7 +249,6 @@ function lastOpenedWave(phase: Phase): number | null {
 }
 
 function waveForNewSites({ phase, plan, spec }: Run): number | null {
-  if (spec.late === "ignore") return null;
   const last = plan.waves.length - 1;
   if (phase.kind === "completed") return last;
   const opened = lastOpenedWave(phase) ?? last;

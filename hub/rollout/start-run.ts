@@ -4,7 +4,7 @@ import { firstUnchangedWave } from "./plan/approvals.ts";
 import { createPlan } from "./plan/plan.ts";
 import type { Plan, Run } from "./run.ts";
 import { ProgressMap } from "./sites/progress-map.ts";
-import type { SiteProgress } from "./sites/site-progress.ts";
+import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 
 type Given =
   | "id"
@@ -14,6 +14,9 @@ type Given =
   | "spec"
   | "target"
   | "back"
+  | "highest"
+  | "takenBack"
+  | "repeats"
   | "startedBy"
   | "author"
   | "reason"
@@ -42,8 +45,4 @@ export function initialProgress({ waves }: Plan, startedAt: number): ProgressMap
       sites.map((site): [string, SiteProgress] => [site, pendingProgress(wave, startedAt)]),
     ),
   );
-}
-
-export function pendingProgress(wave: number, now: number): SiteProgress {
-  return { wave, outcome: "pending", since: now, assignedAt: null, dueAt: null, code: null };
 }

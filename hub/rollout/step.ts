@@ -2,6 +2,7 @@ import { type SuspendedRun, suspendedRun } from "./after-restore.ts";
 import { applyInput } from "./apply-input.ts";
 import { effectsAt, noticesOf } from "./effects.ts";
 import { finalStatus, passGates } from "./pass-gates.ts";
+import { isRollback } from "./phase.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
 import type { Effect, Milestones, PauseReason, Phase, Run, RunInput } from "./run.ts";
 import type { RunStatus } from "./run-status.ts";
@@ -23,7 +24,8 @@ export interface Step {
  * changed, and without it the size of the run; the decision is the same.
  *
  * A completed run keeps taking steps: sites that were offline, or joined, still get its target
- * until a newer run supersedes it. The step that aborts or supersedes a run is its last.
+ * until a newer run supersedes it. The step that aborts or supersedes a run is its last, unless its
+ * rollback goes on.
  *
  * While the hub waits for sites that are `reconnecting`, a step takes inputs, but it opens no wave
  * and assigns nothing. `previous` must then come from a step that waited too.
@@ -36,7 +38,7 @@ export function step(
   previous?: PreviousStep,
   reconnecting: ReconnectStatus | null = null,
 ): Step {
-  if (run.phase.kind === "aborted" || run.phase.kind === "superseded") {
+  if (run.phase.kind === "aborted" || (run.phase.kind === "superseded" && !isRollback(run))) {
     return { run, effects: [], status: finalStatus(run.phase), counts: null };
   }
   const suspended = suspendedRun(run);

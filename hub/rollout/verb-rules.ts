@@ -1,5 +1,6 @@
 import { isVerbAllowed, RESULTING_PHASE, type RunVerb, VERBS, type Verb, WAVE_VERBS } from "../../shared/run-verbs.ts";
-import { openWave } from "./phase.ts";
+import { isPausedWithFleet } from "./fleet-pause.ts";
+import { isAutomatic, openWave, rollbackOf } from "./phase.ts";
 import { approvalsAfter } from "./plan/approvals.ts";
 import type { Approval, Run, RunAction } from "./run.ts";
 import { FAILURES } from "./sites/outcome.ts";
@@ -61,17 +62,26 @@ export function verbBlocker(run: Run, verb: Verb): string | null {
       return missing === 0 ? null : `${missing} more ${missing === 1 ? "approval" : "approvals"} required`;
     }
     case "retry":
-      return hasSiteToRetry(run) ? null : "no site to retry: a site that failed is retried once in a run";
-    case "revert":
+      if (phase.kind === "completed" && isPausedWithFleet(run)) return "the fleet is paused";
+      return hasSiteToRetry(run) ? null : "no site to retry: none has failed";
+    case "revert": {
+      const rollback = rollbackOf(run);
+      if (rollback !== null && !(isAutomatic(rollback) && leftSites(run))) return `${id} is ${phase.kind} already`;
       return run.back ? `${id} is a return to an older version: change the version in its file` : null;
+    }
     default:
       return null;
   }
 }
 
+/** An automatic rollback has left the version at sites, which a person's revert may take back. */
+function leftSites({ takesBack, repeats, target }: Run): boolean {
+  return (takesBack === false && repeats !== "records") || target.noReturn === true;
+}
+
 /** The same person asked for the same before, and may not have received the answer. */
 export function isAlreadyDone({ phase }: Run, { kind, who, reason }: RunAction): boolean {
-  if (RESULTING_PHASE[kind] !== phase.kind) return false;
+  if (RESULTING_PHASE[kind] !== (phase.kind === "reverted" ? "reverting" : phase.kind)) return false;
   const cause = "because" in phase ? phase.because : phase;
   return "who" in cause && cause.who === who && cause.reason === reason;
 }
@@ -131,10 +141,6 @@ function hasSiteToRetry({ sites }: Run): boolean {
   return false;
 }
 
-/**
- * Agents retry a failed version once in a run. A site that is not ready can be asked again at any
- * time.
- */
-export function canRetry({ outcome, retriedAt, notReady }: SiteProgress): boolean {
-  return notReady === true || (FAILURES.has(outcome) && retriedAt === undefined);
+export function canRetry({ outcome, notReady }: SiteProgress): boolean {
+  return notReady === true || FAILURES.has(outcome);
 }

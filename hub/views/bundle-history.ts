@@ -39,7 +39,7 @@ export function bundleHistory(runs: readonly Run[]): BundleDetails["history"] {
 function changesOf({ sites, target, known = [] }: Run): Change[] {
   return [...sites].flatMap(([site, { outcome, since, returnTo }]): Change[] => {
     const isBack = outcome === "reverted" && returnTo != null;
-    const reached = isBack ? known[returnTo] : outcome === "succeeded" ? target : undefined;
+    const reached = isBack ? (known[returnTo] ?? target) : outcome === "succeeded" ? target : undefined;
     return reached === undefined ? [] : [{ at: since, site, digest: shortenDigest(reached.digest) }];
   });
 }

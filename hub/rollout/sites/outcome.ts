@@ -1,10 +1,14 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { isReportOf, isSettled } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { obstacleOf } from "../../fleet/blocked.ts";
 import type { Assigned, FleetMember } from "../../fleet/site.ts";
-import { isRollback } from "../phase.ts";
+import { isPausedWithFleet } from "../fleet-pause.ts";
+import { isAutomatic, isRollback, rollbackOf } from "../phase.ts";
 import type { Run, Target } from "../run.ts";
-import { isAllowedByRecord, isDowngrade } from "./eligibility.ts";
+import { rolloutOf, runNumber } from "../run-id.ts";
+import { directionOf } from "./direction.ts";
+import { isAllowedByRecord } from "./eligibility.ts";
 import {
   failureOf,
   hasAcknowledged,
@@ -17,7 +21,8 @@ import {
 } from "./evidence.ts";
 import { canPrepareOrPaused, preparesFirst, readiness } from "./readiness.ts";
 import type { SiteContext, SiteVerdict } from "./site-context.ts";
-import type { SiteProgress } from "./site-progress.ts";
+import { pendingProgress, type SiteProgress } from "./site-progress.ts";
+import { runsRevertedVersion } from "./site-return.ts";
 
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying", "verifying"]);
@@ -39,7 +44,7 @@ const UNASSIGNED: ReadonlySet<SiteOutcome> = new Set([
  */
 export function isAssigning(run: Run, { returnTo }: Pick<SiteProgress, "returnTo">): boolean {
   if (isRollback(run)) return typeof returnTo === "number";
-  return run.phase.kind === "rolling" || run.phase.kind === "completed";
+  return run.phase.kind === "rolling" || (run.phase.kind === "completed" && !isPausedWithFleet(run));
 }
 
 /**
@@ -55,7 +60,12 @@ export function nextProgress(
   member: FleetMember | undefined,
   context: SiteContext,
 ): SiteProgress {
-  const { now } = context;
+  const { run, now } = context;
+  // A superseded run keeps its outcomes, except those of sites that it still sends back.
+  if (run.phase.kind === "superseded" && before.returnTo === undefined) {
+    const isWithdrawn = before.outcome === "notified" || before.outcome === "offline";
+    return isWithdrawn ? pendingProgress(before.wave, now) : before;
+  }
   const verdict = evaluate(before, member, context);
   const dueAt = deadlineOf(before, verdict, member, context);
   const isOverdue = dueAt !== null && now >= dueAt;
@@ -78,17 +88,46 @@ export function currentAssignment(run: Run, member: FleetMember, progress: SiteP
   const assigned = ownValue(member.assigned, bundle);
   const { digest, values } = targetFor(run, progress);
   if (assigned?.run !== run.id || assigned.digest !== digest || assigned.values !== values) return undefined;
+  // It may lack the newest site record, and the permission to go down.
+  const isFromBefore = assigned.repeatsReport === true && assigned.at <= (progress.assignedAt ?? assigned.at);
+  if (isFromBefore && isAssigning(run, progress)) return undefined;
+  if (progress.record !== undefined && !isCurrentReturn(run, assigned, progress.record)) return undefined;
   if (assigned.ended !== undefined && isAssigning(run, progress) && !hasBegun(member, bundle, assigned)) {
     return undefined;
   }
   return assigned.at >= (progress.retriedAt ?? assigned.at) ? assigned : undefined;
 }
 
-/** This run is over, and another rollout has given the site something since. */
+function isCurrentReturn(run: Run, { isReturn, back, record, alone }: Assigned, wanted: number): boolean {
+  return isReturn === true && (back === true) === returnsFromCommit(run) && (record === wanted || alone === true);
+}
+
+/**
+ * False where a site must keep the version if it has committed it before its return arrives: it has
+ * then migrated its data, and no person has decided that old programs may use that.
+ */
+export function returnsFromCommit(run: Run): boolean {
+  const rollback = rollbackOf(run);
+  return !(rollback !== null && isAutomatic(rollback) && run.target.noReturn === true);
+}
+
+/** This run has ended, and another one has given the site something since. */
 export function isTakenOver(run: Run, member: FleetMember, progress: SiteProgress): boolean {
-  const { phase } = run;
-  if (phase.kind !== "completed" && phase.kind !== "reverted") return false;
+  if (typeof progress.returnTo === "number") return isReturnReplaced(run, member);
+  if (run.phase.kind !== "completed" && !isRollback(run)) return false;
   return progress.assignedAt !== null && assignmentOfOtherRollout(run, member) !== undefined;
+}
+
+/** If the newer run withdraws its assignment, the site goes back after all. */
+function isReturnReplaced(run: Run, member: FleetMember): boolean {
+  const assigned = ownValue(member.assigned, run.target.bundle);
+  if (assigned === undefined || assigned.repeatsReport === true) {
+    if (runsRevertedVersion(run, member)) return false;
+    if (run.phase.kind === "superseded") return true;
+  }
+  return (
+    assigned !== undefined && (rolloutOf(assigned.run) !== run.rollout || runNumber(assigned.run) > runNumber(run.id))
+  );
 }
 
 export function takenOverSinceStart(run: Run, member: FleetMember): boolean {
@@ -98,29 +137,29 @@ export function takenOverSinceStart(run: Run, member: FleetMember): boolean {
 
 function assignmentOfOtherRollout({ rollout, target }: Run, member: FleetMember): Assigned | undefined {
   const assigned = ownValue(member.assigned, target.bundle);
-  // The id of a run is the name of its rollout and a number.
-  return assigned?.run.replace(/-\d+$/, "") === rollout ? undefined : assigned;
+  return assigned === undefined || rolloutOf(assigned.run) === rollout ? undefined : assigned;
 }
 
 const PENDING: SiteVerdict = { outcome: "pending", code: null };
+const AHEAD: SiteVerdict = { outcome: "ahead", code: null };
 
 function evaluate(before: SiteProgress, member: FleetMember | undefined, context: SiteContext): SiteVerdict {
   const { run, waveState } = context;
   // A skipped site that leaves the fleet and comes back stays skipped.
-  if (before.outcome === "skipped") return before;
+  if (before.outcome === "skipped" || before.returnTo === null) return before;
   if (member === undefined || !isAllowedByRecord(member, run.target.bundle)) {
     return { outcome: "ineligible", code: "record" };
   }
-  if (before.returnTo === null) return before;
   const isFirstTry = before.returnTo === undefined && before.retriedAt === undefined;
   const prepares = isFirstTry && preparesFirst(run) && canPrepareOrPaused(run.phase);
   if (waveState === "closed" && !prepares) return PENDING;
-  if (isTakenOver(run, member, before)) return { ...before, isTakenOver: true };
+  if (isTakenOver(run, member, before)) {
+    const isOnItsWayBack = before.returnTo !== undefined && before.outcome !== "reverted";
+    return isOnItsWayBack ? AHEAD : { ...before, isTakenOver: true };
+  }
   // Its reports may be those of the copy.
   if (member.site.cloned !== undefined) return { outcome: "held", code: null };
-  if (!run.back && before.returnTo === undefined && isDowngrade(member, run.target)) {
-    return { outcome: "ahead", code: null };
-  }
+  if (before.returnTo === undefined && directionOf(run, member) === "ahead") return AHEAD;
   const assigned = currentAssignment(run, member, before);
   if (assigned !== undefined && hasAcknowledged(member.site, assigned)) {
     return evaluateUpdate(before, member, assigned, context);
@@ -137,10 +176,10 @@ function evaluateUpdate(
   context: SiteContext,
 ): SiteVerdict {
   const verdict = evaluateReport(member, assigned, context);
-  const isWaiting = verdict.outcome === "applying" && !hasBegun(member, context.run.target.bundle, assigned);
-  if (isWaiting && isHeld(member)) return { outcome: "held", code: null };
-  const isBack = before.returnTo !== undefined && verdict.outcome === "succeeded";
-  return isBack ? { ...verdict, outcome: "reverted" } : verdict;
+  if (before.returnTo === undefined) return verdict;
+  // A site that gives up its return is on the reverted version again.
+  if (verdict.outcome === "reverted") return { ...verdict, outcome: "failed" };
+  return verdict.outcome === "succeeded" ? { ...verdict, outcome: "reverted" } : verdict;
 }
 
 /** Null where the site is ready and may get its assignment, or has it and may keep it. */
@@ -198,12 +237,18 @@ function hasBegun(member: FleetMember, bundle: string, assigned: Assigned): bool
 function evaluateReport(member: FleetMember, assigned: Assigned, context: SiteContext): SiteVerdict {
   const { bundle } = context.run.target;
   const item = itemOf(member.site, bundle);
+  const obstacle = obstacleOf(member.site, bundle, assigned);
+  if (obstacle?.kind === "waits") return { outcome: "deferred", code: obstacle.code ?? "claimed" };
   const refused = refusalCode(member.site, bundle, assigned.digest);
   if (refused !== undefined) return { outcome: "failed", code: refused };
   const code = failureOf(item, assigned);
   if (item === undefined || !isReportOf(item, assigned)) {
-    if (code === null) return { outcome: "applying", code };
-    return { outcome: item !== undefined && isSettled(item) ? "reverted" : "failed", code };
+    // A retry that waits has not failed yet.
+    const hasFailed = obstacle === null || obstacle.reason === "ended" ? code !== null : obstacle.kind === "refuses";
+    if (!hasFailed) return { outcome: isHeld(member) ? "held" : "applying", code: null };
+    const gaveUp = code !== null || obstacle?.reason === "failed-before";
+    const isBack = gaveUp && item !== undefined && isSettled(item);
+    return { outcome: isBack ? "reverted" : "failed", code: code ?? obstacle?.code ?? null };
   }
   switch (item.state) {
     case "applying":

@@ -1,8 +1,11 @@
 import { isReportOf } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
+import { obstacleOf } from "../../fleet/blocked.ts";
+import { commitsOf, versionKey } from "../../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../../fleet/site.ts";
 import type { AnyRun, RunLookup } from "../archived-run.ts";
+import { isPausedWithFleet } from "../fleet-pause.ts";
 import type { Effect, Target } from "../run.ts";
 import { ineligibleReason } from "./eligibility.ts";
 import { failureOf, holdReason, itemOf, refusalCode } from "./evidence.ts";
@@ -17,7 +20,8 @@ type ReassignVerb = Extract<SiteVerb, "retry" | "redeploy">;
 /**
  * For sites that run nothing of a bundle and cannot start it, because their record is newer than
  * the one in the assignment: the box was replaced, lost its data, or got a new record before its
- * first start. A bundle for which the run has `effects` in the same turn is left to the run.
+ * first start. A bundle for which the run has `effects` in the same turn is left to the run. During
+ * a pause, a site gets only what it had committed, or its return.
  */
 export function reassignForNewRecord(
   members: Iterable<FleetMember | undefined>,
@@ -30,8 +34,13 @@ export function reassignForNewRecord(
   return outdated.flatMap(({ member, bundle, assigned }): Effect[] => {
     const { id: site, record } = member;
     const run = runs.get(assigned.run);
-    if (run === undefined || run.phase.kind === "paused" || decided.has(`${site} ${bundle}`)) return [];
+    if (run === undefined || decided.has(`${site} ${bundle}`)) return [];
     if (reassignBlocker(member, bundle, runs, "redeploy") !== null) return [];
+    const committed = commitsOf(member.site, bundle).at(-1);
+    const hadIt = committed !== undefined && versionKey(committed) === versionKey(assigned);
+    if (!hadIt && assigned.isReturn !== true && (run.phase.kind === "paused" || isPausedWithFleet(run))) {
+      return committed === undefined ? [] : [{ kind: "withdraw", run: run.id, site, bundle }];
+    }
     const version = assignedTarget(assigned, run)?.version;
     const words = `does not run ${bundle}: ${version} is assigned again, with site record ${record} instead of ${assigned.record}`;
     return [
@@ -48,7 +57,12 @@ export interface Reassignment {
 }
 
 /** `redeploy`: what the site does not run as it is assigned. `retry`: what failed there. */
-export function reassignOnRequest(member: FleetMember, verb: ReassignVerb, runs: RunLookup): Reassignment {
+export function reassignOnRequest(
+  member: FleetMember,
+  verb: ReassignVerb,
+  runs: RunLookup,
+  isFleetPaused: boolean,
+): Reassignment {
   const { id: site, record } = member;
   const assigned = Object.entries(member.assigned);
   if (assigned.length === 0) return { effects: [], refused: [`nothing is assigned to ${site}`] };
@@ -61,12 +75,20 @@ export function reassignOnRequest(member: FleetMember, verb: ReassignVerb, runs:
   }
   const effects: Reassignment["effects"] = [];
   const refused = new Set<string>();
-  for (const [bundle, { run }] of concerned) {
-    const blocker = reassignBlocker(member, bundle, runs, verb);
+  for (const [bundle, { run, isReturn }] of concerned) {
+    const pause = isReturn ? null : pauseOf(runs.get(run), isFleetPaused);
+    const blocker = reassignBlocker(member, bundle, runs, verb) ?? pause;
     if (blocker === null) effects.push({ kind: "again", run, site, bundle, retry: true });
     else refused.add(blocker);
   }
   return { effects, refused: [...refused] };
+}
+
+/** What keeps a command for one site from starting a version of this run; null if nothing does. */
+function pauseOf(run: AnyRun | undefined, isFleetPaused: boolean): string | null {
+  if (isFleetPaused && run?.fleetPause?.isLifted !== true) return "the fleet is paused: see `skerry fleet status`";
+  if (run?.phase.kind !== "paused") return null;
+  return `${run.id} is paused: \`skerry rollout retry ${run.rollout}\` tries its failed sites again, and ends the pause`;
 }
 
 function isNotDeployed({ site, record }: FleetMember, bundle: string, assigned: Assigned): boolean {
@@ -77,6 +99,7 @@ function isNotDeployed({ site, record }: FleetMember, bundle: string, assigned: 
 function hasFailed({ site }: FleetMember, bundle: string, assigned: Assigned): boolean {
   const item = itemOf(site, bundle);
   if (item?.state === "failed" || item?.state === "stuck" || failureOf(item, assigned) !== null) return true;
+  if (obstacleOf(site, bundle, assigned)?.kind === "refuses") return true;
   return refusalCode(site, bundle, assigned.digest) !== undefined;
 }
 
@@ -91,7 +114,8 @@ function reassignBlocker(member: FleetMember, bundle: string, runs: RunLookup, v
   }
   if (assigned.ended !== undefined) return `${run.id}, which assigned ${bundle} to ${id}, was stopped`;
   const phases: readonly string[] = SITE_VERBS[verb];
-  if (!phases.includes(run.phase.kind)) return `${run.id}, which assigned ${bundle} to ${id}, is ${run.phase.kind}`;
+  if (!phases.includes(run.phase.kind) && assigned.isReturn !== true)
+    return `${run.id}, which assigned ${bundle} to ${id}, is ${run.phase.kind}`;
   const record = site.report?.body.record ?? 0;
   const held = holdReason(site);
   if (held !== null) return `${id} is held: ${held}`;

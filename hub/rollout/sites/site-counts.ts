@@ -8,10 +8,13 @@ import { itemOf } from "./evidence.ts";
 import type { ProgressMap } from "./progress-map.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
-/** `back`: a rollback sends the site back. `out`: the run brings it the new version. */
-export type SiteRole = "out" | "back" | "notReady";
+/**
+ * `out`: the run brings the site the new version. `back`: a rollback sends it back. `stays`: it
+ * cannot go back.
+ */
+const ROLES = ["out", "back", "stays", "notReady"] as const;
+export type SiteRole = (typeof ROLES)[number];
 
-const ROLES: readonly SiteRole[] = ["out", "back", "notReady"];
 /** A kind is a number for a pair of outcome and role. */
 const KINDS = SITE_OUTCOMES.length * ROLES.length;
 const OUTCOME_NUMBERS = new Map<SiteOutcome, number>(SITE_OUTCOMES.map((outcome, number) => [outcome, number]));
@@ -54,6 +57,10 @@ export class SiteCounts {
   /** Of one wave; `null`: of all. */
   count(wave: number | null, outcomes: Iterable<SiteOutcome>, roles: readonly SiteRole[] = ROLES): number {
     return kindsOf(outcomes, roles).reduce((sum, kind) => sum + this.#countOf(wave, kind), 0);
+  }
+
+  ofRoles(roles: readonly SiteRole[]): number {
+    return this.count(null, SITE_OUTCOMES, roles);
   }
 
   /** Ascending. The caller may change the outcome of a site that it has received. */
@@ -198,7 +205,7 @@ function isOffline({ outcome, code }: SiteProgress, member: FleetMember | undefi
 }
 
 function roleOf({ returnTo, notReady }: SiteProgress): SiteRole {
-  if (typeof returnTo === "number") return "back";
+  if (returnTo !== undefined) return returnTo === null ? "stays" : "back";
   return notReady === true ? "notReady" : "out";
 }
 

@@ -19,6 +19,14 @@ export interface SiteProgress {
   askedAgain?: number;
   /** The site is ineligible because it cannot run the version, or did not answer whether it can. */
   notReady?: true;
-  /** In a rollback: index into `known` of the run; null if the site cannot go back. */
+  /** In a rollback: index into `returnTargets` of the run; null if the site cannot go back. */
   returnTo?: number | null;
+  /** The site record with which it goes back. */
+  record?: number;
+  /** Why it cannot go back. */
+  why?: string;
+}
+
+export function pendingProgress(wave: number, now: number): SiteProgress {
+  return { wave, outcome: "pending", since: now, assignedAt: null, dueAt: null, code: null };
 }

@@ -25,10 +25,7 @@ test.each<[Phase, string]>([
   ],
   [{ kind: "paused", because: person, resume: { wave: 0 }, since: 1 }, "failure pos-2 paused: by ada: stock-taking"],
   [{ kind: "completed", at: 1 }, "success pos-2: pos 1.4.2 completed"],
-  [
-    { kind: "reverted", at: 1, wave: null, because: person, left: [], jobs: [] },
-    "failure pos-2 reverted: by ada: stock-taking",
-  ],
+  [{ kind: "reverted", at: 1, wave: null, because: person, jobs: [] }, "failure pos-2 reverted: by ada: stock-taking"],
   [{ kind: "aborted", who: "ada", reason: "no", at: 1 }, "failure pos-2 aborted by ada: no"],
 ])("the status of a commit is that of the last run: %j", (phase, words) => {
   expect(statuses(phase)).toEqual([words]);

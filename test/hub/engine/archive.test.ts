@@ -3,7 +3,7 @@ import { bundleDetails } from "../../../hub/contract/bundle.ts";
 import { returnView, rolloutList } from "../../../hub/contract/fleet.ts";
 import { rolloutDetails, runDetails } from "../../../hub/contract/rollout.ts";
 import { ArchiveReader } from "../../../hub/engine/archive-reader.ts";
-import { earlierTargets } from "../../../hub/rollout/archived-run.ts";
+import { earlierTargets } from "../../../hub/rollout/earlier-targets.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
 import { archived, progress, run as storedRun } from "../../contract/store/samples.ts";
 import { serveApi } from "../http/serve.ts";
@@ -68,7 +68,7 @@ test("a run can go back to recent versions, and to older ones that a site still 
   const { archive, members } = lab.hub.read();
   const { run } = lab.run("pos-3");
   const between = Array.from({ length: 50 }, (_, n) => ({ ...run, target: { ...run.target, values: `${n}` } }));
-  const known = earlierTargets(run.target, [...archive, ...between], members);
+  const known = earlierTargets(run.target, [...archive, ...between], [], members);
   expect(known).toEqual([...archive, ...between.slice(-20)].map(({ target }) => target));
 });
 

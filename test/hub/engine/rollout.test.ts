@@ -136,7 +136,7 @@ test("a failed run is reverted automatically if its file says so, also by a rest
   await lab.kill();
   await lab.start();
   await lab.pass(15);
-  expect(lab.run("pos-2").run.phase).toMatchObject({ kind: "reverted", wave: null, left: [] });
+  expect(lab.run("pos-2").status).toMatchObject({ kind: "reverted", left: [] });
   expect([...lab.sites.values()].map((site) => site.version("pos"))).toEqual(["1.0.0", "1.0.0", "1.0.0"]);
   // The file still names the failed version, and there are other commits.
   lab.repository.add("main", { "README.md": "hello" }, "nothing about rollouts");

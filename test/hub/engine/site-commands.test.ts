@@ -59,6 +59,8 @@ test("retry makes a site try its failed version again, each time it is requested
   // It is the only site of the last wave, so the run pauses.
   await lab.pass(60);
   expect(lab.run("pos-2").run.sites.get("s-2")?.outcome).toBe("reverted");
+  await expect(lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by })).rejects.toThrow("pos-2 is paused");
+  await lab.hub.act({ run: "pos-2", verb: "promote", wave: "rest", ...by });
   const tried = new Set<string | undefined>();
   for (let each = 0; each < 2; each += 1) {
     await lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by });

@@ -61,7 +61,7 @@ test("a revert restores the earlier values, also by a restarted hub", async () =
   await lab.kill();
   await lab.start();
   await lab.pass(5);
-  expect(lab.run("pos-2").run.phase).toMatchObject({ kind: "reverted", left: [] });
+  expect(lab.run("pos-2").status).toMatchObject({ kind: "reverted", left: [] });
   expect([valuesAt("s-1"), valuesAt("s-2")]).toEqual([{ REPLICAS: 2 }, { REPLICAS: 2 }]);
 });
 

@@ -25,8 +25,8 @@ it("each phase allows these verbs", () => {
     rolling: ["pause", "approve", "promote", "skip", "retry", "revert", "abort"],
     paused: ["resume", "approve", "promote", "skip", "retry", "revert", "abort"],
     completed: ["retry", "revert", "start"],
-    reverting: ["abort"],
-    reverted: ["start"],
+    reverting: ["revert", "abort"],
+    reverted: ["revert", "start"],
     aborted: ["start"],
     superseded: [],
   });

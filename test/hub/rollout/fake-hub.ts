@@ -2,9 +2,10 @@ import { expect } from "vitest";
 import { type ChangedSet, changedSets } from "../../../hub/assignments/assignment-sets.ts";
 import { preparationsOf } from "../../../hub/assignments/set-items.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { isOver } from "../../../hub/rollout/phase.ts";
 import type { Effect, Run, RunInput } from "../../../hub/rollout/run.ts";
 import { nextRunCheck } from "../../../hub/rollout/run-next-check.ts";
-import { isBlockedByOtherRollout, isFinal, orderInputs, SiteOverlaps } from "../../../hub/rollout/run-order.ts";
+import { isBlockedByOtherRollout, orderInputs, SiteOverlaps } from "../../../hub/rollout/run-order.ts";
 import type { RunStatus } from "../../../hub/rollout/run-status.ts";
 import { reassignForNewRecord } from "../../../hub/rollout/sites/reassign.ts";
 import type { SiteCounts } from "../../../hub/rollout/sites/site-counts.ts";
@@ -113,7 +114,7 @@ export class FakeHub {
 
   #expectNoChangeBeforeNextCheck(run: Run): void {
     const counts = this.#counts.get(run.id);
-    if (counts === undefined || isFinal(run)) return;
+    if (counts === undefined || isOver(run)) return;
     const nextCheck = nextRunCheck(run, counts, this.now);
     expect(nextCheck).toBeGreaterThan(this.now);
     const justBefore = Math.min(nextCheck, this.now + DAY_MS) - 1;

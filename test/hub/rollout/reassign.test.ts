@@ -82,17 +82,21 @@ describe("a site that runs nothing and has a newer record than its assignment", 
 });
 
 describe("a person's verb", () => {
+  const RUN_IS_PAUSED = "pos-1 is paused: `skerry rollout retry pos` tries its failed sites again, and ends the pause";
   const failed = { digest: targetOf(1).digest.slice(0, 32), code: "unhealthy" } as const;
 
   it.each<["retry" | "redeploy", SiteState, Phase]>([
     ["redeploy", { item: { record: 1 } }, COMPLETED],
-    ["redeploy", { item: { record: 1 } }, PAUSED],
     ["redeploy", {}, { kind: "aborted", who: "ada", reason: "no", at: 0 }],
-    ["retry", { item: { record: 1, state: "failed" } }, PAUSED],
+    ["retry", { item: { record: 1, state: "failed" } }, COMPLETED],
+    ["retry", { item: { record: 1, state: "failed" }, assigned: { isReturn: true } }, PAUSED],
     ["retry", { item: { record: 1, failed } }, COMPLETED],
   ])("%s assigns the version again: %j", (verb, state, phase) => {
     const effect = { kind: "again", run: "pos-1", site: "s-1", bundle: "pos", retry: true };
-    expect(reassignOnRequest(siteWith(state), verb, runsWith(phase))).toEqual({ effects: [effect], refused: [] });
+    expect(reassignOnRequest(siteWith(state), verb, runsWith(phase), false)).toEqual({
+      effects: [effect],
+      refused: [],
+    });
   });
 
   it.each<["retry" | "redeploy", SiteState, Phase, string]>([
@@ -105,6 +109,8 @@ describe("a person's verb", () => {
       "nothing to redeploy at s-1: all bundles run as assigned, with site record 2",
     ],
     ["redeploy", { assigned: { ended: [1, 2] } }, COMPLETED, "pos-1, which assigned pos to s-1, was stopped"],
+    ["redeploy", { item: { record: 1 } }, PAUSED, RUN_IS_PAUSED],
+    ["retry", { item: { state: "failed" } }, PAUSED, RUN_IS_PAUSED],
     ["redeploy", { report: { held: "sale" } }, COMPLETED, "s-1 is held: sale"],
     ["redeploy", { report: { record: 3 } }, COMPLETED, "s-1 has site record 3, which this hub has not read yet"],
     [
@@ -114,13 +120,16 @@ describe("a person's verb", () => {
       "pos-1, which assigned pos to s-1, is superseded",
     ],
   ])("%s is refused with a reason: %j", (verb, state, phase, reason) => {
-    expect(reassignOnRequest(siteWith(state), verb, runsWith(phase))).toEqual({ effects: [], refused: [reason] });
+    expect(reassignOnRequest(siteWith(state), verb, runsWith(phase), false)).toEqual({
+      effects: [],
+      refused: [reason],
+    });
   });
 
   it("names the bundles that it does not assign again", () => {
     const web: Assigned = { ...assignment, run: "web-1" };
     const member = siteWith({ member: { assigned: { pos: assignment, web } } });
-    expect(reassignOnRequest(member, "redeploy", runsWith(COMPLETED))).toMatchObject({
+    expect(reassignOnRequest(member, "redeploy", runsWith(COMPLETED), false)).toMatchObject({
       effects: [{ bundle: "pos" }],
       refused: ["the run that assigned web to s-1 is unknown"],
     });

@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import type { Run } from "../../../hub/rollout/run.ts";
 import { orderInputs, SiteOverlaps } from "../../../hub/rollout/run-order.ts";
 import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
-import { pendingProgress } from "../../../hub/rollout/start-run.ts";
+import { pendingProgress } from "../../../hub/rollout/sites/site-progress.ts";
 import { memberOf, runOf, specOf } from "./samples.ts";
 
 const members = Array.from({ length: 200 }, (_, index) => memberOf(`s-${index}`, { ring: index < 100 ? "a" : "b" }));

@@ -1,3 +1,5 @@
+import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
+import { rememberCommits } from "../../../hub/fleet/commits.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run, Target } from "../../../hub/rollout/run.ts";
 import type { NotCounted, SiteSample } from "../../../hub/rollout/run-status.ts";
@@ -94,5 +96,6 @@ export function reportOf(item: Partial<ReportItem>, assignment: [number, number]
 }
 
 export function withReport(member: FleetMember, report: Report, at: number): FleetMember {
-  return { ...member, site: { ...member.site, heardAt: at, report: { body: report, at } } };
+  const body = withBlockCodes(report);
+  return { ...member, site: { ...rememberCommits(member.site, body), heardAt: at, report: { body, at } } };
 }

@@ -1,17 +1,19 @@
 import { load } from "js-yaml";
+import type { Revision } from "../../../agent/store/store.ts";
 import { rollbackPreview } from "../../../hub/rollout/available-verbs.ts";
+import { isLowerThan, startNextRun } from "../../../hub/rollout/next-run.ts";
 import type { Run, RunInput, Target } from "../../../hub/rollout/run.ts";
-import { inheritedPlace, isFinal } from "../../../hub/rollout/run-order.ts";
-import { startRun } from "../../../hub/rollout/start-run.ts";
+import { isFinal } from "../../../hub/rollout/run-order.ts";
 import { refusalReason, runAction } from "../../../hub/rollout/verb-rules.ts";
 import { durationMs, type VariableValues } from "../../../shared/documents/schema-types.ts";
 import { AppError, ERROR_CODES, formatError } from "../../../shared/errors.ts";
-import { REPORTED_STATES, type Report, type ReportItem } from "../../../shared/messages/report.ts";
+import { REPORTED_STATES, type Report } from "../../../shared/messages/report.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import { type RunVerb, VERBS } from "../../../shared/run-verbs.ts";
 import { FakeHub } from "./fake-hub.ts";
 import { digestOf, memberOf, reportOf, specOf, targetOf, withReport } from "./samples.ts";
 import { describeEffect, describePlan, describeSites, describeTurn } from "./scenario-output.ts";
+import { ScenarioSite } from "./scenario-site.ts";
 
 /**
  * Runs the scripts in test/golden/rollout, which work like the interaction-driven tests of etcd's
@@ -26,9 +28,9 @@ import { describeEffect, describePlan, describeSites, describeTurn } from "./sce
  *                           starts a run with this YAML, without kind, bundle and version
  *  step [+10s]              takes a step of all runs, after this time
  *  clock TIME               sets the hub's clock
- *  report ID STATE [vN] ... the site acknowledges its set and reports. Options: healthy=SECONDS, down=N objects,
- *                           values=N|none|HASH, failed=CODE, failedValues=N, refused=CODE, previous=vN, previousValues=N|none,
- *                           floor=vN, job=NAME, held, irreversible (a phase was completed), unacknowledged
+ *  report ID STATE [vN] ... the site acknowledges its set, gets to this state as an agent does, and reports. Options:
+ *                           healthy=SECONDS, down=N objects, values=N|none|HASH, failed=CODE (of the newest run's version),
+ *                           failedValues=N, refused=CODE, floor=vN, job=NAME, held, irreversible (a phase was completed), unacknowledged
  *  prepared ID [CODE]       the site is ready, or why it is not
  *  downloading ID           the site acknowledges its set, and adds to its report that it waits for images
  *  disconnect ID            the broker reports that the site is gone
@@ -42,6 +44,7 @@ import { describeEffect, describePlan, describeSites, describeTurn } from "./sce
  */
 export class Scenario {
   readonly #hub = new FakeHub();
+  readonly #sites = new Map<string, ScenarioSite>();
   readonly #inputs = new Map<string, RunInput[]>();
   /** Versions that sites ran before the script began. */
   readonly #earlierTargets: Target[] = [];
@@ -128,15 +131,19 @@ export class Scenario {
       this.#hub.addSite(member);
       return;
     }
-    const target = targetOf(versionNumber(runs));
-    this.#earlierTargets.push(target);
-    const item: Partial<ReportItem> = {
-      digest: shortDigest(runs),
-      healthyFor: 86_400,
-      marks: [[1, versionNumber(highest)], floor === undefined ? target.floor : [1, versionNumber(floor)]],
-      ...(previous !== undefined && { previous: shortDigest(previous) }),
-    };
-    this.#hub.addSite(withReport(member, reportOf(item, undefined), -86_400_000));
+    const site = this.#site(id);
+    for (const version of [previous, highest, runs].filter((each) => each !== undefined)) {
+      const target = targetOf(versionNumber(version));
+      this.#earlierTargets.push(target);
+      site.update(revisionOf(target, 1, version === highest ? floor : undefined), "committed");
+    }
+    this.#hub.addSite(withReport(member, { ...reportOf({}, undefined), items: site.item(86_400, 0) }, -86_400_000));
+  }
+
+  #site(id: string): ScenarioSite {
+    const site = this.#sites.get(id) ?? new ScenarioSite();
+    this.#sites.set(id, site);
+    return site;
   }
 
   #startRollout([version = "", ...words]: string[], body: string): string[] {
@@ -146,17 +153,14 @@ export class Scenario {
     const id = `${rollout}-${older.length + 1}`;
     const file = (body === "" ? {} : load(body)) as { values?: VariableValues };
     const target = targetOf(versionNumber(version), file.values);
-    const known = [...runs.map((run) => run.target), ...this.#earlierTargets].filter(
-      ({ digest, values }) => digest !== target.digest || values !== target.values,
-    );
     try {
       const spec = specOf({ ...file, version: target.version });
       const commit = "0".repeat(40);
       const by = startedBy === undefined ? {} : { startedBy };
-      const place = inheritedPlace(older.filter((run) => !isFinal(run)));
-      const newRun = { id, rollout, commit, spec, target, back: words.includes("back"), seed, known, ...by, ...place };
-      const run = startRun(newRun, [...this.#hub.fleet.values()], this.#hub.now);
-      for (const { id: superseded } of older) this.#addInput({ kind: "superseded", by: id }, superseded);
+      const isLower = words.includes("back") || isLowerThan(older.at(-1), target);
+      const order = { id, rollout, commit, spec, target, isLower, seed, published: this.#earlierTargets, ...by };
+      const run = startNextRun(order, runs, [...this.#hub.fleet.values()], this.#hub.now);
+      for (const { id: superseded } of older) this.#addInput({ kind: "superseded", by: run }, superseded);
       this.#hub.runs.set(id, run);
       return describePlan(run.plan);
     } catch (error) {
@@ -171,30 +175,21 @@ export class Scenario {
     const target = this.#newestTarget();
     const options = optionsOf(words);
     const version = words.find((word) => /^v\d+$/.test(word)) ?? target.version;
-    const { values, failed, failedValues, refused, previous, previousValues, floor, job } = options;
-    const failedHash = failedValues === undefined ? target.values : valuesHash(failedValues);
-    const item: Partial<ReportItem> = {
-      digest: shortDigest(version),
-      state: oneOf(REPORTED_STATES, state),
-      record: member.record,
-      values: values === undefined ? this.#assignedValues(version) : valuesHash(values),
-      healthyFor: Number(options["healthy"] ?? 0),
-      objects: { total: 4, healthy: 4 - Number(options["down"] ?? 0), drifted: 0 },
-      ...(failed !== undefined && {
-        failed: {
-          digest: shortDigest(target.version),
-          ...(failedHash !== "" && { values: failedHash }),
-          code: oneOf(ERROR_CODES, failed),
-        },
-      }),
-      ...(previous !== undefined && { previous: shortDigest(previous) }),
-      ...(previousValues !== undefined && { previousValues: valuesHash(previousValues) }),
-      ...(job !== undefined && { jobs: [`shop/${job} of 1.${versionNumber(version)}.0: complete`] }),
-      ...("irreversible" in options && { flags: ["no-return"] }),
-      ...marksAfter(before?.items[0]?.marks, state === "committed" ? version : undefined, floor),
-    };
+    const { values, failed, failedValues, refused, floor, job } = options;
+    const [site, to] = [this.#site(id), oneOf(REPORTED_STATES, state)];
+    const hash = values === undefined ? this.#assignedValues(version) : valuesHash(values);
+    const revision = revisionOf({ ...targetOf(versionNumber(version)), values: hash }, member.record, floor);
+    if (failed !== undefined || to === "stuck") {
+      if (site.state === null && revision.digest !== target.digest) site.update(revision, "committed");
+      const code = oneOf(ERROR_CODES, failed ?? "unhealthy");
+      const failing = { ...target, ...(failedValues !== undefined && { values: valuesHash(failedValues) }) };
+      site.fail(revisionOf(failing, member.record), code, to, "irreversible" in options);
+    } else site.update(revision, oneOf(["applying", "verifying", "committed"], to));
+    const jobs = job === undefined ? {} : { jobs: [`shop/${job} of 1.${versionNumber(version)}.0: complete`] };
+    const items = site.item(Number(options["healthy"] ?? 0), Number(options["down"] ?? 0));
     const body: Report = {
-      ...reportOf(item, "unacknowledged" in options ? before?.assignment : this.#setNumber(id)),
+      ...reportOf({}, "unacknowledged" in options ? before?.assignment : this.#setNumber(id)),
+      items: items.map((item) => ({ ...item, ...jobs })),
       record: member.record,
       ...(refused !== undefined && {
         refused: [{ bundle: "pos", digest: shortDigest(target.version), code: oneOf(ERROR_CODES, refused) }],
@@ -231,6 +226,7 @@ export class Scenario {
   #loseDisk([id = "", ...words]: string[]): void {
     const options = optionsOf(words);
     const record = Number(options["record"] ?? 1);
+    this.#sites.delete(id);
     const report = reportOf({}, "unacknowledged" in options ? undefined : this.#setNumber(id));
     const member = { ...this.#hub.member(id), record };
     this.#hub.fleet.set(id, withReport(member, { ...report, record, items: [] }, this.#hub.now));
@@ -242,7 +238,9 @@ export class Scenario {
     for (const { run } of turns) this.#hub.expectSettled(run, this.#hub.now);
     const numbers = new Map(changed.map(({ site, set }) => [site, set.number]));
     return [
-      ...turns.filter(({ before }) => !isFinal(before)).flatMap((turn) => describeTurn(turn, this.#hub.now, numbers)),
+      ...turns
+        .filter(({ before, effects }) => !isFinal(before) || effects.length > 0)
+        .flatMap((turn) => describeTurn(turn, this.#hub.now, numbers)),
       ...reassigned.map((effect) => describeEffect(effect, this.#runOf(), numbers)),
     ];
   }
@@ -294,13 +292,8 @@ function valuesHash(text: string): string {
   return /^[0-9a-f]{16}$/.test(text) ? text : hashValues({ REPLICAS: Number(text) });
 }
 
-type Marks = NonNullable<ReportItem["marks"]>;
-
-function marksAfter(before: Marks | undefined, committed: string | undefined, floor: string | undefined) {
-  if (committed === undefined) return before === undefined ? {} : { marks: before };
-  const highest = Math.max(versionNumber(committed), before?.[0][1] ?? 1);
-  const marks: Marks = [[1, highest], floor === undefined ? (before?.[1] ?? [1, 1]) : [1, versionNumber(floor)]];
-  return { marks };
+function revisionOf({ digest, version, pair, floor, values, given }: Target, record: number, own?: string): Revision {
+  return { digest, version, pair, floor: own === undefined ? floor : [1, versionNumber(own)], values, given, record };
 }
 
 function shortDigest(version: string): string {

@@ -22,7 +22,7 @@ const input = fc.oneof(
     { kind: "revert", ...by },
     { kind: "abort", ...by },
     { kind: "file", words: "deleted" },
-    { kind: "superseded", by: "pos-2" },
+    { kind: "superseded", by: { id: "pos-2", target: targetOf(3), back: false } },
   ),
   fc.constantFrom("lab", "early", "rest").map((wave): RunInput => ({ kind: "promote", wave, ...by })),
   site.map((id): RunInput => ({ kind: "skip", site: id, ...by })),

@@ -6,8 +6,15 @@ import { checkReady } from "./readiness.ts";
 import { hasStarted } from "./run-start.ts";
 import { checkWindow } from "./windows.ts";
 
-/** In these phases a run assigns versions. */
-const MOVES: ReadonlySet<string> = new Set(["rolling", "completed", "reverting", "reverted"]);
+function sendsBack({ phase }: ObservedRun): boolean {
+  return (
+    phase.kind === "reverting" || phase.kind === "reverted" || (phase.kind === "superseded" && "rollback" in phase)
+  );
+}
+
+function assignsVersions(run: ObservedRun): boolean {
+  return run.phase.kind === "rolling" || run.phase.kind === "completed" || sendsBack(run);
+}
 
 const SETTLED: ReadonlySet<string> = new Set(["committed", "reverted"]);
 
@@ -15,7 +22,9 @@ const SETTLED: ReadonlySet<string> = new Set(["committed", "reverted"]);
 export function runsAlready({ heard }: Facts, site: string, bundle: string, assigned: Assigned): boolean {
   const { digest, values, record } = assigned;
   const item = heard.get(site)?.report?.body.items.find((reported) => reported.bundle === bundle);
-  if (item === undefined || !SETTLED.has(item.state) || item.record !== record) return false;
+  // A machine that has lost its disk gets what its site had committed.
+  if (item === undefined) return assigned.repeatsReport === true;
+  if (!SETTLED.has(item.state) || item.record !== record) return false;
   return item.digest === shortenDigest(digest) && item.values === values;
 }
 
@@ -46,10 +55,10 @@ export function checkAssigned(
     (target) => target.digest === digest && target.values === values,
   );
   const what = known?.version ?? digest.slice(0, 8);
-  if (!MOVES.has(run.phase.kind))
+  if (!assignsVersions(run))
     checker.fail("stopped", `${site} is assigned ${what} by ${id}, which is ${run.phase.kind}`, about);
-  const isBack = run.phase.kind === "reverting" || run.phase.kind === "reverted";
-  const isTarget = digest === run.target.digest && values === run.target.values;
+  const isBack = sendsBack(run);
+  const isTarget = !isBack && digest === run.target.digest && values === run.target.values;
   if (known === undefined || (!isTarget && !isBack))
     checker.fail("authorised", `${site} is assigned ${what} by ${id}, whose version is ${run.target.version}`, about);
   checkTakenOver(checker, site, was, run);
@@ -69,7 +78,7 @@ export function checkWithdrawn(checker: Facts): void {
     if (checker.barred.has(site)) continue;
     for (const [bundle, { run: id, digest, introduced, ended }] of Object.entries(assigned)) {
       const run = checker.runs.get(id);
-      if (run === undefined || MOVES.has(run.phase.kind)) continue;
+      if (run === undefined || assignsVersions(run)) continue;
       const report = checker.heard.get(site)?.report?.body;
       const item = report?.items.find((reported) => reported.bundle === bundle);
       const isOver = run.phase.kind === "aborted" || run.phase.kind === "superseded";

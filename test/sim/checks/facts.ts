@@ -74,16 +74,22 @@ export function hasAccepted(report: Report | undefined, [term, number]: readonly
   return taken !== undefined && (taken[0] > term || (taken[0] === term && taken[1] >= number));
 }
 
-/** The site has committed a newer version, and does not run this one. */
-export function isDowngrade(
-  report: Report | undefined,
-  { back, target: { bundle, digest, pair } }: ObservedRun,
-): boolean {
-  if (back) return false;
+/** The site has committed a newer version, and does not run this one. The run may leave it out. */
+export function mayBeAhead(report: Report | undefined, { target: { bundle, digest, pair } }: ObservedRun): boolean {
   const item = report?.items.find((reported) => reported.bundle === bundle);
-  return (
-    item?.marks !== undefined && compareVersionOrder(item.marks[0], pair) > 0 && item.digest !== shortenDigest(digest)
-  );
+  const isOther = item !== undefined && item.digest !== shortenDigest(digest);
+  const isUpdating = item?.state !== "committed" && item?.state !== "reverted";
+  return isOther && (isUpdating || compareVersionOrder(item.marks?.[0] ?? pair, pair) > 0);
+}
+
+/** The site waits for its signed delay, or for another bundle. */
+export function isWaiting(report: Report | undefined, { target }: ObservedRun): boolean {
+  const { items = [], blocked = [] } = report ?? {};
+  const texts = [
+    ...blocked.filter(({ bundle }) => bundle === target.bundle).map(({ reason }) => reason),
+    items.find(({ bundle }) => bundle === target.bundle)?.waitingOn ?? "",
+  ];
+  return texts.some((text) => /^(rushed|requires)/.test(text));
 }
 
 /** It was neither withdrawn nor replaced. */

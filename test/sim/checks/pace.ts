@@ -1,5 +1,5 @@
 import { durationMs } from "../../../shared/documents/schema-types.ts";
-import { type Facts, isCurrent, isDowngrade, type ObservedAssignment, type ObservedRun } from "./facts.ts";
+import { type Facts, isCurrent, isWaiting, mayBeAhead, type ObservedAssignment, type ObservedRun } from "./facts.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -28,12 +28,13 @@ export function checkPace(checker: Facts, run: ObservedRun, site: string, now: n
 function isOnItsWay(checker: Facts, run: ObservedRun, given: ObservedAssignment, now: number): boolean {
   const { site, at, ackedAt, ended } = given;
   // Sites that cannot go back keep their old assignment.
-  if (run.phase.kind === "reverting" && at < run.phase.since) return false;
+  const isRollback = run.phase.kind !== "rolling" && run.phase.kind !== "completed";
+  if (isRollback && checker.assignments.get(site)?.assigned[given.bundle]?.isReturn !== true) return false;
   if (ended || checker.barred.has(site) || checker.asks.skipped.has(`${run.id} ${site}`)) return false;
   if (!isCurrent(checker, given)) return false;
   const report = checker.heard.get(site)?.report?.body;
-  // A held site, or one with a newer version, has freed its slot too.
-  if (report?.held !== undefined || isDowngrade(report, run)) return false;
+  // A held or waiting site, or one with a newer version, has freed its slot too.
+  if (report?.held !== undefined || mayBeAhead(report, run) || isWaiting(report, run)) return false;
   const offlineAfter = durationMs(run.spec.site.offlineAfter);
   if (ackedAt === null) return now - at < offlineAfter;
   return ackedAt - at < offlineAfter && now - ackedAt < durationMs(run.spec.site.deadline);

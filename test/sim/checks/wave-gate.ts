@@ -1,7 +1,7 @@
 import { exceeds, minCount } from "../../../hub/rollout/percent.ts";
 import type { Phase } from "../../../hub/rollout/run.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
-import { type Facts, hasAccepted, isCurrent, isDowngrade, type ObservedRun, verdictOf } from "./facts.ts";
+import { type Facts, hasAccepted, isCurrent, isWaiting, mayBeAhead, type ObservedRun, verdictOf } from "./facts.ts";
 import { mayBeAssigned } from "./readiness.ts";
 
 /**
@@ -88,7 +88,10 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     const heard = checker.heard.get(site);
     const report = heard?.report ?? null;
     const item = report?.body.items.find((reported) => reported.bundle === bundle);
-    if (isDowngrade(report?.body, run)) continue;
+    if (mayBeAhead(report?.body, run) || isWaiting(report?.body, run)) {
+      found.countedAtMost += 1;
+      continue;
+    }
     const last = checker.given.get(run.id)?.get(site);
     // After a retry only a new assignment counts.
     const isNew = last !== undefined && last.at >= (progress.retriedAt ?? last.at);
