@@ -68,7 +68,8 @@ function applyAction(run: Run, action: RunAction, fleet: Fleet, now: number): Ap
   }
 }
 
-function withFleetPause({ fleetPause: _, ...run }: Run, fleetPause: Run["fleetPause"], now: number): Run {
+function withFleetPause(before: Run, fleetPause: Run["fleetPause"], now: number): Run {
+  const { fleetPause: _, ...run } = before;
   if (fleetPause === undefined) return run;
   const [marked, { who, reason }] = [{ ...run, fleetPause }, fleetPause];
   return isPausedWithFleet(marked) ? paused(marked, { kind: "person", who, reason }, now) : marked;

@@ -8,7 +8,7 @@ import { earlierTargets } from "./earlier-targets.ts";
 import type { PauseReason, Run, Target } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 import { inheritedPlace, isFinal } from "./run-order.ts";
-import { type Course, directionOf } from "./sites/direction.ts";
+import { type Course, type Direction, directionOf } from "./sites/direction.ts";
 import { ineligibleReason } from "./sites/eligibility.ts";
 import { itemOf } from "./sites/evidence.ts";
 import { type NewRun, startRun } from "./start-run.ts";
@@ -103,12 +103,12 @@ function isReturn(course: Course, history: VersionHistory, selected: readonly Fl
   const key = versionKey(target);
   if (history.stopped.has(key)) return false;
   if (isLower && completionOf(history, target.digest) !== undefined) return true;
-  const directions = selected.map((member) => changeAt(course, member));
-  return !directions.includes("up") && (isLower || directions.includes("down"));
+  const directions = new Set(selected.map((member) => changeAt(course, member)));
+  return !directions.has("up") && (isLower || directions.has("down"));
 }
 
 /** Other values or a newer record are a step up, too. */
-function changeAt(course: Course, member: FleetMember): ReturnType<typeof directionOf> {
+function changeAt(course: Course, member: FleetMember): Direction {
   const direction = directionOf(course, member);
   const item = itemOf(member.site, course.target.bundle);
   if (direction !== "same" || item === undefined) return direction;

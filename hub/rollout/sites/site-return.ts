@@ -150,8 +150,8 @@ function returnToVersion(
 }
 
 function migrationSince(commit: Commit, later: readonly Commit[], targets: readonly Target[]): Target | undefined {
-  const digests = later.map(({ digest }) => digest).filter((digest) => digest !== commit.digest);
-  return targets.find(({ digest, noReturn }) => noReturn === true && digests.includes(shortenDigest(digest)));
+  const digests = new Set(later.map(({ digest }) => digest).filter((digest) => digest !== commit.digest));
+  return targets.find(({ digest, noReturn }) => noReturn === true && digests.has(shortenDigest(digest)));
 }
 
 const RECORD_REFUSALS: ReadonlySet<BlockReason> = new Set(["record", "below-floor"]);
