@@ -3,6 +3,7 @@ import type { Answer, Hello, Presence } from "../../shared/messages/protocol.ts"
 import type { Report } from "../../shared/messages/report.ts";
 import { withBlockCodes, withBlocksOfEvents } from "./blocked.ts";
 import { rememberCommits } from "./commits.ts";
+import { withTrueHealth } from "./older-health.ts";
 import type { Refusal, Site } from "./site.ts";
 
 /** A report names at most as many. */
@@ -34,7 +35,7 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       return { ...site, boot: message.body.boot, agent: message.body.agent, heardAt: at, presence: "online" };
     case "report": {
       if (!isNewer(message.body, site)) return { ...site, heardAt: at };
-      const body = withBlockCodes(message.body, site.report?.body);
+      const body = withTrueHealth(withBlockCodes(message.body, site.report?.body), site);
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
       return withRefusals(
         { ...rememberCommits(site, body), boot: body.boot, heardAt: at, presence: "online", report: { body, at } },

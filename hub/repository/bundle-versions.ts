@@ -108,6 +108,7 @@ async function readVersion(
       pair: [epoch, seq],
       floor,
       variables,
+      scope: manifest.scope,
       removes: manifest.remove === true,
       noReturn: (manifest.phases ?? []).some(({ noReturn }) => noReturn === true),
       readsLabels:

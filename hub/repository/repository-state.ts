@@ -80,6 +80,7 @@ export type BundleVersion =
       pair: VersionOrder;
       floor: VersionOrder;
       variables: Readonly<Record<string, VariableDeclaration>>;
+      scope?: BundleManifest["scope"];
       /** It deletes the bundle. */
       removes?: boolean;
       /** It has a phase with `noReturn`. */

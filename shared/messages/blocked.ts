@@ -86,7 +86,10 @@ export function describeBlocked({ reason, message }: Explained): string {
 }
 
 /** What `waitingOn` says about the running version; null where it only repeats `blocked`. */
-export function runningProblem(bundle: { waitingOn?: string | null; blocked?: Explained | undefined }): string | null {
+export function runningProblem(bundle: {
+  waitingOn?: string | null | undefined;
+  blocked?: Explained | undefined;
+}): string | null {
   const { waitingOn = null, blocked } = bundle;
   return blocked !== undefined && waitingOn === asWaitingOn(blocked) ? null : waitingOn;
 }
