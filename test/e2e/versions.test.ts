@@ -48,7 +48,7 @@ async function rollOut(stage: Stage, version: string): Promise<void> {
   await runIs(stage, version, "completed");
 }
 
-test.each(["0.1.0", "0.2.0"])("agents of %s with this hub", { timeout: LONG_MS }, async (release) => {
+test.each(["0.1.0", "0.2.0", "0.3.0"])("agents of %s with this hub", { timeout: LONG_MS }, async (release) => {
   const old = releasedPrograms(release, undo);
   const stage = await play({ agentPrograms: old, hubConfig: [TLS] });
   if (release !== "0.1.0") await expectObjects(stage);
@@ -82,15 +82,19 @@ async function expectObjects({ hub }: Stage): Promise<void> {
   );
 }
 
-test("these agents with the hub 0.2.0, and its upgrade", { timeout: LONG_MS }, async () => {
-  const stage = await play({ hubPrograms: releasedPrograms("0.2.0", undo) });
-  await expectObjects(stage);
-  await stage.hub.kill();
-  stage.hub.programs = PRESENT;
-  await stage.hub.start();
-  await rollOut(stage, "1.4.0");
-  expect(refusalsIn(stage)).toEqual([]);
-});
+test.each(["0.2.0", "0.3.0"])(
+  "these agents with the hub %s, and its upgrade",
+  { timeout: LONG_MS },
+  async (release) => {
+    const stage = await play({ hubPrograms: releasedPrograms(release, undo) });
+    await expectObjects(stage);
+    await stage.hub.kill();
+    stage.hub.programs = PRESENT;
+    await stage.hub.start();
+    await rollOut(stage, "1.4.0");
+    expect(refusalsIn(stage)).toEqual([]);
+  },
+);
 
 test("these agents with the hub 0.1.0, its upgrade, and the way back", { timeout: LONG_MS }, async () => {
   const old = releasedPrograms("0.1.0", undo);
