@@ -28,6 +28,8 @@ export default defineConfig({
     sequence: { sequencer: longestFirst(/e2e\/(?:versions|released-interface)|publish-to-|hub\/main\./) },
     testTimeout: 300_000,
     hookTimeout: 300_000,
+    // The default is one second.
+    expect: { poll: { timeout: 120_000 } },
     projects: [
       project("stories", STORIES, [], true),
       project("starting", STARTING, STORIES, true),

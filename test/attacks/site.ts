@@ -308,7 +308,7 @@ export async function until<T>(
   look: () => T | Promise<T>,
   holds: (seen: T) => boolean,
   what: string,
-  withinMs = 30_000,
+  withinMs = 120_000,
 ): Promise<T> {
   const end = Date.now() + withinMs;
   for (;;) {

@@ -29,8 +29,7 @@ beforeAll(async () => {
   const [first, second, third, ...rest] = await labClusters(4, undo);
   if (first === undefined || second === undefined || third === undefined || rest[0] === undefined) throw new Error("4");
   spare = rest[0];
-  const rollout = ROLLOUT.replace("deadline: 30s", "deadline: 5m");
-  stage = await setStage({ clusters: [first, second], rollout, say: () => {}, undo });
+  stage = await setStage({ clusters: [first, second], rollout: ROLLOUT, say: () => {}, undo });
   // The first start without a network only makes its keys.
   neverOn = await stage.newSite(third);
   neverOn.cut();

@@ -39,7 +39,7 @@ test("a site works behind a proxy that cuts idle connections", async () => {
       client.destroy();
       upstream.destroy();
     };
-    client.setTimeout(500, () => {
+    client.setTimeout(2_000, () => {
       cuts += 1;
       end();
     });

@@ -21,7 +21,7 @@ test.runIf(hasPostgres)(
     const url = await server.database("fleet");
     const victims = await bundleVictims();
     const ports = [await freePort(), await freePort()];
-    const more = ["lease: 3s", "log: debug", `store: { postgres: "${url}" }`];
+    const more = ["lease: 6s", "log: debug", `store: { postgres: "${url}" }`];
     const { root, configs, publish, deploy, stop } = await stageHubs(dir, ports, { more });
     for (const [index, config] of configs.entries()) {
       writeFileSync(config, readFileSync(config, "utf8").replace("dataDir: data", `dataDir: data-${index}`));

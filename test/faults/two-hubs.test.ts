@@ -31,7 +31,7 @@ test("one of two hubs leads; when it is stopped for longer than its lease, the o
   const dir = mkdtempSync(join(tmpdir(), "skerry-two-hubs-"));
   const victims = await bundleVictims();
   const ports = [await freePort(), await freePort()];
-  const { root, configs, publish, deploy, stop } = await stageHubs(dir, ports, { more: ["lease: 2s", "log: debug"] });
+  const { root, configs, publish, deploy, stop } = await stageHubs(dir, ports, { more: ["lease: 6s", "log: debug"] });
   const hubs: Victim[] = [];
   const sites = SITES.map((id) => new HubSite(id, ports, root));
   const log = (index: number) => {

@@ -23,7 +23,7 @@ import { commitFiles, createRepository } from "../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../lab/git/server.ts";
 import { keys, line, signedFiles, signedRoot, signedSite } from "../support/fleet.ts";
 import { quiet } from "../support/quiet-log.ts";
-import { waitUntil } from "../support/wait.ts";
+import { PATIENCE_MS, waitUntil } from "../support/wait.ts";
 
 const [ROOT, ROOT_2] = [signedRoot(), signedRoot({ number: 2 })];
 const DIGEST = sha256Hex(ROOT.body);
@@ -90,7 +90,7 @@ async function start(): Promise<void> {
   if (started === null) throw new Error("it was told to stop");
   hub = started;
   const url = `https://localhost:${new URL(hub.httpsUrl ?? "").port}`;
-  client = new HttpClient({ url, ca: readFileSync(join(dir, "hub", "tls.pem"), "utf8"), idleTimeoutMs: 10_000 });
+  client = new HttpClient({ url, ca: readFileSync(join(dir, "hub", "tls.pem"), "utf8"), idleTimeoutMs: PATIENCE_MS });
 }
 
 /** As a machine, over TLS. */

@@ -41,7 +41,7 @@ import {
 } from "../support/fleet.ts";
 import { freePort } from "../support/free-port.ts";
 import { quiet } from "../support/quiet-log.ts";
-import { waitFor, waitUntil } from "../support/wait.ts";
+import { PATIENCE_MS, waitFor, waitUntil } from "../support/wait.ts";
 import { recordingServer } from "./alerts/recording-server.ts";
 import { FakeSite, FLEET } from "./engine/fake-site.ts";
 import { samplesOf } from "./metrics/samples.ts";
@@ -435,7 +435,7 @@ test("over the internet people need a token, and the certificate is one that the
   const url = `https://localhost:${new URL(hub.httpsUrl ?? "").port}`;
   const ca = readFileSync(join(dir, "hub", "tls.pem"), "utf8");
   const status = async (path: string, authorization?: string) => {
-    const client = new HttpClient({ url, ca, idleTimeoutMs: 10_000, ...(authorization && { authorization }) });
+    const client = new HttpClient({ url, ca, idleTimeoutMs: PATIENCE_MS, ...(authorization && { authorization }) });
     const response = await client.request({ url: url + path, maxBytes: 1e6, expects: [401] });
     await readBody(response);
     client.close();

@@ -39,7 +39,9 @@ it("runs the timers that are due after a jump, in their order", async () => {
   clock.jump(40_000);
   await expect.poll(() => fired).toEqual(["half a minute", "a minute"]);
   expect(clock.monotonic() - from).toBeGreaterThanOrEqual(60_000);
-  expect(Math.abs(clock.now() - Date.now() - 60_000)).toBeLessThan(1_000);
+  const [before, jumped, after] = [Date.now(), clock.now(), Date.now()];
+  expect(jumped - 60_000).toBeGreaterThanOrEqual(before);
+  expect(jumped - 60_000).toBeLessThanOrEqual(after);
 });
 
 it("gives the same numbers for the same seed, evenly spread in [0, 1)", () => {

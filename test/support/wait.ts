@@ -1,7 +1,8 @@
 import { vi } from "vitest";
 
 /** Far more than a busy machine needs. Only a failing test waits that long. */
-const PATIENCE = { timeout: 120_000, interval: 20 };
+export const PATIENCE_MS = 120_000;
+const PATIENCE = { timeout: PATIENCE_MS, interval: 20 };
 
 /** Waits until a check no longer throws. */
 export async function waitFor<T>(check: () => T | Promise<T>): Promise<T> {

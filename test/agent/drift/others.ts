@@ -392,7 +392,7 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
     // The watch events of our apply and of the edit come before the answer to the apply.
     const shown = async () => {
       const version = metaOf(await live(cluster, one), "resourceVersion");
-      for (let tries = 0; site.seen("one") !== version && tries < 500; tries += 1)
+      for (let tries = 0; site.seen("one") !== version && tries < 6_000; tries += 1)
         await new Promise((resolve) => setTimeout(resolve, 10));
     };
     site.beforeAnswers(shown);

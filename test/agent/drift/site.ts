@@ -16,7 +16,7 @@ import { quiet } from "../../support/quiet-log.ts";
 import { fingerprint, unsealing } from "../../support/secrets.ts";
 import { trustUnder } from "../hub-link/session-site.ts";
 
-const GIVE_UP_MS = 40_000;
+const GIVE_UP_MS = 120_000;
 
 /** A cluster with access for the agent, and plain requests for other clients. */
 export interface Cluster {

@@ -42,6 +42,6 @@ export function mosquittoLeg(): void {
         await link.close();
         await broker.stop();
       }
-    }, 30_000);
+    });
   });
 }

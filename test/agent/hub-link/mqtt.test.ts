@@ -6,6 +6,7 @@ import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
 import { PACKET_MAX_BYTES } from "../../../shared/messages/protocol.ts";
 import { cable } from "../../contract/bus/cable.ts";
 import { clock, FAST, recordLinkEvents, text } from "../../contract/bus/link-events.ts";
+import { jumpingClock } from "../../support/jumping-clock.ts";
 import { fc } from "../../support/property.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { waitFor } from "../../support/wait.ts";
@@ -20,14 +21,14 @@ describe("MQTT link", () => {
     for (const close of closers.splice(0).toReversed()) await close();
   });
 
-  function dial(port: number, { haste = 1, keepaliveSeconds = 60, firstSpreadMs = 0 } = {}) {
+  function dial(port: number, { time = clock(), keepaliveSeconds = 60, firstSpreadMs = 0 } = {}) {
     const heard = recordLinkEvents();
     const link: Link = mqttLink(
       {
         url: `mqtt://127.0.0.1:${port}`,
         fleet: "harbour",
         site: "pos-1",
-        clock: clock(haste),
+        clock: time,
         random: Math.random,
         backoff: { ...FAST, firstSpreadMs },
         will: text("offline"),
@@ -71,13 +72,15 @@ describe("MQTT link", () => {
 
   it("gives up on a server that accepts the connection and does not answer", async () => {
     const silent = await port((socket) => socket.resume());
-    const { heard } = dial(silent, { haste: 300 });
+    const { heard } = dial(silent, { time: clock(300) });
     await waitFor(() => expect(heard.ends().length).toBeGreaterThan(1));
     expect(heard.ends()[0]).toBe(`no answer from the broker within 30 s (127.0.0.1:${silent})`);
   });
 
   it("gives up on a broker that does not confirm the subscription", async () => {
-    const { heard } = dial(await port((socket) => socket.once("data", () => socket.write(CONNACK))), { haste: 300 });
+    const { heard } = dial(await port((socket) => socket.once("data", () => socket.write(CONNACK))), {
+      time: clock(300),
+    });
     await waitFor(() => expect(heard.ends().length).toBeGreaterThan(1));
     expect(heard.ends()[0]).toMatch(/^no answer from the broker within 30 s/);
     expect(heard.connects()).toBe(0);
@@ -119,10 +122,10 @@ describe("MQTT link", () => {
     closers.push(() => bus.close());
     const wire = await cable(() => Number(new URL(bus.url).port));
     closers.push(() => wire.end());
-    const { link, heard } = dial(wire.port, { keepaliveSeconds: 1 });
+    const { link, heard } = dial(wire.port, { keepaliveSeconds: 3 });
     await waitFor(() => expect(link.connected).toBe(true));
     await link.publish("up/report", new Uint8Array(3000));
-    expect(link.bytes).toEqual(wire.carried);
+    await waitFor(() => expect(link.bytes).toEqual(wire.carried));
     wire.silence();
     const lost = link.publish("up/report", text("r1"));
     await expect(lost).rejects.toMatchObject({ code: "unreachable" });
@@ -136,9 +139,12 @@ describe("MQTT link", () => {
         if (packet[0] === 0xc0) socket.write(Buffer.from([0xd0, 0]));
       }),
     );
-    const { link, heard } = dial(await port(forgetful), { haste: 1_000 });
+    const time = jumpingClock();
+    const { link, heard } = dial(await port(forgetful), { time });
     await waitFor(() => expect(link.connected).toBe(true));
-    await expect(link.publish("up/report", text("r1"))).rejects.toThrow("no acknowledgement from the broker");
+    const sent = link.publish("up/report", text("r1"));
+    time.jump(125_000);
+    await expect(sent).rejects.toThrow("no acknowledgement from the broker");
     await waitFor(() => expect(heard.connects()).toBe(2));
   });
 
@@ -160,7 +166,7 @@ describe("MQTT link", () => {
   });
 
   it("closes quickly, even if its data cannot be sent", async () => {
-    const { link } = dial(await port(greeting((socket) => socket.pause())), { haste: 20 });
+    const { link } = dial(await port(greeting((socket) => socket.pause())), { time: clock(20) });
     await waitFor(() => expect(link.connected).toBe(true));
     const stuck = Array.from({ length: 60 }, () => link.publish("up/report", new Uint8Array(PACKET_MAX_BYTES - 100)));
     const all = Promise.allSettled(stuck);
@@ -195,7 +201,7 @@ describe("MQTT link", () => {
       }),
       { numRuns: 300 },
     );
-  }, 30_000);
+  });
 
   it("accepts only addresses such as mqtt://host:port", () => {
     for (const url of ["http://hub", "hub:1883", "mqtt://", "", "wss://hub"]) {

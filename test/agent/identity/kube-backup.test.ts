@@ -15,6 +15,7 @@ import { keys } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { box, fingerprint } from "../../support/secrets.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 
 const OWNER = { fleet: "shops", site: "s-1" };
 const KEY = formatEd25519(keys.report, "s-1");
@@ -62,7 +63,7 @@ const edit = (changes: JsonObject) =>
   );
 
 async function until(state: string, isReached: () => boolean): Promise<void> {
-  const end = Date.now() + 10_000;
+  const end = Date.now() + PATIENCE_MS;
   while (!isReached()) {
     if (Date.now() > end) throw new Error(`not ${state}`);
     await new Promise((resolve) => setTimeout(resolve, 10));

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from "vitest";
 import type { WatchEvent } from "../../../agent/kube/kube.ts";
+import { waitUntil } from "../../support/wait.ts";
 import { failure, json, type Script, type Scripted, scripted } from "./scripted-server.ts";
 
 const open: Scripted[] = [];
@@ -181,9 +182,8 @@ describe("watches", () => {
   test("a broken connection is `unreachable`, after the events before it", async () => {
     const events: WatchEvent[] = [];
     const { kube } = await on((request, response) => {
-      response
-        .writeHead(200)
-        .write(event("ADDED", named("a")), () => setTimeout(() => request.socket.resetAndDestroy(), 20));
+      response.writeHead(200).write(event("ADDED", named("a")));
+      void waitUntil(() => events.length > 0).then(() => request.socket.resetAndDestroy());
     });
     const signal = new AbortController().signal;
     const error = await failure(

@@ -1,4 +1,5 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { PATIENCE_MS } from "../../support/wait.ts";
 import { failure, json, type Script, type Scripted, scripted } from "./scripted-server.ts";
 
 const open: Scripted[] = [];
@@ -154,16 +155,24 @@ describe("requests", () => {
     );
     expect(await failure(kube.get(REF))).toMatchObject({ errorClass: "unreachable", reason: "Timeout" });
     expect(await failure(kube.apply(OBJECT, APPLY))).toMatchObject({ errorClass: "unreachable", reason: "Timeout" });
-    const { signal } = new AbortController();
-    const watching = kube.watch(KIND, { resourceVersion: "5", signal, onEvent: () => {} });
     expect(await failure(kube.list(KIND, {}))).toMatchObject({ reason: "Timeout" });
-    // After its headers, a stream has no timeout.
-    const first = await Promise.race([
-      watching.catch(() => "ended"),
-      new Promise((done) => setTimeout(done, 300, "on")),
-    ]);
-    expect(first).toBe("on");
-    await Promise.allSettled([open.pop()?.close(), watching]);
+  });
+
+  test("after its headers, a stream has no timeout", async () => {
+    const line = `${JSON.stringify({ type: "ADDED", object: { ...OBJECT, metadata: { name: "a", resourceVersion: "6" } } })}\n`;
+    let finish = () => {};
+    const { kube } = await on((_request, response) => {
+      response.writeHead(200).write(line);
+      finish = () => void response.end(line);
+    });
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const onEvent = vi.fn().mockImplementationOnce(() => {
+      vi.advanceTimersByTime(2 * PATIENCE_MS);
+      finish();
+    });
+    await kube.watch(KIND, { resourceVersion: "5", signal: new AbortController().signal, onEvent });
+    expect(onEvent).toHaveBeenCalledTimes(2);
   });
 
   test("an answer that is too long is a `server` error", async () => {

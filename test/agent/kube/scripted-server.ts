@@ -3,6 +3,7 @@ import type { AddressInfo } from "node:net";
 import { KubeError } from "../../../agent/kube/kube.ts";
 import { RestKube } from "../../../agent/kube/rest.ts";
 import { Transport } from "../../../agent/kube/rest-transport.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 
 export type Script = (request: IncomingMessage, response: ServerResponse, body: string) => void;
 
@@ -34,7 +35,7 @@ const CORE = {
  */
 export async function scripted(
   script: Script,
-  limits = { timeoutMs: 5_000, maxBodyBytes: 1024 * 1024 },
+  limits = { timeoutMs: PATIENCE_MS, maxBodyBytes: 1024 * 1024 },
 ): Promise<Scripted> {
   const requests: string[] = [];
   let lookups = 0;

@@ -1,6 +1,7 @@
 import { expect } from "vitest";
 import { type Kube, KubeError, type WatchEvent } from "../../../agent/kube/kube.ts";
 import type { Json, JsonObject, KubeObject, ObjectRef } from "../../../shared/kubernetes/kube-object.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 
 export const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap" };
 export const DEPLOYMENT = { apiVersion: "apps/v1", kind: "Deployment" };
@@ -73,8 +74,6 @@ export async function failure(work: Promise<unknown>): Promise<KubeError> {
   if (caught instanceof KubeError) return caught;
   throw caught;
 }
-
-const PATIENCE_MS = 40_000;
 
 /** A CustomResourceDefinition of one version `v1` with `.spec.size`, an integer. */
 export function definition(group: string): KubeObject {

@@ -58,11 +58,11 @@ export function kubeContract(
       close = () => kube.close();
       ground.kube = kube;
       ground.namespace = ground.under.namespace;
-    }, 60_000);
+    });
     afterAll(async () => {
       close();
       await ground.under?.cleanup();
-    }, 60_000);
+    });
 
     describe("apply", () => applying(ground));
     describe("ownership of fields", () => owning(ground));

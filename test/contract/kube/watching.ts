@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 import { CONFIG_MAP, configMap, failure, formatEvents, isAbout, metaOf, OURS, watch } from "./objects.ts";
 import type { Ground } from "./suite.ts";
 
@@ -100,7 +101,7 @@ export function watching(ground: Ground): void {
   test("a forgotten resource version is `expired`", async () => {
     const { kube, under } = ground;
     const { kind, resourceVersion } = await under.expired();
-    const signal = AbortSignal.timeout(10_000);
+    const signal = AbortSignal.timeout(PATIENCE_MS);
     const error = await failure(kube.watch(kind, { resourceVersion, signal, onEvent: () => {} }));
     expect(error).toMatchObject({ errorClass: "expired", status: 410 });
   });

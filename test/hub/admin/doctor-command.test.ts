@@ -20,6 +20,7 @@ import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../../lab/git/server.ts";
 import { keys, signedFiles, signedRoot, trustedRoot } from "../../support/fleet.ts";
 import { freePort } from "../../support/free-port.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 
 const ROOT = signedRoot();
 const GIT_CHILD = join(import.meta.dirname, "../../../shared/source/git-child.ts");
@@ -58,7 +59,7 @@ async function doctor(changes: Record<string, string> = {}): Promise<Finding[]> 
   writeFileSync(file, lines.join(""));
   const program = new Command();
   doctorCommand(program, serverStore, ({ repository }, folder) =>
-    gitSource({ url: repository.git, dir: folder, child: GIT_CHILD, idleTimeoutMs: 5_000 }),
+    gitSource({ url: repository.git, dir: folder, child: GIT_CHILD, idleTimeoutMs: PATIENCE_MS }),
   );
   let out = "";
   const write = vi.spyOn(process.stdout, "write").mockImplementation((text) => {

@@ -4,7 +4,7 @@ import type { Bus, BusEvents } from "../../../hub/broker/bus.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
 import { PACKET_MAX_BYTES, UNAUTHENTICATED_PACKET_MAX_BYTES } from "../../../shared/messages/protocol.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { waitFor } from "../../support/wait.ts";
+import { PATIENCE_MS, waitFor } from "../../support/wait.ts";
 import {
   CONNACK,
   connectPacket,
@@ -28,9 +28,7 @@ describe("embedded broker, with raw packets", () => {
   let bus: Bus;
   let others: Raw[] = [];
 
-  beforeEach(async () => {
-    onMessage.mockReset().mockResolvedValue(undefined);
-    onViolation.mockReset();
+  async function start(connectTimeoutMs: number): Promise<void> {
     bus = await embeddedBroker(
       {
         host: "127.0.0.1",
@@ -38,10 +36,16 @@ describe("embedded broker, with raw packets", () => {
         fleet: "harbour",
         isKnownSite: (site) => /^pos-\d$/.test(site),
         log: quiet,
-        connectTimeoutMs: 200,
+        connectTimeoutMs,
       },
       { onMessage, onViolation: onViolation },
     );
+  }
+
+  beforeEach(async () => {
+    onMessage.mockReset().mockResolvedValue(undefined);
+    onViolation.mockReset();
+    await start(PATIENCE_MS);
   });
 
   afterEach(async () => {
@@ -213,6 +217,8 @@ describe("embedded broker, with raw packets", () => {
   });
 
   it("closes a connection without a complete CONNECT after the timeout", async () => {
+    await bus.close();
+    await start(200);
     const [silent, slow] = [await dial(), await dial()];
     slow.send(connectPacket("pos-1").subarray(0, 9));
     await Promise.all([silent.closed, slow.closed]);

@@ -4,7 +4,7 @@ import type { Bus, BusEvents } from "../../../hub/broker/bus.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
 import { fc } from "../../support/property.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { waitFor } from "../../support/wait.ts";
+import { waitFor, waitUntil } from "../../support/wait.ts";
 import { CONNACK, connectPacket, header, PUBACK, publishPacket, raw, subscribePacket } from "./raw.ts";
 
 const REPORT = "skerry/1/harbour/pos-1/up/report";
@@ -71,10 +71,14 @@ describe("embedded broker with random packets", () => {
       expect(client).toMatch(/^pos-[12]$/);
       expect(topic).toMatch(new RegExp(`^skerry/1/harbour/${client}/(?:up/(?:hello|report|event|answer)|presence)$`));
     }
-    const client = await raw(bus.url);
-    client.send(connectPacket("pos-2"), publishPacket(REPORT.replace("pos-1", "pos-2"), "alive"));
-    await waitFor(() => expect(client.types()).toEqual([CONNACK, PUBACK]));
-    client.socket.destroy();
+    // On a busy machine, a good client can miss the short timeout, too.
+    await waitFor(async () => {
+      const client = await raw(bus.url);
+      client.send(connectPacket("pos-2"), publishPacket(REPORT.replace("pos-1", "pos-2"), "alive"));
+      await waitUntil(() => client.socket.closed || client.types().length === 2);
+      client.socket.destroy();
+      expect(client.types()).toEqual([CONNACK, PUBACK]);
+    });
     await waitFor(() => expect(openSockets()).toBeLessThanOrEqual(before));
   });
 

@@ -4,18 +4,23 @@ import { chmodSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { systemClock } from "../../../shared/process/system-clock.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 import { fleetFixture } from "./fleet-fixture.ts";
 
 const SKERRY = join(import.meta.dirname, "../../../dist/skerry.js");
 const run = promisify(execFile);
+/** `skerry` waits only a second for names, and a busy machine needs longer. So no timer fires. */
+const NO_TIMERS = "data:text/javascript,const t=setTimeout;globalThis.setTimeout=(run)=>t(run,1e9).unref()";
+const after = vi.spyOn(systemClock, "after");
+beforeEach(() => void after.mockReset().mockReturnValue(() => {}));
 
 let fleet: DailyFleet;
 beforeAll(async () => {
   fleet = await dailyFleet();
   const program = join(fleet.folder, "skerry");
-  writeFileSync(program, `#!/bin/sh\nexec '${process.execPath}' '${SKERRY}' "$@"\n`);
+  writeFileSync(program, `#!/bin/sh\nexec '${process.execPath}' --import '${NO_TIMERS}' '${SKERRY}' "$@"\n`);
   chmodSync(program, 0o755);
 });
 afterAll(() => fleet.end());
@@ -48,7 +53,9 @@ test.each([
 
 test("without a hub or a repository it offers no names, and prints no error", async () => {
   const broken = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
-  const silent = createServer().listen(0, "127.0.0.1");
+  const silent = createServer(() => {
+    for (const [ms, fire] of after.mock.calls) if (ms <= 1_000) fire();
+  }).listen(0, "127.0.0.1");
   await Promise.all([once(broken, "listening"), once(silent, "listening")]);
   const urls = [broken, silent].map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   for (const line of [...urls.map((url) => `skerry site show --hub ${url} `), "skerry bundle show "]) {

@@ -152,9 +152,9 @@ test("plan without --fleet asks the hub, and shows dry-run results of the same v
 
 test("watch prints each new status until the run ends or the time is over", async () => {
   expect((await skerry("watch", "pos", "--for", "1s")).code).toBe(3);
-  const watching = skerry("watch", "pos");
-  setTimeout(() => become({ kind: "completed", at: NOW }), 500);
-  const { code, out } = await watching;
+  const watching = await startWatch();
+  become({ kind: "completed", at: NOW });
+  const { code, out } = await watching.end;
   expect([code, out.length, out.at(-1)]).toEqual([0, 2, "pos-2 pos 1.2.0 completed: 1 of 1 healthy"]);
 });
 

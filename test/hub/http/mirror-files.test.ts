@@ -10,6 +10,7 @@ import { HttpClient, readBody } from "../../../shared/http/http-client.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { keys } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 import { rollingHub } from "./hub.ts";
 import { siteJoins } from "./joins.ts";
 
@@ -42,7 +43,7 @@ beforeAll(async () => {
     clock: systemClock,
     log: quiet,
   });
-  client = new HttpClient({ url: api.httpsUrl ?? "", pins: certificate.current.cert, idleTimeoutMs: 5_000 });
+  client = new HttpClient({ url: api.httpsUrl ?? "", pins: certificate.current.cert, idleTimeoutMs: PATIENCE_MS });
 });
 afterAll(async () => {
   client.close();

@@ -12,6 +12,8 @@ import { type Program, startProgram } from "./program.ts";
 import type { Undo } from "./undo.ts";
 
 const DIST = join(import.meta.dirname, "../../../dist");
+/** Far more than a busy machine needs. */
+const START_MS = 120_000;
 
 /** A fleet of real processes that listen on 127.0.0.1. */
 export interface Stage {
@@ -84,7 +86,7 @@ export async function setStage(options: StageOptions): Promise<Stage> {
     join(dir, "git.log"),
   );
   undo.add(() => git.stop());
-  const gitUrl = `${String((await git.line((entry) => typeof entry["url"] === "string", 10_000))["url"])}/fleet.git`;
+  const gitUrl = `${String((await git.line((entry) => typeof entry["url"] === "string", START_MS))["url"])}/fleet.git`;
   // The hub needs fixed ports, because it must have the same ones after a restart.
   const [mqttPort, httpPort] = [await freePort(), await freePort()];
   const fleet = await makeFleet({
@@ -164,7 +166,7 @@ function makeHub(options: {
         ["run", "--config", config],
         join(dir, "hub.log"),
       );
-      await program.line((entry) => entry["msg"] === "ready", 20_000);
+      await program.line((entry) => entry["msg"] === "ready", START_MS);
     },
     kill: async () => program?.kill(),
     stop: async () => program?.stop(),
@@ -232,7 +234,7 @@ async function makeSite(options: {
         logFile,
       );
       if (site.reportKey !== "") return;
-      const entry = await program.line((entry) => typeof entry["reportKey"] === "string", 20_000);
+      const entry = await program.line((entry) => typeof entry["reportKey"] === "string", START_MS);
       site.reportKey = String(entry["reportKey"]);
     },
     kill: async () => program?.kill(),

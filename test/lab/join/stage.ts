@@ -71,7 +71,7 @@ export async function joinStage(
   const server = join(import.meta.dirname, "../git/main.ts");
   const git = startProgram("the Git server", server, ["--root", served], join(dir, "git.log"));
   undo.add(() => git.stop());
-  const gitUrl = `${String((await git.line((entry) => typeof entry["url"] === "string", 30_000))["url"])}/fleet.git`;
+  const gitUrl = `${String((await git.line((entry) => typeof entry["url"] === "string", 120_000))["url"])}/fleet.git`;
   const port = await freePort();
   const { cert, key } = createAuthority().issue(["127.0.0.1"]);
   writeFileSync(join(dir, "hub.crt"), cert);

@@ -1,4 +1,5 @@
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 import { type LabCluster, type LabOptions, startLabCluster } from "./cluster.ts";
 
 export interface Answered {
@@ -48,12 +49,12 @@ export class Client {
     return this.patch(path, "apply-patch+yaml", body, `?fieldManager=${manager}&${query}`);
   }
 
-  /** Reads events until `enough` returns true or the stream ends. Fails after ten seconds. */
+  /** Reads events until `enough` returns true or the stream ends. */
   async watch(
     path: string,
     enough: (events: WatchLine[]) => boolean,
   ): Promise<{ events: WatchLine[]; ended: boolean }> {
-    const signal = AbortSignal.timeout(10_000);
+    const signal = AbortSignal.timeout(PATIENCE_MS);
     const headers = { authorization: `Bearer ${this.token}` };
     const response = await fetch(`${this.cluster.server}${path}`, { headers, signal });
     const events: WatchLine[] = [];
@@ -79,9 +80,9 @@ export function at(value: unknown, ...path: (string | number)[]): unknown {
   return found;
 }
 
-/** Repeats until the answer is not null. Fails after ten seconds. */
+/** Repeats until the answer is not null. */
 export async function until<T>(what: string, ask: () => Promise<T | null>): Promise<T> {
-  const end = Date.now() + 10_000;
+  const end = Date.now() + PATIENCE_MS;
   for (;;) {
     const found = await ask();
     if (found !== null) return found;

@@ -37,8 +37,12 @@ it.each([
   await once(socket.bind(0, "127.0.0.1"), "listening");
   onTestFinished(() => void socket.close());
   const cluster = { server: `127.0.0.1:${socket.address().port}`, apiServer: "10.43.0.1" };
-  const lookup = clusterFirst(cluster, `${OF_NODE} alias.test\n`, (_host, _options, done) => done(null, OF_NODE, 4));
-  expect(await new Promise((resolve) => lookup(host, {}, (_error, found) => resolve(found)))).toBe(address);
+  const lookup = () =>
+    clusterFirst(cluster, `${OF_NODE} alias.test\n`, (_host, _options, done) => done(null, OF_NODE, 4));
+  const ask = () => new Promise((resolve) => lookup()(host, {}, (_error, found) => resolve(found)));
+  // The server has two seconds, so a busy machine may need another try.
+  if (address === OF_CLUSTER) await expect.poll(ask).toBe(address);
+  else expect(await ask()).toBe(address);
 });
 
 it.each([

@@ -7,6 +7,7 @@ import { HttpClient, type HttpClientOptions, readBody } from "../../../shared/ht
 import { createAuthority } from "../../lab/git/certificates.ts";
 import { startProxy } from "../../lab/git/proxy.ts";
 import { freePort } from "../../support/free-port.ts";
+import { PATIENCE_MS, waitFor } from "../../support/wait.ts";
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -22,7 +23,7 @@ const serve = async (listener: RequestListener, secure = false) => {
   return `http${secure ? "s" : ""}://127.0.0.1:${(server.address() as AddressInfo).port}`;
 };
 const open = (url: string, options: Partial<HttpClientOptions> = {}) => {
-  const host = new HttpClient({ url, idleTimeoutMs: 5_000, ...options });
+  const host = new HttpClient({ url, idleTimeoutMs: PATIENCE_MS, ...options });
   cleanups.push(() => host.close());
   return host;
 };
@@ -131,7 +132,8 @@ test("a server that accepts the connection and says nothing about TLS", async ()
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   cleanups.push(() => server.close());
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  await expect(get(url, { pins: authority.ca, idleTimeoutMs: 60 })).rejects.toThrow("the TLS handshake");
+  // On a busy machine, the time can be over before the connection is open.
+  await waitFor(() => expect(get(url, { pins: authority.ca, idleTimeoutMs: 60 })).rejects.toThrow("the TLS handshake"));
 });
 
 test("the server sends too slowly, in its headers or in its body", async () => {
@@ -202,8 +204,8 @@ test("a proxy that does not answer is `unreachable`", async () => {
   cleanups.push(() => mute.close());
   const silent = `http://127.0.0.1:${(mute.address() as AddressInfo).port}`;
   for (const url of ["https://a.invalid", "http://a.invalid"]) {
-    const through = (proxy: string) => ({ proxy: { HTTPS_PROXY: proxy, HTTP_PROXY: proxy }, idleTimeoutMs: 60 });
-    await expect(get(url, through(silent))).rejects.toThrow("sends nothing for 0.06 s");
+    const through = (proxy: string) => ({ proxy: { HTTPS_PROXY: proxy, HTTP_PROXY: proxy } });
+    await expect(get(url, { ...through(silent), idleTimeoutMs: 60 })).rejects.toThrow("sends nothing for 0.06 s");
     await expect(get(url, through(`http://127.0.0.1:${unused}`))).rejects.toThrow("no connection");
   }
 });

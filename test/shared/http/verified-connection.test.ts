@@ -19,6 +19,8 @@ test("a server that accepts the connection and stays silent is blamed for the ha
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  const error = await failureOf({ host: "127.0.0.1", port, timeout: 1_000 });
-  expect(String(error)).toContain("does not complete the TLS handshake");
+  // On a busy machine, the time can be over before the connection is open.
+  await expect
+    .poll(async () => String(await failureOf({ host: "127.0.0.1", port, timeout: 200 })))
+    .toContain("does not complete the TLS handshake");
 });

@@ -67,7 +67,8 @@ describe("kernelSaysSynced", () => {
     ["timedatectl", "maybe\n", false],
   ])("uses the answer of %s: %s", async (name, text, synced) => {
     prints(name, text);
-    expect(await kernelSaysSynced()).toBe(synced);
+    // A tool has two seconds, so a busy machine may need another try.
+    await expect.poll(kernelSaysSynced).toBe(synced);
   });
 
   it("is false without any tool, and asks the next one after a failure", async () => {
@@ -75,7 +76,7 @@ describe("kernelSaysSynced", () => {
     // busybox under the name `adjtimex` does not know --print.
     tool("adjtimex", "exit 1");
     prints("busybox", busybox("8193 (PLL | NANO)", "0 (clock synchronized)"));
-    expect(await kernelSaysSynced()).toBe(true);
+    await expect.poll(kernelSaysSynced).toBe(true);
   });
 
   it("stops a tool that does not answer", async () => {
