@@ -5,7 +5,7 @@ import { isReportOf, isSettled } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
-import type { Assigned, FleetMember } from "../fleet/site.ts";
+import type { Assigned, Commit, FleetMember } from "../fleet/site.ts";
 import type { AnyRun, ArchivedRun } from "../rollout/archived-run.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
 import { isOver } from "../rollout/phase.ts";
@@ -145,41 +145,54 @@ function withdraw(
   const withdrawn = ownValue(content.assigned, bundle);
   if (withdrawn?.run !== run) return content;
   const report = member.site.report?.body;
-  const settled = settledOn(member, bundle);
-  const isSource = ({ id, target }: AnyRun) =>
-    target.bundle === bundle &&
-    settled !== undefined &&
-    versionKey(target) === versionKey(settled) &&
-    // In a rollback, the target of the same run may be what the site settled on.
-    (id !== run || !isTarget(withdrawn, target));
-  const [live] = [...context.runs.values()]
-    .filter((other) => isSource(other) && other.sites.has(member.id))
-    .toSorted((a, b) => b.startedAt - a.startedAt);
-  const source = live ?? (settled && [...context.archive.values()].findLast(isSource));
-  if (settled === undefined || source === undefined) {
+  const found = fallbackFor(member, bundle, withdrawn, context);
+  if (found === undefined) {
     const { [bundle]: _, ...assigned } = content.assigned;
     return { items: withoutRunning(content.items, bundle), assigned };
   }
+  const { source, record } = found;
   const { pair, values } = source.target;
   const back = compareVersionOrder(highestVersionOrder(member.site, bundle) ?? pair, pair) > 0;
-  const item = { ...itemFor(source, source.target, member.id, settled.record), ...(back && { back }) };
+  const item = { ...itemFor(source, source.target, member.id, record), ...(back && { back }) };
   const replaced = introduce(content, item, { run: source.id, values, repeatsReport: true }, context);
   // A report from before this hub was restored may be outdated, so nothing may begin by it.
   const isFromEarlierTerm = context.introduced[0] > (report?.assignment?.[0] ?? FIRST_TERM);
-  // The site may have left a reverted version without a report, and must not start it again.
-  const mayNotBegin = isFromEarlierTerm || source.takesBack === true;
+  // The site may have gone back without a report, and must not go up again.
+  const withdrawnPair = content.items.find((each) => each.bundle === bundle && each.mode === "run")?.pair ?? pair;
+  const isUp = itemOf(member.site, bundle) !== undefined && compareVersionOrder(pair, withdrawnPair) > 0;
+  const mayNotBegin = isFromEarlierTerm || isUp || source.takesBack === true;
   return mayNotBegin ? end(replaced, { bundle, run: source.id }, context) : replaced;
 }
 
-/** For a machine that runs nothing: what its site had committed. Undefined during an update. */
-function settledOn(
-  { site, record }: FleetMember,
+/**
+ * The newest run with the version that the site has settled on. A machine that runs nothing gets
+ * the last version that its site had committed, and that was not reverted.
+ */
+function fallbackFor(
+  { id: site, site: reported, record }: FleetMember,
   bundle: string,
-): { digest: string; values: string; record: number } | undefined {
-  const item = itemOf(site, bundle);
-  if (item !== undefined) return isSettled(item) ? item : undefined;
-  const committed = commitsOf(site, bundle).at(-1);
-  return committed && { ...committed, record };
+  withdrawn: Assigned,
+  { runs, archive }: SetContext,
+): { source: AnyRun; record: number } | undefined {
+  const sourceOf = (version: Commit, isExcluded: (run: AnyRun) => boolean = () => false): AnyRun | undefined => {
+    const isSource = (run: AnyRun) =>
+      run.target.bundle === bundle && versionKey(run.target) === versionKey(version) && !isExcluded(run);
+    const [live] = [...runs.values()]
+      .filter((run) => isSource(run) && run.sites.has(site))
+      .toSorted((a, b) => b.startedAt - a.startedAt);
+    return live ?? [...archive.values()].findLast(isSource);
+  };
+  const item = itemOf(reported, bundle);
+  if (item === undefined) {
+    const sources = commitsOf(reported, bundle).map((commit) => sourceOf(commit));
+    // A version of no run hides those before it: the site may not be able to go back to them.
+    const source = sources.findLast((run) => run?.takesBack !== true);
+    return source && { source, record };
+  }
+  // In a rollback, the target of the same run may be what the site settled on.
+  const isWithdrawn = ({ id, target }: AnyRun) => id === withdrawn.run && isTarget(withdrawn, target);
+  const source = isSettled(item) ? sourceOf(item, isWithdrawn) : undefined;
+  return source && { source, record: item.record };
 }
 
 const FIRST_TERM = 1;
@@ -235,8 +248,10 @@ function updateEnded(before: SetContent, member: FleetMember, { runs, ...context
     const since = ended ?? (wasOver ? assigned.introduced : undefined);
     const item = items.find((reported) => reported.bundle === bundle);
     if (since === undefined || compareVersionOrder(acknowledged, since) < 0) continue;
-    if (item === undefined || !isSettled(item)) continue;
-    if (!isReportOf(item, assigned)) {
+    // A restored hub does not know what a machine that runs nothing should run.
+    const hasLostDisk = ended?.[0] === assigned.introduced[0] && commitsOf(member.site, bundle).length > 0;
+    if (item === undefined ? !hasLostDisk : !isSettled(item)) continue;
+    if (item === undefined || !isReportOf(item, assigned)) {
       content = withdraw(content, { bundle, run: assigned.run }, member, { runs, ...context });
     } else if (ended !== undefined) {
       content = {

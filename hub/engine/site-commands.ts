@@ -26,10 +26,10 @@ export function planSiteCommand(
   if (known === undefined) throw new AppError("not-found", `there is no site ${site}`);
   if (verb === "hold" || verb === "release") return { input: {}, ...planHold(command, known.site, now) };
   const member = bundles === undefined ? known : withBundles(known, bundles);
+  const paused = [...runs.values()].filter(({ phase }) => phase.kind === "paused");
+  const pauses = { isFleetPaused: meta.paused !== undefined, runs: paused };
   const { effects, refused } =
-    verb === "sync"
-      ? checkConnected(member)
-      : reassignOnRequest(member, verb, runLookup(runs, archive), meta.paused !== undefined);
+    verb === "sync" ? checkConnected(member) : reassignOnRequest(member, verb, runLookup(runs, archive), pauses);
   if (effects.length === 0 && refused.length > 0) throw new AppError("usage", refused.join("; "));
   const assigned = effects.map(({ bundle }) => `${bundle} is assigned again with site record ${member.record}`);
   const words = verb === "sync" ? "checks its sources now" : [...assigned, ...refused].join("; ");

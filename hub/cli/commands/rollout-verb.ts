@@ -21,7 +21,7 @@ const DESCRIPTIONS: Readonly<Record<Verb, string>> = {
   retry: "assign the version again to failed sites, and repeat the dry run where a site was not ready",
   revert: "roll back all sites of the run to their previous version",
   abort: "end the run; sites keep the version that they have",
-  start: "start a new run of the same version, to apply newer site records; revert does not undo those",
+  start: "start a new run of the same version, to apply newer site records or to try a stopped version again",
 };
 
 export function rolloutVerbCommands(context: CliContext): Command[] {

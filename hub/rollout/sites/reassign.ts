@@ -6,7 +6,7 @@ import { commitsOf, versionKey } from "../../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../../fleet/site.ts";
 import type { AnyRun, RunLookup } from "../archived-run.ts";
 import { isPausedWithFleet } from "../fleet-pause.ts";
-import type { Effect, Target } from "../run.ts";
+import type { Effect, Run, Target } from "../run.ts";
 import { ineligibleReason } from "./eligibility.ts";
 import { failureOf, holdReason, itemOf, refusalCode } from "./evidence.ts";
 
@@ -50,6 +50,13 @@ export function reassignForNewRecord(
   });
 }
 
+/** What holds versions back now. */
+export interface Pauses {
+  isFleetPaused: boolean;
+  /** Those that are paused. */
+  runs: readonly Run[];
+}
+
 export interface Reassignment {
   effects: Extract<Effect, { kind: "again" }>[];
   /** Why bundles are not assigned again. */
@@ -61,7 +68,7 @@ export function reassignOnRequest(
   member: FleetMember,
   verb: ReassignVerb,
   runs: RunLookup,
-  isFleetPaused: boolean,
+  pauses: Pauses,
 ): Reassignment {
   const { id: site, record } = member;
   const assigned = Object.entries(member.assigned);
@@ -75,19 +82,22 @@ export function reassignOnRequest(
   }
   const effects: Reassignment["effects"] = [];
   const refused = new Set<string>();
-  for (const [bundle, { run, isReturn }] of concerned) {
-    const pause = isReturn ? null : pauseOf(runs.get(run), isFleetPaused);
-    const blocker = reassignBlocker(member, bundle, runs, verb) ?? pause;
-    if (blocker === null) effects.push({ kind: "again", run, site, bundle, retry: true });
+  for (const [bundle, assignment] of concerned) {
+    const blocker = reassignBlocker(member, bundle, runs, verb) ?? pauseOf(member, assignment, runs, pauses);
+    if (blocker === null) effects.push({ kind: "again", run: assignment.run, site, bundle, retry: true });
     else refused.add(blocker);
   }
   return { effects, refused: [...refused] };
 }
 
-/** What keeps a command for one site from starting a version of this run; null if nothing does. */
-function pauseOf(run: AnyRun | undefined, isFleetPaused: boolean): string | null {
-  if (isFleetPaused && run?.fleetPause?.isLifted !== true) return "the fleet is paused: see `skerry fleet status`";
-  if (run?.phase.kind !== "paused") return null;
+/** What keeps a command for one site from starting this version; null if nothing does. */
+function pauseOf({ id, record }: FleetMember, assigned: Assigned, runs: RunLookup, pauses: Pauses): string | null {
+  if (assigned.isReturn === true && assigned.record === record) return null;
+  const isLifted = runs.get(assigned.run)?.fleetPause?.isLifted === true;
+  if (pauses.isFleetPaused && !isLifted) return "the fleet is paused: see `skerry fleet status`";
+  // After an edit, the paused run is not the one that assigned the version.
+  const run = pauses.runs.find(({ target, sites }) => sites.has(id) && versionKey(target) === versionKey(assigned));
+  if (run === undefined) return null;
   return `${run.id} is paused: \`skerry rollout retry ${run.rollout}\` tries its failed sites again, and ends the pause`;
 }
 

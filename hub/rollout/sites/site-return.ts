@@ -144,7 +144,7 @@ function returnToVersion(
     return { kind: "stays", code: "floor", why };
   }
   // A site keeps the records of its last two commits.
-  const { record = member.record } = index >= commits.length - 2 ? commit : {};
+  const { record = member.record } = commits.slice(-2).some((kept) => kept.record === commit.record) ? commit : {};
   const needsNewest = before.record === member.record || refusesRecord(run, member);
   return { kind: "back", returnTo, record: needsNewest ? member.record : record, isMigrated: migration !== undefined };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Assigned, FleetMember } from "../../../hub/fleet/site.ts";
 import type { Phase, Run } from "../../../hub/rollout/run.ts";
-import { reassignForNewRecord, reassignOnRequest } from "../../../hub/rollout/sites/reassign.ts";
+import { type Reassignment, reassignForNewRecord, reassignOnRequest } from "../../../hub/rollout/sites/reassign.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { memberOf, reportOf, runOf, targetOf, withReport } from "./samples.ts";
 
@@ -15,6 +15,12 @@ const PAUSED: Phase = {
 
 function runsWith(phase: Phase): ReadonlyMap<string, Run> {
   return new Map([["pos-1", { ...runOf([memberOf("s-1")], { target: targetOf(1) }), phase }]]);
+}
+
+function onRequest(member: FleetMember, verb: "retry" | "redeploy", phase: Phase): Reassignment {
+  const runs = runsWith(phase);
+  const paused = phase.kind === "paused" ? [...runs.values()] : [];
+  return reassignOnRequest(member, verb, runs, { isFleetPaused: false, runs: paused });
 }
 
 const assignment: Assigned = {
@@ -89,11 +95,11 @@ describe("a person's verb", () => {
     ["redeploy", { item: { record: 1 } }, COMPLETED],
     ["redeploy", {}, { kind: "aborted", who: "ada", reason: "no", at: 0 }],
     ["retry", { item: { record: 1, state: "failed" } }, COMPLETED],
-    ["retry", { item: { record: 1, state: "failed" }, assigned: { isReturn: true } }, PAUSED],
+    ["retry", { item: { record: 1, state: "failed" }, assigned: { isReturn: true, record: 2 } }, PAUSED],
     ["retry", { item: { record: 1, failed } }, COMPLETED],
   ])("%s assigns the version again: %j", (verb, state, phase) => {
     const effect = { kind: "again", run: "pos-1", site: "s-1", bundle: "pos", retry: true };
-    expect(reassignOnRequest(siteWith(state), verb, runsWith(phase), false)).toEqual({
+    expect(onRequest(siteWith(state), verb, phase)).toEqual({
       effects: [effect],
       refused: [],
     });
@@ -120,7 +126,7 @@ describe("a person's verb", () => {
       "pos-1, which assigned pos to s-1, is superseded",
     ],
   ])("%s is refused with a reason: %j", (verb, state, phase, reason) => {
-    expect(reassignOnRequest(siteWith(state), verb, runsWith(phase), false)).toEqual({
+    expect(onRequest(siteWith(state), verb, phase)).toEqual({
       effects: [],
       refused: [reason],
     });
@@ -129,7 +135,7 @@ describe("a person's verb", () => {
   it("names the bundles that it does not assign again", () => {
     const web: Assigned = { ...assignment, run: "web-1" };
     const member = siteWith({ member: { assigned: { pos: assignment, web } } });
-    expect(reassignOnRequest(member, "redeploy", runsWith(COMPLETED), false)).toMatchObject({
+    expect(onRequest(member, "redeploy", COMPLETED)).toMatchObject({
       effects: [{ bundle: "pos" }],
       refused: ["the run that assigned web to s-1 is unknown"],
     });
