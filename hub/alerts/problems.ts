@@ -7,6 +7,7 @@ import { describePause, describeStatus } from "../rollout/run-status.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { AlertKind } from "../store/alert-state.ts";
 import { failureReasons } from "../views/failure-reasons.ts";
+import { stoppedBy } from "../views/fleet-pause.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 import type { Problem, Problems } from "./next-alerts.ts";
@@ -49,7 +50,8 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
   const context = conditionContext(snapshot);
   for (const { run, status } of context.runs) {
     const [since, afterMs] = [phaseSince(run), 0];
-    if (status.kind === "paused") problems.paused.set(run.id, pauseProblem(run, status.why, snapshot));
+    const isFrozen = stoppedBy(run, snapshot.paused)?.isFreeze === true;
+    if (status.kind === "paused" && !isFrozen) problems.paused.set(run.id, pauseProblem(run, status.why, snapshot));
     if (status.kind === "approval") problems.approval.set(run.id, { since, afterMs, words: describeStatus(status) });
   }
   for (const member of snapshot.members) {

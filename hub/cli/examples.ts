@@ -34,8 +34,14 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry fleet events --since 7d --who ada",
     "skerry fleet events --site s-0017 --follow",
   ],
-  "fleet pause": ['skerry fleet pause --reason "the tills do not print"'],
-  "fleet resume": ['skerry fleet resume --reason "the tills print again"'],
+  "fleet pause": [
+    'skerry fleet pause --reason "the tills do not print"',
+    "skerry fleet pause --from 2026-12-20 --until 2027-01-04 --reason holidays",
+  ],
+  "fleet resume": [
+    'skerry fleet resume --reason "the tills print again"',
+    'skerry fleet resume --freeze 2026-12-24 --reason "wrong dates"',
+  ],
   "fleet status": ["skerry fleet status"],
   "head sign": ["skerry head sign --key ~/.ssh/id_ed25519"],
   init: [

@@ -252,6 +252,25 @@ export const rolloutView = z.object({
   refused: z.nullable(z.string()),
 });
 
+const freezeView = z.object({
+  who: z.string(),
+  reason: z.string(),
+  from: timestamp,
+  /** Null: until a person resumes. */
+  until: z.nullable(timestamp),
+  /** It is one of the pauses in `paused`. */
+  hasBegun: z.boolean(),
+});
+
+const pauseEntry = z.object({ who: z.string(), reason: z.string(), isFreeze: z.optional(z.literal(true)) });
+
+export const fleetPauseView = z.object({
+  /** People paused all rollouts; null where they did not. */
+  paused: z.optional(z.nullable(z.object({ since: timestamp, by: z.array(pauseEntry) }))),
+  /** Pauses with dates that have not ended, by their start. Hubs before 0.4.0 leave it out. */
+  freezes: z.optional(z.array(freezeView)),
+});
+
 export const fleetView = z.object({
   fleet: dnsLabel,
   /** The hub's clock. */
@@ -266,10 +285,7 @@ export const fleetView = z.object({
   rollouts: z.array(rolloutView),
   /** Of the hub itself; empty where it is well. Hubs before 0.3.0 leave it out. */
   problems: z.optional(z.array(cause)),
-  /** People paused all rollouts; null where they did not. */
-  paused: z.optional(
-    z.nullable(z.object({ since: timestamp, by: z.array(z.object({ who: z.string(), reason: z.string() })) })),
-  ),
+  ...fleetPauseView.shape,
   /**
    * Requests of machines that want to join, and the time of the newest; null where there is none.
    * `GET /api/v1/joins` has all of them.
@@ -329,6 +345,8 @@ export type WaveView = z.infer<typeof waveView>;
 export type RunView = z.infer<typeof runView>;
 export type ReturnView = z.infer<typeof returnView>;
 export type RolloutView = z.infer<typeof rolloutView>;
+export type FreezeView = z.infer<typeof freezeView>;
+export type FleetPauseView = z.infer<typeof fleetPauseView>;
 export type FleetView = z.infer<typeof fleetView>;
 export type RolloutList = z.infer<typeof rolloutList>;
 export type EventView = z.infer<typeof eventView>;

@@ -3,7 +3,7 @@ import { dnsLabel, siteId, timestamp } from "../../shared/documents/schema-types
 import { FLEET_VERBS } from "../../shared/run-verbs.ts";
 import { USER_ROLES } from "../../shared/user-roles.ts";
 import { grant } from "../people/grant.ts";
-import { runView } from "./fleet.ts";
+import { fleetPauseView, runView } from "./fleet.ts";
 
 /** Commands of people to the hub's API, and its errors. */
 
@@ -74,13 +74,25 @@ export type MeView = z.infer<typeof meView>;
 export type SiteVerbAnswer = z.infer<typeof siteVerbAnswer>;
 export type Problem = z.infer<typeof problem>;
 
-/** `POST /api/v1/fleet/{verb}`. Its body is that of a verb for a site. */
+/** Body of `POST /api/v1/fleet/{verb}`. */
+export const fleetVerbRequest = z.strictObject({
+  ...by,
+  /** Either of them makes a `pause` a freeze. */
+  from: z.optional(timestamp),
+  until: z.optional(timestamp),
+  /** `resume` cancels only the freezes that include this time. */
+  freeze: z.optional(timestamp),
+});
+
 export const fleetVerbAnswer = z.object({
   verb: z.enum(FLEET_VERBS),
   /** The runs that it paused or resumed. */
   runs: z.array(dnsLabel),
   /** Runs that stay paused, for a reason of their own. */
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
+  /** The hub's clock, and the pauses after the command. Hubs before 0.4.0 leave them out. */
+  now: z.optional(timestamp),
+  ...fleetPauseView.shape,
 });
 
 export type FleetVerbAnswer = z.infer<typeof fleetVerbAnswer>;

@@ -1,9 +1,11 @@
 import { AppError } from "../../shared/errors.ts";
 import { isVerbAllowed, type RunVerb, type Verb } from "../../shared/run-verbs.ts";
-import type { Run } from "../rollout/run.ts";
+import type { PauseReason, Run } from "../rollout/run.ts";
 import { hasStarted, updatingSameSites } from "../rollout/run-order.ts";
 import { isAlreadyDone, refusalReason, runAction } from "../rollout/verb-rules.ts";
+import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
+import { stoppedBy } from "../views/fleet-pause.ts";
 import type { RunCommand } from "../views/snapshot.ts";
 import type { AuditedCommand } from "./audit-entries.ts";
 import type { DecisionInput } from "./decide.ts";
@@ -23,7 +25,7 @@ export interface PlannedCommand {
  * What a command of a person does, by the state as it is now. Throws `not-found` for an unknown
  * run, and `usage` with the reason where the run does not allow the verb.
  */
-export function planCommand(command: RunCommand, state: EngineState): PlannedCommand {
+export function planCommand(command: RunCommand, state: EngineState, now: number): PlannedCommand {
   const archived = state.archive.get(command.run);
   if (archived !== undefined) {
     throw new AppError("usage", `rollout ${archived.rollout} has a newer run`, { where: archived.id });
@@ -31,6 +33,7 @@ export function planCommand(command: RunCommand, state: EngineState): PlannedCom
   const run = state.runs.get(command.run);
   if (run === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
   const { verb } = command;
+  if (verb === "pause" && stoppedBy(run, state.meta.paused) !== undefined) return planOwnPause(run, command, now);
   return verb === "start" ? planStart(run, command, state) : planVerb(run, { ...command, verb }, state);
 }
 
@@ -44,6 +47,21 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
     more: endRestoredPause(action.kind, state),
     result: () => state.runs.get(run.id) ?? run,
   };
+}
+
+/** The fleet's pause has stopped the run. With a reason of its own, it stays paused after that. */
+function planOwnPause(run: Run, command: RunCommand, now: number): PlannedCommand {
+  const { who, reason } = command;
+  const paused = withPauseReason(run, { kind: "person", who, reason }, now);
+  return {
+    input: { repaused: [paused], command: auditedCommand(command) },
+    more: { notices: [notice(now, "run", `${run.id} paused: by ${who}: ${reason}`, { who })] },
+    result: () => paused,
+  };
+}
+
+export function withPauseReason(run: Run, because: PauseReason, since: number): Run {
+  return run.phase.kind === "paused" ? { ...run, phase: { ...run.phase, because, since } } : run;
 }
 
 /** Runs the version of the rollout's file again, in a new run. */

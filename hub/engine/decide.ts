@@ -5,7 +5,7 @@ import type { FleetMember } from "../fleet/site.ts";
 import { withLocation } from "../repository/with-location.ts";
 import { pauseInputs, suspendSettled } from "../rollout/after-restore.ts";
 import { type AnyRun, type ArchivedRun, runLookup, runsToArchive } from "../rollout/archived-run.ts";
-import { fleetPauseInputs } from "../rollout/fleet-pause.ts";
+import { fleetPauseInputs, pausesOf } from "../rollout/fleet-pause.ts";
 import { inheritedPause, startNextRun } from "../rollout/next-run.ts";
 import { isOver } from "../rollout/phase.ts";
 import { approvalWarnings } from "../rollout/plan/approvals.ts";
@@ -22,6 +22,7 @@ import type { SiteCounts } from "../rollout/sites/site-counts.ts";
 import { step } from "../rollout/step.ts";
 import { notice } from "../store/notice.ts";
 import type { FleetPause, Notice, SeenRollout, SiteAssignment } from "../store/store.ts";
+import { stoppedBy } from "../views/fleet-pause.ts";
 import { type AuditedCommand, auditEntries } from "./audit-entries.ts";
 import { type RolloutChange, refusedChange } from "./rollout-changes.ts";
 
@@ -51,6 +52,8 @@ export interface DecisionInput {
   changes?: readonly RolloutChange[];
   /** By run. */
   inputs?: ReadonlyMap<string, readonly RunInput[]>;
+  /** Runs that stay paused, now for another reason. They take the place of the stored ones. */
+  repaused?: readonly Run[];
   /** Of commands for single sites. */
   effects?: readonly Effect[];
 }
@@ -98,11 +101,12 @@ const SET_CHECKS_PER_LIFETIME = 100;
  */
 export function decide(
   fleet: FleetState,
-  { command, changes = [], inputs = new Map(), effects = [] }: DecisionInput,
+  { command, changes = [], inputs = new Map(), repaused = [], effects = [] }: DecisionInput,
   now: number,
   since?: SinceLastDecision,
 ): Decision {
   const turn = new DecisionTurn(fleet, inputs, now, since);
+  for (const run of repaused) turn.replaceRun(run);
   for (const change of changes) turn.applyChange(change);
   const decision = turn.decide(effects);
   return { ...decision, audit: auditEntries({ command, changes, decided: decision.runs, known: fleet.runs, now }) };
@@ -131,6 +135,10 @@ class DecisionTurn {
     this.since = since?.cache.wasReconnecting === (fleet.returning !== null) ? since : undefined;
     this.runs = new Map(fleet.runs);
     this.commands = inputs;
+  }
+
+  replaceRun(run: Run): void {
+    this.runs.set(run.id, run);
   }
 
   applyChange(change: RolloutChange): void {
@@ -258,13 +266,15 @@ class DecisionTurn {
     this.notices.push(notice(this.now, "run", describeStart(run), { who: startedBy ?? undefined }));
     for (const warning of approvalWarnings(spec, run.plan))
       this.notices.push(notice(this.now, "run", `${id}: ${warning}`));
-    const [because] = older.flatMap((other) => inheritedPause(other, target) ?? []);
+    // A pause of the fleet concerns the new run in its own way.
+    const ownPauses = older.filter((other) => stoppedBy(other, this.fleet.paused) === undefined);
+    const [because] = ownPauses.flatMap((other) => inheritedPause(other, target) ?? []);
     if (because !== undefined) this.addInput(run, { kind: "inheritedPause", because });
   }
 
   /** Undefined where the pause of the fleet does not concern this run. */
   private fleetPauseOf(run: Run): FleetPause["by"][number] | undefined {
-    return isFinal(run) ? undefined : this.fleet.paused?.by.at(-1);
+    return isFinal(run) ? undefined : pausesOf(run, this.fleet.paused?.by ?? []).at(-1);
   }
 
   private allRuns(): AnyRun[] {

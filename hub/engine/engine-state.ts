@@ -17,6 +17,7 @@ import type { Run } from "../rollout/run.ts";
 import type { RunStatus } from "../rollout/run-status.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../rollout/stored-run.ts";
 import type { Batch, CommitStatus, Meta, SeenRollout, SiteAssignment, StoredState } from "../store/store.ts";
+import { stoppedBy } from "../views/fleet-pause.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 import type { Decision, DecisionCache, FleetState, SinceLastDecision } from "./decide.ts";
 import type { TimedState } from "./rewind.ts";
@@ -129,7 +130,10 @@ export class EngineState {
       const status = this.runStatuses.get(run.id);
       if (status === undefined) return [];
       const preview = previewOf(this.previewGroups.groupsFor(run.target), (site) => run.sites.has(site));
-      return [{ run, status, ...availableVerbs(run), ...(preview && { preview }) }];
+      const { openWave, verbs } = availableVerbs(run);
+      const ownPause =
+        stoppedBy(run, this.meta.paused) === undefined ? [] : [{ verb: "pause" as const, blocker: null }];
+      return [{ run, status, openWave, verbs: [...ownPause, ...verbs], ...(preview && { preview }) }];
     });
     return {
       fleet,
@@ -143,6 +147,7 @@ export class EngineState {
       rolloutFiles: this.rolloutFiles,
       mainCommits: this.mainCommits,
       ...(this.meta.paused && { paused: this.meta.paused }),
+      ...(this.meta.freezes && { freezes: this.meta.freezes }),
       ...(this.meta.restored !== null && { restored: this.meta.restored }),
     };
   }
@@ -174,8 +179,8 @@ export class EngineState {
   }
 
   timedState(): TimedState {
-    const { runs, sites, assignments } = this;
-    return { runs: [...runs.values()], sites: [...sites.values()], assignments: [...assignments.values()] };
+    const { meta, runs, sites, assignments } = this;
+    return { meta, runs: [...runs.values()], sites: [...sites.values()], assignments: [...assignments.values()] };
   }
 
   /** The rows of these runs that differ from what is stored. */

@@ -33,7 +33,8 @@ import { type DecisionInput, decide } from "./decide.ts";
 import { DiffCollector } from "./diff-collector.ts";
 import type { EngineState } from "./engine-state.ts";
 import { ErrorLog } from "./error-log.ts";
-import { planFleetCommand } from "./fleet-commands.ts";
+import { followFreezes, planFleetCommand } from "./fleet-commands.ts";
+import { nextFreezeChange } from "./freezes.ts";
 import { type ProcessedMessages, processMessages } from "./process-messages.ts";
 import { Publisher } from "./publisher.ts";
 import { isRebuilt, REBUILT } from "./rebuilt-hub.ts";
@@ -98,7 +99,9 @@ export class Engine implements HubPort, BusEvents {
   }
 
   start(bus: Bus): void {
-    this.publisher.start(bus);
+    // The stored sets wait, because a freeze may have begun while the hub was down.
+    const resume = this.publisher.start(bus);
+    this.turnInBackground(() => this.followTime().finally(resume));
     this.onTimer();
     this.repositoryPoller.start();
   }
@@ -175,7 +178,7 @@ export class Engine implements HubPort, BusEvents {
   act(command: RunCommand): Promise<Run> {
     return this.command(async () => {
       this.checkLimits(command);
-      const { input, more, result } = planCommand(command, this.state);
+      const { input, more, result } = planCommand(command, this.state, this.options.clock.now());
       if (input !== null) await this.decide(input, more);
       return result();
     });
@@ -212,6 +215,7 @@ export class Engine implements HubPort, BusEvents {
     const resume = this.publisher.holdAssignments();
     const turn = async () => {
       await this.inbox.drain(() => this.receive());
+      await this.followTime();
       if (clock.monotonic() <= latest) return work();
       throw new AppError("busy", "the command waited too long in the hub, and has changed nothing", {
         fix: "give it again; if that fails too, see `skerry-hub doctor`",
@@ -277,9 +281,10 @@ export class Engine implements HubPort, BusEvents {
   private queueDecision(): void {
     if (this.isDecisionQueued || this.stopped) return;
     this.isDecisionQueued = true;
-    this.turnInBackground(() => {
+    this.turnInBackground(async () => {
       this.isDecisionQueued = false;
-      return this.decide({});
+      await this.followTime();
+      await this.decide({});
     });
   }
 
@@ -289,7 +294,6 @@ export class Engine implements HubPort, BusEvents {
     const { fleet: fleetName, lifetimeMs, clock, log } = this.options;
     let nextDecisionMs = FOLLOW_UP_MS;
     try {
-      await this.followClock();
       const returning = this.reconnectWait.status(clock.monotonic());
       const fleetState = { ...state.decisionState(more.meta), fleetName, lifetimeMs, returning };
       const [now, since] = [clock.now(), state.takeChanges()];
@@ -306,8 +310,23 @@ export class Engine implements HubPort, BusEvents {
       const isSettled = runs.length + assignments.length === 0 && since?.changed.size === 0;
       if (isSettled) nextDecisionMs = decision.cache.nextCheckAt - now;
     } finally {
-      this.wakeTimer.wakeWithin(Math.min(nextDecisionMs, this.reconnectWait.remainingMs(clock.monotonic())));
+      const freezeMs = nextFreezeChange(clock.now(), state.meta) - clock.now();
+      this.wakeTimer.wakeWithin(Math.min(nextDecisionMs, freezeMs, this.reconnectWait.remainingMs(clock.monotonic())));
     }
+  }
+
+  /** Comes before each decision, so that none hands out a version after the start of a freeze. */
+  private async followTime(): Promise<void> {
+    try {
+      await this.followClock();
+    } catch (error) {
+      this.wakeTimer.wakeWithin(FOLLOW_UP_MS);
+      throw error;
+    }
+    const change = followFreezes(this.state, this.options.clock.now());
+    if (change === null) return;
+    await this.decide(change.input, change.more).finally(this.publisher.holdAssignments());
+    for (const { event } of change.more.notices ?? []) this.options.log.info({}, event.words ?? event.kind);
   }
 
   /** Where the clock went back, the stored times follow it, unless it is certainly wrong. */
@@ -374,7 +393,9 @@ export class Engine implements HubPort, BusEvents {
     refusals.markReported(read.refusals);
     this.publisher.documentsChanged();
     const people = await this.options.store.listPeople();
-    await this.decide({ changes: rolloutChanges(read, { seen: state.rollouts, runs: state.runs.values(), people }) });
+    await this.followTime();
+    const past = { seen: state.rollouts, runs: state.runs.values(), archive: state.archive.values(), people };
+    await this.decide({ changes: rolloutChanges(read, past) });
     if (read.rollouts !== null) state.mainCommits = read.mainCommits;
     this.repositoryState = null;
     this.notifySubscribers();

@@ -44,13 +44,16 @@ export class Publisher {
     this.questions = new SiteQuestions({ clock: options.clock, ask: (question) => this.ask(question) });
   }
 
-  start(bus: Bus): void {
+  /** No site gets an assignment until the result is called. */
+  start(bus: Bus): () => void {
     const { state, signer } = this.options;
     const options = { ...this.options, fleet: signer.fleet, bus };
     const relay = new TrustRelay({ ...options, trustDocuments: (site) => state.trustDocuments(site) });
     this.channels = { bus, outbox: new Outbox(options), relay, acks: new AckSender(options) };
+    const resume = this.holdAssignments();
     // The embedded broker has lost its retained messages with the last process.
     this.sendAssignments(state.assignments.values());
+    return resume;
   }
 
   async stop(): Promise<void> {

@@ -7,9 +7,10 @@ import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Site } from "../fleet/site.ts";
 import type { Phase, Run } from "../rollout/run.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
-import type { SiteAssignment } from "../store/store.ts";
+import type { Meta, SiteAssignment } from "../store/store.ts";
 
 export interface TimedState {
+  meta: Meta;
   runs: readonly Run[];
   sites: readonly Site[];
   assignments: readonly SiteAssignment[];
@@ -47,8 +48,10 @@ function pastTimes(ascending: readonly number[], now: number): Map<number, numbe
   return moved;
 }
 
-function moveAll({ runs, sites, assignments }: TimedState, move: Move, now: number): TimedState {
+function moveAll({ meta, runs, sites, assignments }: TimedState, move: Move, now: number): TimedState {
   return {
+    // The dates of a freeze are those that a person gave, so they stay.
+    meta: update(meta, "paused", (paused) => moveKeys(paused, ["at"], move)),
     runs: changed(runs, (run) => moveRun(run, move, now)),
     sites: changed(sites, (site) =>
       update(moveKeys(site, ["heardAt"], move), "report", (report) => moveKeys(report, ["at"], move)),

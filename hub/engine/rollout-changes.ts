@@ -42,7 +42,7 @@ export type RolloutChange =
 export interface ProcessedRollouts {
   seen: ReadonlyMap<string, SeenRollout>;
   runs: Iterable<Run>;
-  archive?: Iterable<AnyRun>;
+  archive: Iterable<AnyRun>;
   /** People with a token: a commit of theirs counts as started by them. */
   people: readonly Person[];
 }
@@ -58,7 +58,7 @@ export function rolloutChanges(
 ): RolloutChange[] {
   if (rollouts === null) return [];
   const runs = [...past.runs];
-  const [latest, all] = [latestRuns(runs), [...(past.archive ?? []), ...runs]];
+  const [latest, all] = [latestRuns(runs), [...past.archive, ...runs]];
   const deleted = [...past.seen.values()].filter(({ name, sha256 }) => sha256 !== null && !rollouts.has(name));
   const changes = deleted.map((seen): RolloutChange => {
     const words = `rollouts/${seen.name}.yaml was deleted`;

@@ -10,6 +10,7 @@ import { auditList, peopleList } from "../contract/people.ts";
 import {
   claimedName,
   fleetVerbAnswer,
+  fleetVerbRequest,
   meView,
   siteVerbAnswer,
   siteVerbRequest,
@@ -132,8 +133,8 @@ export const API_ROUTES: readonly ApiRoute[] = [
     name: "changeFleet",
     method: "post",
     path: "/api/v1/fleet/{verb}",
-    summary: "Pause or resume all rollouts",
-    body: siteVerbRequest,
+    summary: "Pause or resume all rollouts; with dates, a pause is a freeze",
+    body: fleetVerbRequest,
     answer: fleetVerbAnswer,
     verbs: FLEET_VERBS,
   },

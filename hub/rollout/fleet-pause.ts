@@ -23,6 +23,14 @@ export function fleetPauseInputs(
   return equalJson(run.fleetPause, next) && others.length === 0 ? [] : [{ kind: "fleetPause", pause: next }];
 }
 
+/** Those that concern this run. An emergency passes a freeze: it does not begin without approvals. */
+export function pausesOf<P extends { isFreeze?: true }>(
+  { spec }: Pick<Run, "spec">,
+  pauses: readonly P[],
+): readonly P[] {
+  return spec.lane === "emergency" ? pauses.filter(({ isFreeze }) => isFreeze !== true) : pauses;
+}
+
 /** Such a run gives a site nothing but its own previous version, also if the run is completed. */
 export function isPausedWithFleet({ fleetPause }: Pick<Run, "fleetPause">): boolean {
   return fleetPause !== undefined && fleetPause.isLifted !== true;

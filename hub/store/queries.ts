@@ -16,6 +16,7 @@ import {
   type CommitStatus,
   damagedDatabase,
   type FleetPause,
+  type Freeze,
   type HubEvent,
   type Meta,
   type Person,
@@ -96,9 +97,16 @@ export function readsOver(all: Query): Reads {
 
 async function loadMeta(all: Query): Promise<Meta> {
   type Row = { term: number; restored: string | null; paused: string | null };
-  const [row = { term: 1, restored: null, paused: null }] = await all<Row>("SELECT term, restored, paused FROM meta");
+  const [row] = await all<Row>("SELECT term, restored, paused FROM meta");
+  if (row === undefined) return { term: 1, restored: null };
   const { paused, ...meta } = row;
-  return paused === null ? meta : { ...meta, paused: parseRow(paused) as FleetPause };
+  const [list] = await all<{ body: string }>("SELECT body FROM freezes");
+  const freezes = list === undefined ? [] : (parseRow(list.body) as Freeze[]);
+  return {
+    ...meta,
+    ...(paused !== null && { paused: parseRow(paused) as FleetPause }),
+    ...(freezes.length > 0 && { freezes }),
+  };
 }
 
 async function loadLiveRuns(all: Query): Promise<StoredRun[]> {

@@ -162,6 +162,14 @@ CREATE TABLE archive (
 CREATE INDEX events_by_age ON events (site, at);
 `;
 
+/** A list of `Freeze` in one row. Hubs that would ignore it refuse this schema. */
+const FREEZES = `
+CREATE TABLE IF NOT EXISTS freezes (
+  only INTEGER PRIMARY KEY,
+  body TEXT NOT NULL
+) STRICT;
+`;
+
 /** In order. `user_version` of a file says how many of them it has. */
 export const MIGRATIONS: readonly string[] = [
   SCHEMA,
@@ -173,4 +181,5 @@ export const MIGRATIONS: readonly string[] = [
   ALERTS,
   PROOFS,
   ARCHIVE,
+  FREEZES,
 ];

@@ -178,13 +178,31 @@ export interface Meta {
   restored: string | null;
   /** Left out where the fleet is not paused. */
   paused?: FleetPause;
+  /** By their start; also those that have ended since the last one was set. Left out for none. */
+  freezes?: readonly Freeze[];
+}
+
+/** A pause of the fleet between two times of the hub's clock, ms. */
+export interface Freeze {
+  who: string;
+  reason: string;
+  from: number;
+  /** Null: until a person resumes. */
+  until: number | null;
 }
 
 /** People paused all rollouts. New runs are paused too, until a person resumes the fleet. */
 export interface FleetPause {
   /** When the first of them did. */
   at: number;
-  by: readonly { who: string; reason: string }[];
+  /** The freezes that have begun come first. */
+  by: readonly PauseEntry[];
+}
+
+export interface PauseEntry {
+  who: string;
+  reason: string;
+  isFreeze?: true;
 }
 
 /** An event of a site, or of the hub itself. */

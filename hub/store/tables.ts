@@ -17,6 +17,11 @@ export const TABLES = {
       ],
     }),
   }),
+  freezes: table({
+    columns: { only: "integer", body: "text" },
+    key: ["only"],
+    changes: ({ meta }) => ({ rows: meta && [{ only: 1, body: JSON.stringify(meta.freezes ?? []) }] }),
+  }),
   people: table({
     columns: { name: "text", hash: "text", body: "text" },
     key: ["name"],

@@ -54,7 +54,9 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
       const reason = "find out which one is right before you accept one";
       return { key: alarm, sign: BAD, title: alarm, reason, since: null, href: "#waiting" };
     }),
-    ...fleet.runs.filter(({ phase }) => phase === "paused").map((run) => runItem(run, "is paused", BAD)),
+    ...fleet.runs
+      .filter((run) => run.phase === "paused" && !isFrozen(run, fleet))
+      .map((run) => runItem(run, "is paused", BAD)),
     ...fleet.runs
       .filter(({ because }) => because.kind === "approval")
       .map((run) => runItem(run, "needs an approval", WAITING)),
@@ -69,6 +71,13 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
     }),
     ...joinItem(machines),
   ];
+}
+
+/** A freeze is planned, so a run that only waits for its end needs no person. */
+function isFrozen({ because }: RunView, { paused }: FleetView): boolean {
+  if (because.kind !== "paused" || because.why.kind !== "person") return false;
+  const { who, reason } = because.why;
+  return paused?.by.some((entry) => entry.isFreeze && entry.who === who && entry.reason === reason) === true;
 }
 
 export function hasOwnItem({ cause }: SiteView): boolean {

@@ -1,6 +1,6 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { type FleetVerb, isVerbAllowed, type Verb } from "../../shared/run-verbs.ts";
-import type { RunView } from "../contract/fleet.ts";
+import type { FleetView, RunView } from "../contract/fleet.ts";
 import { nextWave } from "./gate-text.ts";
 import { formatCount } from "./labels.ts";
 
@@ -9,7 +9,10 @@ const FAILED: readonly SiteOutcome[] = ["failed", "reverted", "timedOut"];
 const WITHOUT: readonly SiteOutcome[] = ["pending", "preparing", "ready"];
 
 /** What will happen to all runs together. */
-export function fleetVerbEffect(runs: readonly RunView[], verb: FleetVerb): string {
+export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paused">, verb: FleetVerb): string {
+  const kinds = new Set(paused?.by.map(({ isFreeze }) => isFreeze === true));
+  if (verb === "resume" && kinds.size > 1)
+    return "The pause without dates ends. The freeze still holds, so no run continues.";
   const open = runs.filter(({ phase }) => isVerbAllowed("pause", phase));
   const sites = new Set(
     open.flatMap(({ waves }) =>
@@ -18,7 +21,7 @@ export function fleetVerbEffect(runs: readonly RunView[], verb: FleetVerb): stri
   );
   return verb === "pause"
     ? `${formatCount(open.length, "run")} will pause, and ${formatCount(sites.size, "site")} will wait. No new rollout starts until a person resumes.`
-    : "All runs that this pause stopped continue. Runs that are paused for another reason stay paused.";
+    : `${kinds.has(true) ? "The freeze ends now. " : ""}All runs that this pause stopped continue. Runs that are paused for another reason stay paused.`;
 }
 
 /** What will happen to how many sites. `revert` asks the hub instead. */

@@ -4,6 +4,7 @@ import type { EventView, FleetView, RolloutList, RolloutView, RunView } from "..
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { isFinal } from "../rollout/run-order.ts";
 import type { StoredEvent } from "../store/store.ts";
+import { fleetPauseView } from "./fleet-pause.ts";
 import type { JoinPort } from "./join-port.ts";
 import { knownVersions } from "./known-versions.ts";
 import { archivedRunView, runView } from "./run-view.ts";
@@ -36,7 +37,7 @@ export function fleetView(
     viewOf = siteView,
   }: Partial<Pick<SiteContext, "connections">> & { viewOf?: typeof siteView } = {},
 ): FleetView {
-  const { fleet, now, root, members, runs, paused, problems = [] } = snapshot;
+  const { fleet, now, root, members, runs, problems = [] } = snapshot;
   const context = {
     ...conditionContext(snapshot),
     root,
@@ -57,7 +58,7 @@ export function fleetView(
     ),
     rollouts: rollouts.filter(({ name }) => !removed.has(name)),
     problems: [...problems],
-    paused: paused === undefined ? null : { since: formatTimestamp(paused.at), by: [...paused.by] },
+    ...fleetPauseView(snapshot),
   };
 }
 

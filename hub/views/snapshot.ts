@@ -11,7 +11,7 @@ import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/archived-
 import type { AvailableVerbs, RollbackPreview } from "../rollout/available-verbs.ts";
 import type { Run } from "../rollout/run.ts";
 import type { RunStatus } from "../rollout/run-status.ts";
-import type { ConnectionChange, FleetPause, Person, SeenRollout, StoredEvent } from "../store/store.ts";
+import type { ConnectionChange, FleetPause, Freeze, Person, SeenRollout, StoredEvent } from "../store/store.ts";
 import type { HubProblem } from "./hub-problems.ts";
 
 /** The hub's state as of the last commit. It is shared, so nothing in it may be changed. */
@@ -36,6 +36,7 @@ export interface Snapshot {
   mainCommits: RepositoryState["mainCommits"];
   /** Left out where the fleet is not paused. */
   paused?: FleetPause;
+  freezes?: readonly Freeze[];
   /** Why a restored hub starts nothing yet. */
   restored?: string;
   /** Sites with a connection to this hub now. Left out: their stored presence counts. */
@@ -98,6 +99,11 @@ export interface FleetCommand {
   verb: FleetVerb;
   who: string;
   reason: string;
+  /** Either of them makes a `pause` a freeze, ms. */
+  from?: number;
+  until?: number;
+  /** `resume` cancels only the freezes that include this time. */
+  freeze?: number;
   origin?: Origin;
 }
 

@@ -119,6 +119,55 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "a freeze can be planned and cancelled",
+    run: async (stage) => {
+      stage.hub.show(rolling(Date.now()));
+      const page = await stage.open();
+      const dialog = page.getByRole("dialog");
+      const send = async (button: string) => {
+        await dialog.getByLabel("Reason").fill("holidays");
+        await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
+        await dialog.getByLabel("Your name").fill("Ann");
+        await stage.shot(page, `freeze-${button.toLowerCase()}`, false);
+        const request = page.waitForRequest("**/api/v1/fleet/*");
+        await dialog.getByRole("button", { name: button }).click();
+        await counts(page.locator("dialog[open]"), 0);
+        return (await request).postDataJSON();
+      };
+      const [from, until] = ["2099-12-20T00:00:00Z", "2100-01-04T06:00:00Z"];
+      await page.getByRole("button", { name: "Plan a freeze" }).click();
+      await dialog.getByLabel("From").fill("2099-12-20T00:00");
+      await dialog.getByLabel("Until").fill("2100-01-04T06:00");
+      assert.deepEqual(await send("Freeze"), { who: "Ann", reason: "holidays", from, until });
+      const freezes = [{ who: "Ann", reason: "holidays", from: Date.parse(from), until: Date.parse(until) }];
+      stage.hub.show({ ...rolling(Date.now()), freezes });
+      await page.getByText(`A freeze is planned from ${from} until ${until}, by Ann: holidays`).waitFor();
+      await stage.shot(page, "freeze-planned", false);
+      await page.getByRole("button", { name: "Cancel the freeze" }).click();
+      assert.deepEqual(await send("Remove"), { who: "Ann", reason: "holidays", freeze: from });
+      stage.hub.show({ freezes: [] });
+    },
+  },
+  {
+    what: "a role with limits has no button that gets past a pause of the fleet",
+    run: async (stage) => {
+      const paused = { at: Date.now(), by: [{ who: "ada", reason: "a bad certificate" }] };
+      stage.hub.show({ ...rolling(Date.now()), paused });
+      const page = await stage.open();
+      const grants = [{ roles: ["operator"], bundles: ["pos"] }];
+      const json = { name: "tom", roles: ["operator"], grants, session: null };
+      await page.route("**/api/v1/me", (route) => route.fulfill({ json }));
+      await page.reload();
+      await page.getByText("by ada: a bad certificate").waitFor();
+      await counts(page.getByRole("button", { name: /Resume all|Plan a freeze/ }), 0);
+      await stage.shot(page, "paused-limited", false);
+      await page.goto(new URL("/sites/s-0005", page.url()).href);
+      await page.getByRole("button", { name: "Sync" }).waitFor();
+      await counts(page.getByRole("button", { name: /Retry|Redeploy/ }), 0);
+      stage.hub.show({ paused: undefined } as object);
+    },
+  },
+  {
     what: "a site gets an action from its page, and the answer of the hub is shown",
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));

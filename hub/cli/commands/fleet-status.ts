@@ -1,8 +1,9 @@
 import { Command } from "commander";
 import { AppError } from "../../../shared/errors.ts";
-import { type BundleView, CONDITIONS, type FleetView, type RunView } from "../../contract/fleet.ts";
+import { type BundleView, CONDITIONS, type FleetView, type FreezeView, type RunView } from "../../contract/fleet.ts";
 import type { JoinList } from "../../contract/joins.ts";
 import { attentionItems, hasOwnItem } from "../../texts/attention.ts";
+import { freezeText, pauseText } from "../../texts/freeze-text.ts";
 import { CONDITION, PHASE } from "../../texts/labels.ts";
 import { waitingMachines } from "../../texts/waiting-machines.ts";
 import type { CliContext } from "../context.ts";
@@ -66,6 +67,8 @@ export interface FleetStatus {
   conditions: Record<string, number>;
   /** Why people paused all rollouts; null where they did not. */
   paused: string | null;
+  /** Pauses with dates that have not ended. */
+  freezes: FreezeView[];
   /** What runs where: the most sites first. */
   versions: { bundle: string; version: string | null; sites: number }[];
   rollouts: {
@@ -80,7 +83,7 @@ export interface FleetStatus {
   }[];
 }
 
-export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused }: FleetView): FleetStatus {
+export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, freezes = [] }: FleetView): FleetStatus {
   const byCondition = Map.groupBy(sites, ({ condition }) => condition);
   const retired = new Set(byCondition.get("retired")?.map(({ id }) => id));
   const running = sites
@@ -92,7 +95,8 @@ export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused }:
     root,
     sites: sites.length,
     conditions: Object.fromEntries([...byCondition].map(([condition, group]) => [condition, group.length])),
-    paused: paused == null ? null : paused.by.map(({ who, reason }) => `by ${who}: ${reason}`).join("; "),
+    paused: paused == null ? null : pauseText(paused),
+    freezes,
     versions: versionCounts(running),
     rollouts: rollouts.map(({ name, version, refused, deleted }) => {
       const run = runs.findLast((each) => each.rollout === name);
@@ -117,7 +121,7 @@ function versionCounts(running: readonly BundleView[]): FleetStatus["versions"] 
     .toSorted((a, b) => (a.bundle === b.bundle ? b.sites - a.sites : a.bundle < b.bundle ? -1 : 1));
 }
 
-function headRows({ fleet, now, root, sites, conditions, versions, paused }: FleetStatus): Cell[][] {
+function headRows({ fleet, now, root, sites, conditions, versions, paused, freezes }: FleetStatus): Cell[][] {
   const byBundle = Map.groupBy(versions, ({ bundle }) => bundle);
   const counts = Object.keys(CONDITION).flatMap((name) =>
     conditions[name] === undefined ? [] : [`${conditions[name]} ${name}`],
@@ -125,6 +129,7 @@ function headRows({ fleet, now, root, sites, conditions, versions, paused }: Fle
   return [
     ["fleet", `${fleet}, root ${root}, ${now}`],
     ...(paused === null ? [] : [["paused", { text: `all rollouts, ${paused}`, tone: "bad" as const }]]),
+    ...freezes.filter(({ hasBegun }) => !hasBegun).map((freeze) => ["freeze", freezeText(freeze)]),
     ["sites", sites === 0 ? "none" : `${sites}: ${counts.join(", ")}`],
     ...[...byBundle].map(([bundle, of]): Cell[] => [
       bundle,

@@ -1,8 +1,10 @@
 import type { Context } from "hono";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { FLEET_VERBS } from "../../../shared/run-verbs.ts";
-import { type FleetVerbAnswer, siteVerbRequest } from "../../contract/verb.ts";
+import { type FleetVerbAnswer, fleetVerbRequest } from "../../contract/verb.ts";
+import { fleetPauseView } from "../../views/fleet-pause.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { originOf } from "../origin.ts";
@@ -20,13 +22,20 @@ export async function handleFleetVerb(context: Context, { log }: Pick<ApiOptions
     });
   }
   const body = parseJsonBody(await context.req.text(), SEND_VERB);
-  const { reason, who: claimed } = validate(siteVerbRequest, body, "request");
+  const { reason, who: claimed, ...times } = validate(fleetVerbRequest, body, "request");
+  const wrong = Object.keys(times).find((key) => (key === "freeze") !== (verb === "resume"));
+  if (wrong !== undefined)
+    return problemResponse("bad-request", `${verb} does not take \`${wrong}\``, { fix: "remove it" });
   const who = authorize(caller, verb, claimed);
   if (who instanceof Response) return who;
   try {
-    const result = await seenBy(context).hub.actOnFleet({ verb, who, reason, origin: originOf(context) });
-    log.info({ verb, who, reason }, `${verb} of the fleet by ${who}: ${reason}`);
-    return context.json({ verb, ...result } satisfies FleetVerbAnswer, 200, { "cache-control": "no-store" });
+    const { hub } = seenBy(context);
+    const dates = Object.fromEntries(Object.entries(times).map(([key, time = ""]) => [key, Date.parse(time)]));
+    const result = await hub.actOnFleet({ verb, who, reason, ...dates, origin: originOf(context) });
+    log.info({ verb, who, reason, ...times }, `${verb} of the fleet by ${who}: ${reason}`);
+    const after = hub.read();
+    const answer: FleetVerbAnswer = { verb, ...result, now: formatTimestamp(after.now), ...fleetPauseView(after) };
+    return context.json(answer, 200, { "cache-control": "no-store" });
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== "usage") throw error;
     return problemResponse("conflict", error.message, error.fix === undefined ? {} : { fix: error.fix });

@@ -1,10 +1,9 @@
 import type { FleetView, RunView } from "../../contract/fleet.ts";
 import { PHASE } from "../../texts/labels.ts";
 import { runHref } from "../../texts/links.ts";
-import { isLimitedFor } from "../state/person.ts";
 import { TimeAgo } from "./clock.tsx";
+import { FleetPauses, PauseButtons } from "./fleet-pause.tsx";
 import { Badge } from "./icon.tsx";
-import { openFleetVerb } from "./verb-dialog.tsx";
 import { WaveTrack } from "./wave-track.tsx";
 
 const ENDED: ReadonlySet<RunView["phase"]> = new Set<RunView["phase"]>([
@@ -25,13 +24,9 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
         <h2 id="runs-title" class={isHeading ? "" : "hidden"}>
           Rollouts
         </h2>
-        {!fleet.paused && open.length > 0 && !isLimitedFor("pause") && (
-          <button type="button" class="verb small" onClick={() => openFleetVerb("pause")}>
-            Pause all
-          </button>
-        )}
+        <PauseButtons fleet={fleet} />
       </div>
-      {fleet.paused && <FleetPause paused={fleet.paused} />}
+      <FleetPauses fleet={fleet} />
       {runs.length === 0 && (
         <p class="quiet">No runs yet. To start one, change the version in a rollout file of the fleet repository.</p>
       )}
@@ -63,22 +58,6 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
         </ul>
       )}
     </section>
-  );
-}
-
-function FleetPause({ paused: { since, by } }: { paused: NonNullable<FleetView["paused"]> }) {
-  return (
-    <div class="fleet-pause">
-      <p>
-        <b>All rollouts are paused</b> <TimeAgo at={since} /> by{" "}
-        {by.map(({ who, reason }) => `${who}: ${reason}`).join("; ")}
-      </p>
-      {!isLimitedFor("resume") && (
-        <button type="button" class="verb" onClick={() => openFleetVerb("resume")}>
-          Resume all
-        </button>
-      )}
-    </div>
   );
 }
 

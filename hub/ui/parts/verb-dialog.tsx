@@ -1,14 +1,19 @@
 import { signal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import type { ReturnView, RunView } from "../../contract/fleet.ts";
+import type { FreezeView, ReturnView, RunView } from "../../contract/fleet.ts";
+import { freezeText } from "../../texts/freeze-text.ts";
 import { formatCount, SITE_VERB, VERB } from "../../texts/labels.ts";
 import { fleetVerbEffect, verbEffect } from "../../texts/verb-effect.ts";
 import { type Answer, askHub } from "../state/hub-answer.ts";
 import { fleetView } from "../state/hub-stream.ts";
 import { clearResult, VerbForm } from "./verb-form.tsx";
 
-type VerbRequest = { run: RunView; verb: Verb } | { site: string; siteVerb: SiteVerb } | { fleetVerb: FleetVerb };
+type VerbRequest =
+  | { run: RunView; verb: Verb }
+  | { site: string; siteVerb: SiteVerb }
+  | { fleetVerb: FleetVerb }
+  | { freeze: FreezeView | null };
 
 const openedVerb = signal<VerbRequest | null>(null);
 /** Null while it loads. */
@@ -27,6 +32,11 @@ export function openSiteVerb(site: string, siteVerb: SiteVerb): void {
 /** For all rollouts. */
 export function openFleetVerb(fleetVerb: FleetVerb): void {
   open({ fleetVerb });
+}
+
+/** Cancels this freeze; null: plans a new one. */
+export function openFreeze(freeze: FreezeView | null): void {
+  open({ freeze });
 }
 
 function open(request: VerbRequest): void {
@@ -98,6 +108,8 @@ export function VerbDialog() {
 
 function Form({ request }: { request: VerbRequest }) {
   if ("run" in request) return <RunForm {...request} />;
+  if ("freeze" in request)
+    return request.freeze === null ? <FreezeForm /> : <CancelFreezeForm freeze={request.freeze} />;
   return "site" in request ? <SiteForm {...request} /> : <FleetForm {...request} />;
 }
 
@@ -136,7 +148,36 @@ function FleetForm({ fleetVerb: verb }: Extract<VerbRequest, { fleetVerb: FleetV
   const request = () => ({ path: `/api/v1/fleet/${verb}`, body: {} });
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={VERB[verb]} title={`${VERB[verb]} all rollouts`}>
-      <p>{fleetVerbEffect(fleetView.value?.runs ?? [], verb)}</p>
+      <p>{fleetVerbEffect(fleetView.value ?? { runs: [] }, verb)}</p>
+    </VerbForm>
+  );
+}
+
+function FreezeForm() {
+  const request = (field: (name: string) => string) => ({
+    path: "/api/v1/fleet/pause",
+    body: { ...(field("from") !== "" && { from: `${field("from")}:00Z` }), until: `${field("until")}:00Z` },
+  });
+  return (
+    <VerbForm {...{ close, request }} verb="pause" submitLabel="Freeze" title="Plan a freeze">
+      <p>All rollouts pause between these times, and then continue. An emergency with its approvals passes.</p>
+      <label>
+        From (UTC; empty for now)
+        <input name="from" type="datetime-local" />
+      </label>
+      <label>
+        Until (UTC)
+        <input name="until" type="datetime-local" required />
+      </label>
+    </VerbForm>
+  );
+}
+
+function CancelFreezeForm({ freeze }: { freeze: FreezeView }) {
+  const request = () => ({ path: "/api/v1/fleet/resume", body: { freeze: freeze.from } });
+  return (
+    <VerbForm {...{ close, request }} verb="resume" submitLabel="Remove" title="Cancel the freeze">
+      <p>The freeze {freezeText(freeze)}, will not begin.</p>
     </VerbForm>
   );
 }

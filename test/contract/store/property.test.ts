@@ -28,6 +28,7 @@ const batch: fc.Arbitrary<Batch> = fc.record(
       {
         term: small,
         restored: fc.option(fc.constant("from a copy")),
+        freezes: fc.constant([{ who: "ada", reason: "holidays", from: 5, until: null }]),
         paused: fc.constant({ at: 5, by: [{ who: "ada", reason: "tills are down" }] }),
       },
       { requiredKeys: ["term", "restored"] },

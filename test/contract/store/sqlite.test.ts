@@ -60,7 +60,7 @@ describe("on the disk", () => {
     await store.close();
     expect(before).toMatchObject({ version: 1, tables: { meta: [{ only: 1, term: 1 }] } });
     expect(contentOf(file)).toEqual({
-      version: 9,
+      version: 10,
       tables: {
         ...before.tables,
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
@@ -71,8 +71,9 @@ describe("on the disk", () => {
         audit: [],
         connections: [],
         alerts: [],
+        freezes: [],
         archive: [],
-        programs: [{ schema: 9, version: VERSION }],
+        programs: [{ schema: 10, version: VERSION }],
       },
     });
     expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null }, 6]);

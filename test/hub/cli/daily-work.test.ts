@@ -1,8 +1,16 @@
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { getRequestListener } from "@hono/node-server";
 import { parse } from "csv-parse/sync";
+import { Hono } from "hono";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
+import { siteVerbRequest } from "../../../hub/contract/verb.ts";
+import { problemFromError } from "../../../hub/http/problem-response.ts";
+import { validate } from "../../../shared/documents/validate.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 
 /** The questions that an operator asks each day, to a hub with its real engine, store and API. */
@@ -159,6 +167,52 @@ test("stop everything", async () => {
     code: 1,
     err: [expect.stringMatching(/^busy: the fleet is not paused; see `skerry rollout ls`/)],
   });
+});
+
+test("plan a freeze, and cancel it", async () => {
+  const plan = "fleet pause --from 2026-12-20 --until 2027-01-04T06:00+01:00 --reason holidays --who bob";
+  const freeze = "from 2026-12-20T00:00:00Z until 2027-01-04T05:00:00Z, by bob (by the hub's token): holidays";
+  expect(await answer(plan)).toEqual([`freeze ${freeze}`]);
+  expect((await answer("fleet status"))[1]).toBe(`freeze  ${freeze}`);
+  expect(await answer("fleet resume --freeze 2026-12-24 --reason moved --who bob")).toEqual([
+    "the freeze is cancelled",
+  ]);
+  expect((await answer("fleet status")).join()).not.toContain("freeze");
+});
+
+test("a freeze from now on needs no person, and outlasts the pause of an incident", async () => {
+  expect((await answer("fleet pause --until 2h --reason sale --who bob"))[0]).toBe("paused: pos-2");
+  expect((await answer("fleet status")).join()).not.toContain("is paused");
+  await answer("fleet pause --reason tills --who ada");
+  expect((await answer("fleet resume --reason done --who ada"))[0]).toMatch(/^the fleet stays paused by bob .*: sale$/);
+  expect(await answer("fleet resume --reason early --who ada")).toEqual(["resumed: pos-2"]);
+});
+
+test.each([
+  ["--until 2027-02-30", 2, "--until 2027-02-30 is not a day"],
+  ["--from 2026-12-20T18:00", 2, "a time with its zone"],
+  ["--until 99999999d", 2, "is not a day"],
+  ["--until 2020-01-01", 1, "would end in the past: the clock of the hub shows 2026-11-02"],
+  ["--from 2027-01-04 --until 2026-12-20", 1, "must begin before it ends"],
+])("a freeze with %s is refused", async (flags, code, words) => {
+  const result = await fleet.skerry("fleet", "pause", ...flags.split(" "), "--reason", "x", "--who", "bob");
+  expect(result).toMatchObject({ code, err: [expect.stringContaining(words)] });
+});
+
+test("a hub that knows no dates is named as too old for a freeze", async () => {
+  // Hubs up to 0.3.0 check the request with the schema of a verb for a site.
+  const app = new Hono().onError((error) => problemFromError(error));
+  app.post("/api/v1/fleet/pause", async (context) =>
+    context.json(validate(siteVerbRequest, await context.req.json(), "request")),
+  );
+  const server = createServer(getRequestListener(app.fetch));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const hub = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { err } = await fleet.skerry("fleet", "pause", "--until", "2h", "--reason", "x", "--who", "bob", "--hub", hub);
+  server.close();
+  expect(err).toEqual([
+    expect.stringMatching(/^unsupported: this hub is too old for a freeze, and has changed nothing/),
+  ]);
 });
 
 test("hold a site, and see which ones are held", async () => {

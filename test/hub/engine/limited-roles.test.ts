@@ -43,7 +43,7 @@ test("a pause holds against a command of a limited role that came at the same ti
 test("the verbs that a limited role is offered during a pause only stop a run", async () => {
   await lab.hub.actOnFleet(STOP);
   const [run] = fleetView(team().read()).runs;
-  expect(run?.verbs).toEqual(["skip", "revert", "abort"]);
+  expect(run?.verbs).toEqual(["pause", "skip", "revert", "abort"]);
   expect(run?.notNow).toContainEqual({
     verb: "resume",
     why: "the fleet is paused: resume needs a role without limits",

@@ -64,7 +64,9 @@ it("counts the runs that a pause of the fleet stops, and each site once", () => 
     phase,
     waves: [{ sites }],
   }));
-  expect(fleetVerbEffect(runs as unknown as RunView[], "pause")).toContain("2 runs will pause, and 1 site will wait");
+  expect(fleetVerbEffect({ runs: runs as unknown as RunView[] }, "pause")).toContain(
+    "2 runs will pause, and 1 site will wait",
+  );
 });
 
 it.each([

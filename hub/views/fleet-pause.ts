@@ -1,0 +1,40 @@
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import type { FleetPauseView } from "../contract/fleet.ts";
+import type { Run } from "../rollout/run.ts";
+import type { FleetPause, Freeze, PauseEntry } from "../store/store.ts";
+import type { Snapshot } from "./snapshot.ts";
+
+/** A freeze as a pause of the fleet. Paused runs show its reason, so that names the end. */
+export function entryOf({ who, reason, until }: Freeze): PauseEntry {
+  const end = until === null ? "" : ` until ${formatTimestamp(until)}`;
+  return { who, reason: `freeze${end}: ${reason}`, isFreeze: true };
+}
+
+export function isSameEntry(one: PauseEntry, other: PauseEntry): boolean {
+  return one.who === other.who && one.reason === other.reason;
+}
+
+export function isInEffect(freeze: Freeze, paused: FleetPause | undefined): boolean {
+  const entry = entryOf(freeze);
+  return paused?.by.some((each) => isSameEntry(each, entry)) === true;
+}
+
+/** The pause of the fleet that stopped this run; undefined where the run has a reason of its own. */
+export function stoppedBy({ phase }: Run, paused: FleetPause | undefined): PauseEntry | undefined {
+  if (paused === undefined || phase.kind !== "paused" || phase.since < paused.at) return undefined;
+  const { because } = phase;
+  return because.kind === "person" ? paused.by.find((entry) => isSameEntry(entry, because)) : undefined;
+}
+
+export function fleetPauseView({ paused, freezes = [], now }: Snapshot): FleetPauseView {
+  const coming = freezes.filter(({ until }) => until === null || until > now);
+  return {
+    paused: paused === undefined ? null : { since: formatTimestamp(paused.at), by: [...paused.by] },
+    freezes: coming.map((freeze) => ({
+      ...freeze,
+      from: formatTimestamp(freeze.from),
+      until: freeze.until === null ? null : formatTimestamp(freeze.until),
+      hasBegun: isInEffect(freeze, paused),
+    })),
+  };
+}
