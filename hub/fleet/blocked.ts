@@ -91,6 +91,12 @@ export function withBlocksOfEvents(site: Site, events: readonly SiteEvent[]): Si
   return { ...site, report: { ...report, body: { ...report.body, blocked } } };
 }
 
+/** The kind of the reason in an event; null for other events. Agents send it there as text. */
+export function obstacleKindOf({ kind, bundle, words }: SiteEvent): Obstacle["kind"] | null {
+  const entry = kind === "refused" && bundle !== undefined ? parseBlocked(bundle, words) : null;
+  return entry === null ? null : KINDS[entry.reason];
+}
+
 function isFirstInstallWaiting({ bundle, reason }: BlockedVersion, { items }: Report): boolean {
   return KINDS[reason] === "waits" && !items.some((item) => item.bundle === bundle);
 }

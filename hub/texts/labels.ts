@@ -172,8 +172,9 @@ export function isPresentFailure(bundle: BundleView, digest: string | null): boo
 }
 
 /** A site reports its last failure for ever, also after it went on to another version. */
-function isStillFailed({ failed, wanted, state }: BundleView): boolean {
-  const isWanted = wanted !== null && wanted.digest === failed?.digest && wanted.values === failed.values;
+function isStillFailed(bundle: BundleView): boolean {
+  const { wanted, state } = bundle;
+  const isWanted = hasWantedFailed(bundle);
   return isWanted || ["reverting", "failed", "stuck"].includes(state) || (state === "reverted" && wanted === null);
 }
 
@@ -229,4 +230,12 @@ export function formatCount(count: number, noun: string): string {
 /** The text of an event without its code, which is shown before it. */
 export function eventText({ code, words }: { code: string | null; words: string | null }): string | null {
   return code === null ? words : (words?.replace(new RegExp(`(^|: )${code}: `), "$1") ?? null);
+}
+
+/** The assigned revision has failed, and does not run. Another site record makes it another one. */
+export function hasWantedFailed({ failed, wanted, ...running }: BundleView): boolean {
+  if (failed === null || wanted === null) return false;
+  const isWanted = ({ digest, values, record }: Pick<BundleView, "digest" | "values" | "record">) =>
+    digest === wanted.digest && values === wanted.values && record === wanted.record;
+  return isWanted({ ...failed, record: wanted.record }) && !isWanted(running);
 }

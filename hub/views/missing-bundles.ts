@@ -1,11 +1,13 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
+import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import type { Run } from "../rollout/run.ts";
 import { isFinal } from "../rollout/run-order.ts";
 import { ineligibleReason, isAllowedByRecord } from "../rollout/sites/eligibility.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
+import { scopeCheck } from "./left-behind.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 
 /** A rollout that has completed once, so that each of its sites should have its bundle. */
@@ -13,6 +15,8 @@ export interface EstablishedRollout {
   last: Run;
   /** Its newest completed run; the last one where that is archived. */
   completed: Run;
+  /** By the scope of the versions of both runs. */
+  isMeantFor(member: FleetMember): boolean;
 }
 
 export interface MissingBundle {
@@ -25,10 +29,13 @@ const WAITING: ReadonlySet<SiteOutcome> = new Set(["pending", "preparing", "read
 
 export function establishedRollouts(snapshot: Snapshot): EstablishedRollout[] {
   const deleted = new Set(snapshot.rollouts.filter(({ sha256 }) => sha256 === null).map(({ name }) => name));
+  const isInScope = scopeCheck(snapshot);
   return [...Map.groupBy(allRuns(snapshot), ({ rollout }) => rollout)].flatMap(([name, runs]) => {
     const [last, completed] = [runs.at(-1), runs.findLast(hasCompleted)];
     if (deleted.has(name) || completed === undefined || last === undefined || !("sites" in last)) return [];
-    return [{ last, completed: "sites" in completed ? completed : last }];
+    const digests = [last, completed].map(({ target }) => shortenDigest(target.digest));
+    const isMeantFor = (member: FleetMember) => digests.every((digest) => isInScope(member, digest));
+    return [{ last, completed: "sites" in completed ? completed : last, isMeantFor }];
   });
 }
 
@@ -49,11 +56,11 @@ export function missingBundle(member: FleetMember, rollouts: readonly Establishe
   return { message: `lacks the bundle ${run.target.bundle}: ${why}`, isComing };
 }
 
-function isMissing(member: FleetMember, { last, completed }: EstablishedRollout): boolean {
+function isMissing(member: FleetMember, { last, completed, isMeantFor }: EstablishedRollout): boolean {
   const { bundle } = last.target;
   if (Object.hasOwn(member.assigned, bundle) || itemOf(member.site, bundle) !== undefined) return false;
   // A person who skips a site has decided that it may stay without the bundle.
   const isFor = ({ spec, sites }: Run) =>
     matchesLabels(spec.sites, member.labels) && sites.get(member.id)?.outcome !== "skipped";
-  return isFor(last) && isFor(completed) && isAllowedByRecord(member, bundle);
+  return isFor(last) && isFor(completed) && isAllowedByRecord(member, bundle) && isMeantFor(member);
 }

@@ -1,15 +1,18 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { durationMs, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
 import { describeProblem, isReportOf, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Condition, Connection, SiteCause } from "../contract/fleet.ts";
+import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
-import type { Assigned, FleetMember } from "../fleet/site.ts";
+import type { Assigned, FleetMember, Site } from "../fleet/site.ts";
 import { isFinal } from "../rollout/run-order.ts";
-import { isHealthy, itemOf } from "../rollout/sites/evidence.ts";
+import { failureOf, isHealthy, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { type EstablishedRollout, establishedRollouts, missingBundle } from "./missing-bundles.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
+import { wantedRefusals } from "./wanted-refusals.ts";
 
 /**
  * Whether a site is healthy, and else why not. Commands, page, metrics and alerts all ask here. It
@@ -113,6 +116,7 @@ const CHECKS: readonly ((facts: Facts) => Finding)[] = [
   unfinishedUpdate,
   unhealthyObjects,
   lacksBundle,
+  delayedUpdate,
 ];
 
 /** Its reports may be those of the copy. */
@@ -126,14 +130,38 @@ function agentProblem({ member, connection }: Facts): Finding {
   return problem === undefined || connection === "offline" ? null : ["failed", problem.kind, describeProblem(problem)];
 }
 
-function failedVersion({ member: { site, assigned }, items }: Facts): Finding {
-  const bundle =
-    site.report?.body.refused?.[0]?.bundle ??
-    items.find(({ state }) => state === "failed" || state === "stuck")?.bundle ??
-    Object.entries(assigned).find(([name, wanted]) => hasFailedWith(itemOf(site, name), wanted))?.[0];
-  if (bundle === undefined) return null;
-  const words = site.refusals?.findLast((refusal) => refusal.bundle === bundle)?.words;
+function failedVersion({ member, items, context }: Facts): Finding {
+  const failed =
+    wantedRefusals(member, context.runs)[0] ??
+    items.find(({ state }) => state === "failed" || state === "stuck") ??
+    failedAssignment(member);
+  if (failed === undefined) return null;
+  const { bundle, digest } = failed;
+  const words =
+    siteExplanation(member, bundle, digest) ??
+    whyNotStarted(member, bundle) ??
+    // A rollback that is stuck runs another version than the one that failed.
+    member.site.refusals?.findLast((refusal) => refusal.bundle === bundle)?.words;
   return ["failed", "failed", words ?? `failed or refused a version of ${bundle}`];
+}
+
+/** A failure counts while the site should still run that revision, and does not. */
+function failedAssignment({ site, assigned }: FleetMember): { bundle: string; digest: string } | undefined {
+  for (const [bundle, wanted] of Object.entries(assigned)) {
+    const item = itemOf(site, bundle);
+    if (item !== undefined && isReportOf(item, wanted)) continue;
+    const obstacle = obstacleOf(site, bundle, wanted);
+    // A site that is ahead runs what a person gave it.
+    const refuses = obstacle?.kind === "refuses" && obstacle.reason !== "ahead";
+    if (refuses || failureOf(item, wanted) !== null) return { bundle, digest: shortenDigest(wanted.digest) };
+  }
+  return undefined;
+}
+
+function whyNotStarted({ site, assigned }: FleetMember, bundle: string): string | null {
+  const wanted = ownValue(assigned, bundle);
+  const obstacle = wanted === undefined ? null : obstacleOf(site, bundle, wanted);
+  return obstacle === null ? null : describeBlocked(obstacle);
 }
 
 function noConnection({ connection }: Facts): Finding {
@@ -151,19 +179,33 @@ function unfinishedUpdate({ member, items }: Facts): Finding {
   const { site, assigned } = member;
   const isBehind = ([name, wanted]: [string, Assigned]): boolean => {
     const item = itemOf(site, name);
-    return item === undefined || !isReportOf(item, wanted);
+    return (item === undefined || !isReportOf(item, wanted)) && !isDelayed(site, name, wanted);
   };
   const bundle = items.find(isMoving)?.bundle ?? Object.entries(assigned).find(isBehind)?.[0];
   if (bundle === undefined) return null;
   const why =
+    whyNotStarted(member, bundle) ??
     siteExplanation(member, bundle, shortenDigest(ownValue(assigned, bundle)?.digest ?? "")) ??
     itemOf(site, bundle)?.waitingOn;
   return ["moving", "updating", `has not finished the update of ${bundle}${why === undefined ? "" : `: ${why}`}`];
 }
 
-function unhealthyObjects({ items }: Facts): Finding {
+function unhealthyObjects({ member, items }: Facts): Finding {
   const item = items.find((each) => !isHealthy(each));
-  return item === undefined ? null : ["unhealthy", "objects", item.waitingOn ?? `${item.bundle} is not healthy`];
+  if (item === undefined) return null;
+  const blocked = member.site.report?.body.blocked?.find(({ bundle }) => bundle === item.bundle);
+  return ["unhealthy", "objects", runningProblem({ ...item, blocked }) ?? `${item.bundle} is not healthy`];
+}
+
+/** It may last days, so it comes last and hides no problem of what runs meanwhile. */
+function delayedUpdate({ member }: Facts): Finding {
+  const [bundle] = Object.entries(member.assigned).find(([name, wanted]) => isDelayed(member.site, name, wanted)) ?? [];
+  if (bundle === undefined) return null;
+  return ["moving", "updating", `starts the update of ${bundle} later: ${whyNotStarted(member, bundle)}`];
+}
+
+function isDelayed(site: Site, bundle: string, wanted: Assigned): boolean {
+  return obstacleOf(site, bundle, wanted)?.until !== undefined;
 }
 
 function lacksBundle({ member, context }: Facts): Finding {
@@ -174,10 +216,4 @@ function lacksBundle({ member, context }: Facts): Finding {
 
 function isMoving({ state }: ReportItem): boolean {
   return state === "applying" || state === "verifying" || state === "reverting";
-}
-
-/** A failure counts while the site should still run that version. */
-function hasFailedWith(item: ReportItem | undefined, { digest, values }: Assigned): boolean {
-  const failed = item?.failed;
-  return failed !== undefined && failed.digest === shortenDigest(digest) && (failed.values ?? "") === values;
 }

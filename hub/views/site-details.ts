@@ -31,7 +31,7 @@ export function siteDetails(row: SiteRow, { member, events, versions, runs, chan
     record: { number: record, bundles: [...bundles], variables: Object.fromEntries(variables), ...machine },
     bundles: row.bundles.map((bundle) => ({
       ...bundle,
-      lastFailure: lastFailure(events, bundle.bundle, versions),
+      lastFailure: lastFailure(events, bundle.bundle, versions, member),
       history: pastVersions(events, bundle.bundle, versions),
       diff: preparedDiff(bundle.bundle, member, runs),
     })),

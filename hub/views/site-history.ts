@@ -1,7 +1,12 @@
 import type { SiteDetails } from "../contract/site.ts";
+import { obstacleKindOf } from "../fleet/blocked.ts";
+import type { FleetMember } from "../fleet/site.ts";
 import type { StoredEvent } from "../store/store.ts";
+import { isForOtherSites } from "./wanted-refusals.ts";
 
 type BundleDetails = SiteDetails["bundles"][number];
+
+const FAILURE_KINDS: ReadonlySet<string> = new Set(["failed", "reverting", "refused", "prepared"]);
 
 /** What ran at a site, newest first, from its events in the same order. */
 export function pastVersions(
@@ -20,18 +25,22 @@ export function pastVersions(
   return history;
 }
 
-/** The newest event that says why a version of the bundle does not run. */
+/** The newest event that says why a version of the bundle does not run. Waiting is no failure. */
 export function lastFailure(
   events: readonly StoredEvent[],
   bundle: string,
   versions: ReadonlyMap<string, string>,
+  member: FleetMember,
 ): BundleDetails["lastFailure"] {
-  const found = events.find(
-    ({ event: { kind, code, ...event } }) =>
-      event.bundle === bundle &&
-      code !== undefined &&
-      (kind === "failed" || kind === "reverting" || kind === "refused" || kind === "prepared"),
-  );
+  const own = events.filter(({ event }) => event.bundle === bundle);
+  const lastStart = own.findIndex(({ event }) => event.kind === "applying");
+  const found = own.find(({ event }, index) => {
+    const { kind, code, digest = "" } = event;
+    if (code === undefined || !FAILURE_KINDS.has(kind)) return false;
+    const obstacle = obstacleKindOf(event);
+    const hasPassed = obstacle === "passes" && lastStart !== -1 && lastStart < index;
+    return obstacle !== "waits" && !hasPassed && !isForOtherSites(member, { bundle, digest, code });
+  });
   if (found === undefined) return null;
   const { at, digest = null, code = null, object = null, words: message = null } = found.event;
   return { at, version: digest === null ? null : (versions.get(digest) ?? null), digest, code, object, message };

@@ -5,6 +5,7 @@ import type { Condition } from "../contract/fleet.ts";
 import type { SiteList, SiteRow } from "../contract/site.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { knownVersions } from "./known-versions.ts";
+import { leftBehindReasons } from "./left-behind.ts";
 import { conditionContext, type SiteCondition, siteCondition } from "./site-condition.ts";
 import { siteReasons } from "./site-reasons.ts";
 import { siteView } from "./site-view.ts";
@@ -73,14 +74,15 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
   };
   const readsLabels = digestsWith("readsLabels", snapshot);
   const reasonOf = siteReasons(context.runs);
+  const leftBehind = leftBehindReasons(snapshot);
   return (member) => {
     const view = siteView(member, context);
     return {
       ...view,
-      bundles: view.bundles.map((bundle) => ({
-        ...bundle,
-        why: reasonOf(bundle, view) ?? outdatedReason(member, bundle, readsLabels),
-      })),
+      bundles: view.bundles.map((bundle) => {
+        const reasons = [reasonOf(bundle, view), leftBehind(member, bundle)].filter((reason) => reason !== null);
+        return { ...bundle, why: reasons.join("; ") || outdatedReason(member, bundle, readsLabels) };
+      }),
     };
   };
 }

@@ -5,6 +5,7 @@ import type { BundleView, SiteView } from "../contract/fleet.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import { isHealthy } from "../rollout/sites/evidence.ts";
 import { CODE_TEXT } from "../texts/code-text.ts";
+import { hasWantedFailed } from "../texts/labels.ts";
 import type { RunSnapshot } from "./snapshot.ts";
 
 /**
@@ -95,14 +96,15 @@ const REASONS: Readonly<Record<SiteOutcome, (facts: Facts) => string | null>> = 
 /** Compares what runs with the assignment alone. */
 function reasonByAssignment(bundle: BundleView, site: SiteView): string | null {
   const { wanted, state, failed: last, refused, waitingOn } = bundle;
-  const isCurrent = wanted === null || (wanted.digest === bundle.digest && wanted.values === bundle.values);
+  const isSame = wanted?.digest === bundle.digest && wanted.values === bundle.values;
+  const isCurrent = wanted === null || (isSame && !hasWantedFailed(bundle));
   if (isCurrent) {
     if (state === "failed") return `failed with ${nameOf(bundle)}${detail(last?.words ?? waitingOn)}`;
     if (state === "stuck") return `is stuck with ${nameOf(bundle)} until a person acts${detail(waitingOn)}`;
     return state === "none" || isHealthy(bundle) ? null : describeHealth(bundle);
   }
   const name = nameOf(wanted);
-  const refusal = [last, ...refused].find((entry) => entry?.digest === wanted.digest);
+  const refusal = hasWantedFailed(bundle) ? last : refused.find((entry) => entry.digest === wanted.digest);
   if (refusal != null) return `failed with ${name}: ${refusal.words ?? CODE_TEXT[refusal.code]}`;
   if (site.connection === "offline") return `${describeAbsence(site)}; gets ${name} when it connects`;
   if (site.held !== null) return `is held, and gets ${name} after that: ${site.held}`;

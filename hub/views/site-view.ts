@@ -9,6 +9,7 @@ import { siteExplanation } from "./failure-reasons.ts";
 import { type ConditionContext, siteCondition } from "./site-condition.ts";
 import type { RunSnapshot } from "./snapshot.ts";
 import { hasRemoved } from "./version-traits.ts";
+import { isForOtherSites, wantedRefusals } from "./wanted-refusals.ts";
 
 export interface SiteContext extends ConditionContext {
   root: RootDocument | null;
@@ -55,7 +56,7 @@ function bundlesOf(member: FleetMember, context: SiteContext): BundleView[] {
   const body = member.site.report?.body;
   const names = [
     ...(body?.items ?? []).map((item) => item.bundle),
-    ...(body?.refused ?? []).map((entry) => entry.bundle),
+    ...wantedRefusals(member, context.runs).map((entry) => entry.bundle),
     ...(body?.images ?? []).map((entry) => entry.bundle),
     ...Object.keys(member.assigned),
   ];
@@ -103,7 +104,7 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs 
             words: siteExplanation(member, bundle, item.failed.digest),
           },
     refused: (body?.refused ?? [])
-      .filter((entry) => entry.bundle === bundle)
+      .filter((entry) => entry.bundle === bundle && !isForOtherSites(member, entry))
       .map(({ digest, code }) => ({ ...withVersion(digest), code, words: siteExplanation(member, bundle, digest) })),
     flags: item?.flags ?? [],
     epoch: delegation?.epoch ?? null,

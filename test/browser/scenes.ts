@@ -70,7 +70,15 @@ export function memberFor({ id, labels }: Shop, doing: Doing | undefined, now: n
       const member = siteOf(id, { digest: short(1) }, more);
       const body = member.site.report?.body;
       if (body !== undefined) body.refused = [{ bundle: "kiosk", digest: short(9), code: "threshold" }];
-      return member;
+      const kiosk = {
+        run: "kiosk-1",
+        digest: digestOf(9),
+        values: "",
+        record: 1,
+        introduced: [1, 1],
+        at: now,
+      } as const;
+      return { ...member, assigned: { kiosk } };
     }
     case "unhealthy":
       return siteOf(id, { digest: short(1), objects: { total: 12, healthy: 10, drifted: 1 } }, more);

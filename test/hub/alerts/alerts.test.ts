@@ -170,7 +170,7 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
     approval: [],
     refused: ["signature", "sender"],
     offline: ["s-2", "s-5"],
-    stuck: ["s-3", "s-7"],
+    stuck: ["s-3"],
     backup: ["hub"],
     certificate: ["hub"],
     database: [],

@@ -101,8 +101,16 @@ describe("condition", () => {
     expect(viewOf(member).condition).toBe("empty");
   });
 
-  it("a refused bundle that never ran is a failure with its code", () => {
-    const member = siteOf("s-1");
+  it("an assigned bundle that is refused and never ran is a failure with its code", () => {
+    const kiosk = {
+      run: "kiosk-1",
+      digest: "ab".repeat(32),
+      values: "",
+      record: 1,
+      introduced: [1, 1],
+      at: 0,
+    } as const;
+    const member = { ...siteOf("s-1"), assigned: { kiosk } };
     const body = member.site.report?.body;
     if (body !== undefined) body.refused = [{ bundle: "kiosk", digest: "ab".repeat(16), code: "threshold" }];
     const site = viewOf(member);

@@ -48,12 +48,12 @@ describe("the view of a site", () => {
     const body = member.site.report?.body;
     if (body !== undefined) {
       body.refused = [
-        { bundle: "pos", digest: a, code: "scope" },
+        { bundle: "pos", digest: a, code: "privilege" },
         { bundle: "pos", digest: b, code: "threshold" },
       ];
     }
     expect(viewOf(member).bundles[0]?.refused).toEqual([
-      { digest: a, version: null, code: "scope", words: null },
+      { digest: a, version: null, code: "privilege", words: null },
       { digest: b, version: null, code: "threshold", words: "1 of 2 signatures" },
     ]);
   });

@@ -1,0 +1,142 @@
+import { describe, expect, test } from "vitest";
+import { problemsOf } from "../../../hub/alerts/problems.ts";
+import type { FleetMember } from "../../../hub/fleet/site.ts";
+import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
+import { reasonsOf } from "../../../hub/texts/site-reason.ts";
+import { lastFailure } from "../../../hub/views/site-history.ts";
+import { siteRows } from "../../../hub/views/site-list.ts";
+import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import { parseSelector } from "../../../shared/documents/parse-selector.ts";
+import type { SiteEvent } from "../../../shared/messages/event.ts";
+import type { Report } from "../../../shared/messages/report.ts";
+import { digestOf, specOf, targetOf } from "../rollout/samples.ts";
+import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
+
+const short = (version: number) => digestOf(version).slice(0, 32);
+
+function reporting(member: FleetMember, more: Partial<Report>): FleetMember {
+  const { report } = member.site;
+  return { ...member, site: { ...member.site, report: report && { ...report, body: { ...report.body, ...more } } } };
+}
+
+/** What people see of a site: in its row, on the page, and in alerts. */
+function shown(member: FleetMember, more: Partial<Snapshot> = {}) {
+  const snapshot = snapshotOf({ members: [member], ...more });
+  const row = siteRows(snapshot, new Map())(member);
+  const hub = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
+  const problems = problemsOf(snapshot, hub, { offline: 1, stuck: 1, backup: 1, certificate: 1 });
+  return {
+    condition: row.condition,
+    cause: row.cause?.message,
+    bundles: row.bundles.map(({ bundle }) => bundle),
+    why: row.bundles.flatMap(({ why }) => why ?? []),
+    reasons: reasonsOf(row).map(({ text }) => text),
+    alerts: Object.entries(problems).flatMap(([kind, found]) => (found.size > 0 ? kind : [])),
+  };
+}
+
+const WELL = { condition: "healthy", cause: undefined, bundles: ["pos"], why: [], reasons: [], alerts: [] };
+
+describe("a version that failed with an older site record", () => {
+  const withRecord = (member: FleetMember): FleetMember => {
+    const assigned = Object.entries(member.assigned).map(([bundle, each]) => [bundle, { ...each, record: 2 }]);
+    return { ...member, record: 2, assigned: Object.fromEntries(assigned) };
+  };
+  const failed = { digest: short(2), code: "unhealthy" } as const;
+
+  test.each([[{ ...failed, record: 1 }], [failed]])("is healthy once it is committed: %j", (last) => {
+    const member = siteOf("s-1", { digest: short(2), record: 2, failed: last }, { assigned: 2 });
+    expect(shown(withRecord(member))).toEqual(WELL);
+  });
+
+  test("is no failure while it is assigned with the new one", () => {
+    const member = siteOf("s-1", { state: "reverted", failed: { ...failed, record: 1 } }, { assigned: 2 });
+    expect(shown(member).condition).toBe("failed");
+    expect(shown(withRecord(member))).toMatchObject({ condition: "moving" });
+  });
+});
+
+describe("a refused version", () => {
+  const refusing = (code: "scope" | "threshold", bundle: string, assigned = 1) =>
+    reporting(siteOf("s-1", {}, { assigned }), { refused: [{ bundle, digest: short(2), code }] });
+
+  test.each(["trial", "pos"])("of %s for other sites changes nothing", (bundle) => {
+    expect(shown(refusing("scope", bundle))).toEqual({ ...WELL, alerts: ["refused"] });
+  });
+
+  test("of a removed key changes neither condition nor bundles, and is an alert", () => {
+    expect(shown(refusing("threshold", "trial"))).toEqual({ ...WELL, alerts: ["refused"] });
+  });
+
+  test.each(["scope", "threshold"] as const)("that is assigned is a failure: %s", (code) => {
+    expect(shown(refusing(code, "pos", 2)).condition).toBe("failed");
+  });
+});
+
+describe("a site that does not start its assignment", () => {
+  const blocked = (waitingOn: string, more = {}) => siteOf("s-1", { waitingOn, ...more }, { assigned: 2 });
+  const delay = "the signed pace lets this site start at 2026-11-09T08:00:00Z";
+
+  test("is no problem while it waits for its signed delay, unless what it runs is not healthy", () => {
+    const waiting = { condition: "moving", cause: `starts the update of pos later: ${delay}` };
+    expect(shown(blocked(`rushed: ${delay}`))).toMatchObject(waiting);
+    const sick = blocked(`rushed: ${delay}`, { objects: { total: 2, healthy: 1, drifted: 0 } });
+    expect(shown(sick)).toMatchObject({ condition: "unhealthy", cause: "pos is not healthy", alerts: ["stuck"] });
+  });
+
+  test("names the bundle that it waits for", () => {
+    const cause = "has not finished the update of pos: needs db 2.0.0 or newer";
+    expect(shown(blocked("requires: needs db 2.0.0 or newer"))).toMatchObject({ condition: "moving", cause });
+  });
+
+  test("has failed if the version failed there before another one did", () => {
+    const member = blocked("failed-before", { state: "reverted", failed: { digest: short(3), code: "kube" } });
+    expect(shown(member)).toMatchObject({ condition: "failed", cause: expect.stringContaining("failed here before") });
+  });
+});
+
+describe("a site outside the scope of a version", () => {
+  const published = (number: number): [string, BundleVersion] => {
+    const { version, digest } = targetOf(number);
+    return [version, { kind: "accepted", digest, scope: [{ sites: { region: "north" } }] } as unknown as BundleVersion];
+  };
+  const bundles = new Map([["pos", new Map([published(1), published(2)])]]);
+  const completed = { phase: { kind: "completed", at: NOW }, target: targetOf(1) } as const;
+  const inRegion = (region: string) => siteOf("s-1", {}, { assigned: 1, labels: { region } });
+
+  test("does not lack the bundle", () => {
+    const fleet = { bundles, runs: [seen(runOf({}, completed))] };
+    const empty = (region: string) => reporting({ ...inRegion(region), assigned: {} }, { items: [] });
+    expect([shown(empty("south"), fleet).condition, shown(empty("north"), fleet).condition]).toEqual([
+      "empty",
+      "unhealthy",
+    ]);
+  });
+
+  test("says that the bundle stays behind, and how to remove it", () => {
+    const fleet = { bundles, runs: [seen(runOf({ "s-1": [0, "succeeded"] }, completed))] };
+    expect(shown(inRegion("north"), fleet)).toEqual(WELL);
+    const why = [expect.stringMatching(/^keeps pos without updates: the site has left its scope.*`remove: true`/)];
+    expect(shown(inRegion("south"), fleet)).toEqual({ ...WELL, why });
+  });
+
+  test("says so too where only the rollout no longer selects it", () => {
+    const spec = { ...specOf(), sites: parseSelector("ring=lab") };
+    const fleet = { bundles, runs: [seen(runOf({ "s-1": [0, "succeeded"] }, { ...completed, spec }))] };
+    expect(shown(inRegion("north"), fleet).why).toEqual([expect.stringContaining("no rollout selects the site")]);
+  });
+});
+
+test("the last failure of a site is no wait, and no version for other sites", () => {
+  const failureAfter = (...oldestFirst: Partial<SiteEvent>[]) => {
+    const base = { number: 1, at: "2026-11-02T08:00:00Z", kind: "refused", bundle: "pos", digest: short(2) } as const;
+    const events = oldestFirst
+      .toReversed()
+      .map((event) => ({ row: 1, site: "s-1", at: NOW, event: { ...base, ...event } }));
+    return lastFailure(events, "pos", new Map(), siteOf("s-1"))?.code;
+  };
+  const noClock = { code: "assignment", words: "no-clock: the clock is not synced" } as const;
+  const failed = { kind: "reverting", code: "kube", words: "denied" } as const;
+  expect([failureAfter(noClock), failureAfter(noClock, { kind: "applying" })]).toEqual(["assignment", undefined]);
+  expect(failureAfter(failed, { code: "rushed", words: "rushed: later" }, { code: "scope", words: "no" })).toBe("kube");
+});
