@@ -45,6 +45,7 @@ export const SITE_CAUSES = [
   "storage", // its agent cannot write to its disk
   "cycle", // the last reconcile cycle of its agent failed
   "failed", // it failed or refused a version, or is stuck
+  "not-reverted", // it has a version that was reverted, and cannot go back
   "offline",
   "no-report", // none yet, none of this start of its agent, or only a stale one
   "missing", // it lacks a bundle that the fleet has
@@ -234,6 +235,8 @@ export const runView = z.object({
 export const returnView = z.object({
   /** How many sites would return to what they ran before. */
   sites: count,
+  /** Of these: sites where a phase with `noReturn` has migrated the data. Left out where there is none. */
+  migrated: z.optional(count),
   /** Sites that have the version and cannot go back. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
   /** Jobs that ran at these sites: a rollback does not undo them. */

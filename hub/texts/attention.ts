@@ -30,6 +30,7 @@ const SITE_CAUSES: ReadonlyMap<string, string> = new Map<SiteCause, string>([
   ["cloned", "with a copied disk"],
   ["storage", "with a disk that cannot be written"],
   ["cycle", "with an agent that cannot reconcile"],
+  ["not-reverted", "with a reverted version, and no way back"],
   ["missing", "without a bundle that the fleet has"],
 ]);
 const HUB_CAUSES: ReadonlyMap<string, string> = new Map<HubCause, string>([

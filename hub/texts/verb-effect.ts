@@ -24,6 +24,11 @@ export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paus
     : `${kinds.has(true) ? "The freeze ends now. " : ""}All runs that this pause stopped continue. Runs that are paused for another reason stay paused.`;
 }
 
+/** For people who are about to revert a run. */
+export function migrationWarning(sites: number): string {
+  return `${formatCount(sites, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`;
+}
+
 /** What will happen to how many sites. `revert` asks the hub instead. */
 export function verbEffect(run: RunView, verb: Verb): string {
   const countOf = (outcomes: readonly SiteOutcome[], waves = run.waves) =>

@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
+import { migrationWarning } from "../../texts/verb-effect.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
 import { type VerbOptions, withVerbOptions } from "./options.ts";
@@ -38,6 +39,8 @@ export function rolloutVerbCommands(context: CliContext): Command[] {
       const { reason, wave, site, who, output } = options;
       const client = new HubClient(context, options);
       const run = await findRun(client, name, options.run);
+      const { migrated } = verb === "revert" && run.verbs.includes(verb) ? await client.revertPreview(run) : {};
+      if (migrated !== undefined) context.printNotes("warning", [migrationWarning(migrated)]);
       const body = { reason, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
       const changed = await client.runVerb(run, verb, body);
       if (output === "json") context.printJson(changed);
