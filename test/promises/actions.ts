@@ -1,4 +1,4 @@
-import { CANARY, type RunVerb, type Shown } from "./facts.ts";
+import { CANARY, type RunVerb, type Shown } from "./oracle/facts.ts";
 import type { People } from "./people.ts";
 import { SPARE, sitesReturn } from "./scenes.ts";
 

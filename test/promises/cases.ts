@@ -43,6 +43,11 @@ export const CASES: readonly Case[] = [
     ends: { canary: "v3 > v3@2 > v2", others: "v2" },
   },
   {
+    name: "a revert of a run that brought only a new record undoes only that",
+    sequence: "completed, pause: sites return, new record, start, wait, wait, revert",
+    ends: { frail: "v3 > v3@2 > v3", others: "v3" },
+  },
+  {
     name: "a fix does not cancel the rollback of sites that are away",
     sequence: "completed, pause: revert, release, revert",
     ends: { offline: "v3 > v2", held: "v3 > v2", others: "v2" },
@@ -60,7 +65,7 @@ export const CASES: readonly Case[] = [
   {
     name: "revertAll puts no old programs on migrated data",
     sequence: "completed, revertAll: release bad with noReturn",
-    ends: { frail: "v4 (crashed)", last: "v3", others: "v4" },
+    ends: { frail: "v4 (crashed)", last: "v3", late: "nothing", others: "v4" },
     shows: /needs you:[^]*canary/,
   },
   {
@@ -141,7 +146,7 @@ export const CASES: readonly Case[] = [
   },
   {
     name: "a site can try a version again that was not the last to fail there",
-    sequence: "failed, pause: sites return, release bad, wait, git revert, repair, retry",
+    sequence: "failed, pause: sites return, release bad, wait, git revert, wait, repair, retry",
     ends: { others: "v3" },
   },
   {

@@ -27,6 +27,8 @@ export async function* everySequence(
   const waiting = [{ sequence: { scene, policy: "pause", actions: [] } as Sequence, isForBoth: true }];
   for (const { sequence, isForBoth } of waiting) {
     const { policy, actions } = sequence;
+    // Most sequences are the longest ones, so their end decides how long the check takes.
+    const skipsRecovery = actions.length === depth && depth > 2;
     let isMerged = false;
     const isKnown = (state: string) => {
       const key = hash("sha256", `${policy} ${isForBoth} ${state}`);
@@ -34,16 +36,19 @@ export async function* everySequence(
       states.add(key);
       return isMerged;
     };
-    const played = await play(sequence, { isKnown });
+    const played = await play(sequence, { isKnown, skipsRecovery });
     yield { sequence, played, isMerged };
     if (isMerged) continue;
     const other: Sequence = { ...sequence, policy: "revertAll" };
     if (isForBoth && played.stoppedIn === "actions") waiting.push({ sequence: other, isForBoth: false });
-    if (isForBoth && played.stoppedIn === "end") yield { sequence: other, played: await play(other), isMerged };
+    if (isForBoth && played.stoppedIn === "end")
+      yield { sequence: other, played: await play(other, { skipsRecovery }), isMerged };
     if (actions.length === depth || (played.breaches.length > 0 && played.facts?.isAtRest !== true)) continue;
     for (const [index, name] of played.possible.entries()) {
       const longer = [...actions, name];
       if (longer.length > rare && longer.some((each) => ACTIONS[each].isRare)) continue;
+      // Every sequence ends with this anyway.
+      if (longer.length === depth && name === "sites return") continue;
       if (longer.length === 1 && index % parts !== part - 1) continue;
       waiting.push({
         sequence: { ...sequence, actions: longer },

@@ -3,7 +3,7 @@ import { leaveOutSignatures } from "../sim/unsigned-frames.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { CASES } from "./cases.ts";
 import { everySequence, type Result, seededSequences } from "./explore.ts";
-import type { Facts, Held } from "./facts.ts";
+import type { Facts, Held } from "./oracle/facts.ts";
 import { formatSequence, parseSequence, play } from "./play.ts";
 import { SCENES, type Scene } from "./scenes.ts";
 

@@ -1,6 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import type { FleetVerb, SiteVerb } from "../../shared/run-verbs.ts";
-import { CANARY, type Deed, type Release, type RunVerb, type Signed } from "./facts.ts";
+import { CANARY, type Deed, type Release, type RunVerb, type Signed } from "./oracle/facts.ts";
 import { lastRuns } from "./terminal.ts";
 import { named, type World } from "./world.ts";
 

@@ -1,6 +1,6 @@
 import { ACTIONS, type ActionName } from "./actions.ts";
-import type { Facts } from "./facts.ts";
-import { type Breach, Oracle } from "./oracle.ts";
+import type { Breach, Facts } from "./oracle/facts.ts";
+import { judge, withoutTimes } from "./oracle/oracle.ts";
 import { People, type Policy } from "./people.ts";
 import { begin, SCENES, type Scene, sitesReturn } from "./scenes.ts";
 import { World } from "./world.ts";
@@ -28,6 +28,7 @@ export interface Played {
 
 interface PlayOptions {
   isTraced?: boolean;
+  skipsRecovery?: boolean;
   /** The end of a state that was played before is left out. */
   isKnown?(state: string): boolean;
   /** Chooses more actions; null: no more. */
@@ -59,12 +60,16 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
   };
   const look = async (isAtRest: boolean) => {
     const facts = await world.facts(isAtRest);
-    const oracle = new Oracle(facts);
-    Object.assign(played, { facts, breaches: oracle.breaches });
+    const verdict = judge(facts);
+    Object.assign(played, { facts, breaches: verdict.breaches });
     if (facts.deeds.some((deed) => deed.did === "watch" && /(paused|revert).* failed/.test(deed.line)))
       played.stoppedIn ??= isAtRest ? "end" : "actions";
     const names = Object.keys(ACTIONS) as ActionName[];
-    return { facts, oracle, possible: names.filter((name) => ACTIONS[name].isPossible?.(people, facts.shown) ?? true) };
+    return {
+      facts,
+      verdict,
+      possible: names.filter((name) => ACTIONS[name].isPossible?.(people, facts.shown) ?? true),
+    };
   };
   try {
     await begin(people, scene);
@@ -73,24 +78,24 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
     for (let name; played.breaches.length === 0 && (name = options.next?.(seen.possible)); seen = await look(false))
       await act(name);
     played.possible = seen.possible;
-    played.state = stateOf(people, seen.facts, seen.oracle);
+    played.state = seen.verdict.wanted + stateOf(people, seen.facts);
     if (played.breaches.length > 0 || options.isKnown?.(played.state)) return played;
     world.trace.note(">>> at the end, all sites return");
     if (!world.sites.has("late")) await sitesReturn(people);
     await world.pass(REST_MS);
     seen = await look(true);
     played.atRest = seen.facts;
-    if (played.breaches.length > 0) return played;
+    if (played.breaches.length > 0 || options.skipsRecovery) return played;
     for (const names of RECOVERY) {
       const before = world.deeds.length;
       if (hasArrived(people, seen.facts)) break;
-      for (const name of names) if (seen.possible.includes(name)) await act(name);
+      for (const name of names) if (name === "repair" || seen.possible.includes(name)) await act(name);
       if (world.deeds.length === before) continue;
       await world.pass(REST_MS);
       seen = await look(true);
       if (played.breaches.length > 0) return played;
     }
-    played.breaches = seen.oracle.afterRecovery();
+    played.breaches = seen.verdict.afterRecovery;
   } catch (error) {
     played.breaches = [
       { kind: "0: the hub or the check fails", detail: error instanceof Error ? `${error.stack}` : `${error}` },
@@ -117,16 +122,13 @@ function hasArrived(people: People, { clusters }: Facts): boolean {
 }
 
 /** Without times, and without the numbers of runs and requests. */
-function stateOf(people: People, { clusters, signed, shown }: Facts, oracle: Oracle): string {
+function stateOf(people: People, { clusters, signed, shown }: Facts): string {
   const { world } = people;
   const files = [people.history().slice(-2), people.history("staging").slice(-2)];
   const sites = [...world.sites.values()].map(({ agent }) => [agent.record.number, agent.set()?.items]);
   const soaked = Math.floor(world.now / 40_000);
   const all = [files, [...clusters], [...signed], [...world.crashes], sites, shown, soaked, world.host.lives];
-  const text = JSON.stringify(all, (key, value: unknown) => (/^at$|At$/.test(key) ? value !== null : value));
-  return (
-    oracle.memory() + text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z|reason \d+|pos-\d+|for \d+ of|"comment":"\d+",?/g, "")
-  );
+  return withoutTimes(all).replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z|reason \d+|pos-\d+|for \d+ of|"comment":"\d+",?/g, "");
 }
 
 export function formatSequence({ scene, policy, actions }: Sequence): string {

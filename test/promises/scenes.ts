@@ -1,4 +1,4 @@
-import { CANARY } from "./facts.ts";
+import { CANARY } from "./oracle/facts.ts";
 import type { People } from "./people.ts";
 
 /**

@@ -8,7 +8,7 @@ import type { RunView } from "../../hub/contract/fleet.ts";
 import { fleetView, rolloutList } from "../../hub/views/fleet-view.ts";
 import { siteList } from "../../hub/views/site-list.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
-import type { Shown } from "./facts.ts";
+import type { Shown } from "./oracle/facts.ts";
 
 let lines: string[] = [];
 const output: Pick<CliContext, "print" | "printTable" | "printDetails"> = {

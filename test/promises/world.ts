@@ -21,7 +21,7 @@ import { Trace } from "../sim/trace.ts";
 import type { Version } from "../sim/versions.ts";
 import { line, NOW, signedRoot, siteDocument, trustedRoot } from "../support/fleet.ts";
 import { emptyDisk } from "./agent-disks.ts";
-import type { Deed, Facts, Held, Signed } from "./facts.ts";
+import type { Deed, Facts, Held, Signed } from "./oracle/facts.ts";
 import { show, watch } from "./terminal.ts";
 
 const ROOT = { root: trustedRoot(), document: signedRoot() };

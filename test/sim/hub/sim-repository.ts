@@ -60,7 +60,7 @@ export class SimRepository {
     return found;
   }
 
-  publish({ bundle, version, digest, pair, floor, phases }: Version): void {
+  publish({ bundle, version, digest, pair, floor, scope, phases }: Version): void {
     const versions = this.bundles.get(bundle) ?? new Map<string, SeenVersion>();
     const ref = { branch: `bundles/${bundle}`, id: digest.slice(0, 8), version };
     const publication = {
@@ -70,7 +70,7 @@ export class SimRepository {
     };
     const read = { ref, digest, pair, floor, variables: VARIABLES, filesChecked: true, publication };
     const noReturn = phases?.some((phase) => phase.noReturn === true) === true;
-    versions.set(version, { kind: "accepted", ...read, ...(noReturn && { noReturn }) });
+    versions.set(version, { kind: "accepted", ...read, scope, noReturn });
     this.bundles.set(bundle, versions);
     this.commits += 1;
   }

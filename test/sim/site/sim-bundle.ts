@@ -40,6 +40,7 @@ interface Deps {
   boot: string;
   hold: SimHold;
   record(): VerifiedSiteRecord;
+  hasRecord(number: number): boolean;
   trust(): Trust;
   time(): TrustedTime;
   stored(digest: string): Version | null;
@@ -122,11 +123,11 @@ export class SimBundle {
   wanted(set: AssignmentSet, mode: "run" | "prepare"): DesiredState | null {
     const item = set.items.find((candidate) => candidate.bundle === this.bundle && candidate.mode === mode);
     if (item === undefined) return null;
-    const { record, fetch, versions } = this.deps;
+    const { hasRecord, fetch, versions } = this.deps;
     const onDisk = this.onDisk(item.digest);
     const version = versions.get(item.digest);
     if (onDisk === null && version !== undefined) fetch(version);
-    const isRecordOnDisk = item.record <= record().number;
+    const isRecordOnDisk = hasRecord(item.record);
     return fromAssignment(item, set, { values: hashValues(item.values), isRecordOnDisk, onDisk });
   }
 

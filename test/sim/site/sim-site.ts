@@ -1,6 +1,7 @@
 import { reportIntervalMs } from "../../../agent/adopt/active-adoption.ts";
 import { HubSession } from "../../../agent/hub-link/hub-session.ts";
 import { type BundleReportInput, buildReport, withProblem } from "../../../agent/hub-link/report.ts";
+import { neededRecords } from "../../../agent/reconcile/needed-content.ts";
 import type { Trust } from "../../../agent/sources/trust.ts";
 import type { AgentStore, VersionMarks } from "../../../agent/store/store.ts";
 import { type TrustedTime, trustedTime } from "../../../agent/target/trusted-time.ts";
@@ -65,6 +66,8 @@ export class SimSite {
   private readonly options: SiteOptions;
   /** Version marks in the cluster, which survive a lost disk. */
   private readonly vault = new Map<string, VersionMarks>();
+  /** Numbers of records that it still has. No source has them any more. */
+  private readonly olderRecords = new Set<number>();
   private process: Process | null = null;
 
   constructor(context: SimContext, options: SiteOptions) {
@@ -95,6 +98,7 @@ export class SimSite {
 
   learn(record: SiteRecord): void {
     if (record.number <= this.record.number) return;
+    this.olderRecords.add(this.record.number);
     this.record = record as VerifiedSiteRecord;
     this.wake();
   }
@@ -148,6 +152,7 @@ export class SimSite {
     this.crash(backInMs);
     this.cache = this.options.emptyDisk();
     this.shelf = new SimContentStore();
+    this.olderRecords.clear();
     this.hold.lostDisk();
     this.context.checker.atSites.diskLost(this.id);
   }
@@ -284,6 +289,8 @@ export class SimSite {
       if (situation !== null) situations.push(situation);
     }
     const prepared = process.preparer.look(set, { time, versionMarksKnown, now: now + this.clock.offset });
+    for (const number of this.olderRecords)
+      if (!neededRecords(cache, set).has(number)) this.olderRecords.delete(number);
     if (this.isDeaf()) process.link.cut();
     const every = reportIntervalMs(set?.items ?? []);
     const report = buildReport({
@@ -330,6 +337,7 @@ export class SimSite {
       boot: process.boot,
       hold: this.hold,
       record: () => this.record,
+      hasRecord: (number) => number === this.record.number || this.olderRecords.has(number),
       trust: () => this.trust(),
       time: () => this.time(),
       stored: (digest) => this.shelf.stored(digest),

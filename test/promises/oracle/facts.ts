@@ -64,3 +64,23 @@ export interface Facts {
 
 /** The first wave has this one site, which must be healthy for so long. */
 export const CANARY = { site: "canary", soakMs: 30_000 };
+
+export interface Breach {
+  /** The number of the promise, and what happened, without names. */
+  kind: string;
+  detail: string;
+}
+
+/** `v3`, or with values `v3+1`. */
+export function name(release: Release | undefined): string {
+  if (release === undefined) return "nothing";
+  return release.replicas === 0 ? release.version : `${release.version}+${release.replicas}`;
+}
+
+export function isSame(one: Release | undefined, other: Release): boolean {
+  return name(one) === name(other);
+}
+
+export function isOlder(version: string, than: string): boolean {
+  return Number(version.slice(1)) < Number(than.slice(1));
+}
