@@ -156,6 +156,7 @@ export class BundleResolver {
       version: manifest.version,
       pair: [manifest.epoch, manifest.seq],
       floor: manifest.floor,
+      ...("rendered" in content && { recordFloor: content.recordFloor ?? 0 }),
       from: manifest.from ?? null,
       inScope: isInScope(manifest, trust.record),
       earliestStart: earliestStart(manifest, trust.record, time.now),

@@ -1,19 +1,32 @@
 import { ageDecrypt } from "../../shared/crypto/age-file.ts";
 import { type AgeIdentity, parseAgeIdentity } from "../../shared/crypto/age-key.ts";
+import { openValue } from "../../shared/crypto/sealed-value.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { SECRETS_KEY, sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import type { DecryptedSecrets } from "../../shared/render/encrypted-secret.ts";
 import type { VerifiedBundle } from "../../shared/verify/bundle.ts";
 import { decryptSops, withLocation } from "./sops.ts";
 
 /**
- * Uses the group keys in the site record, which are encrypted for `box`. Throws `key` for another
- * one.
+ * Uses the values and group keys in the site record, which are encrypted for `box`. Throws `key` for
+ * another one.
  */
-export function decryptSecrets(
-  { manifest, files }: VerifiedBundle,
-  record: SiteRecord,
-  box: AgeIdentity,
-): DecryptedSecrets {
+export function decryptSecrets(bundle: VerifiedBundle, record: SiteRecord, box: AgeIdentity): DecryptedSecrets {
+  return new Map([...decryptFiles(bundle, record, box), ...decryptValues(bundle, record, box)]);
+}
+
+function decryptValues({ manifest }: VerifiedBundle, record: SiteRecord, box: AgeIdentity): DecryptedSecrets {
+  const { name: bundle, secretVariables = [] } = manifest;
+  const declared = Object.entries(sealedValuesOf(record, bundle)).filter(([name]) => secretVariables.includes(name));
+  return new Map(
+    declared.map(([name, { sealed }]) => {
+      const where = `sites/${record.id}.json /values/${SECRETS_KEY} ${name}`;
+      return [`\${${name}}`, withLocation(where, () => openValue(sealed, { site: record.id, bundle, name }, box))];
+    }),
+  );
+}
+
+function decryptFiles({ manifest, files }: VerifiedBundle, record: SiteRecord, box: AgeIdentity): DecryptedSecrets {
   const encrypted = files.filter(({ path }) => manifest.secrets?.includes(path) === true);
   if (encrypted.length === 0) return new Map();
   const groups = new Map(

@@ -1,4 +1,5 @@
 import type { VariableValues } from "../../shared/documents/schema-types.ts";
+import { recordFloor } from "../../shared/documents/site-secrets.ts";
 import { AppError, isRefusal, type RefusalCode } from "../../shared/errors.ts";
 import type { BundleFlag } from "../../shared/messages/report.ts";
 import { type RenderedBundle, render } from "../../shared/render/render.ts";
@@ -10,7 +11,7 @@ import { loadRecord, type Trust, type Unseal } from "./trust.ts";
 
 /** A verified version, rendered with the site record and the values of one revision. */
 export type BundleContent = { manifest: VerifiedBundle["manifest"]; flags: readonly BundleFlag[] } & (
-  | { rendered: RenderedBundle }
+  | { rendered: RenderedBundle; recordFloor?: number }
   /** It cannot be rendered with this record and these values. */
   | { unfit: { code: RefusalCode; words: string } }
 );
@@ -85,7 +86,8 @@ export class RenderedBundleCache {
     const { manifest } = bundle;
     const flags = currentFlags(manifest, document, trust.root ?? root);
     try {
-      return { manifest, flags, rendered: render(bundle, { record, hubValues, secrets: unseal(bundle, record) }) };
+      const rendered = render(bundle, { record, hubValues, secrets: unseal(bundle, record) });
+      return { manifest, flags, rendered, recordFloor: recordFloor(record, manifest.name) };
     } catch (error) {
       if (!isRefusal(error)) throw error;
       const words = error.where === undefined ? error.message : `${error.message} (${error.where})`;

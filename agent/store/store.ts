@@ -160,6 +160,8 @@ export interface Revision {
   /** The values that the hub assigned. */
   given: VariableValues;
   record: number;
+  /** From this revision, the site does not return to a site record with a lower number. */
+  recordFloor?: number;
 }
 
 /** The result of preparing a version: whether the cluster would accept it. */

@@ -6,7 +6,7 @@ import { type Blocked, blocked } from "./blocked.ts";
 import { type GiveUpReason, isSameRevision } from "./bundle-state.ts";
 import type { DesiredState } from "./desired-state.ts";
 import { isUpgrade } from "./job-records.ts";
-import { firstBlocker, type Start, type StartContext } from "./start-checks.ts";
+import { firstBlocker, forbiddenReturn, type Start, type StartContext } from "./start-checks.ts";
 
 /** The next step for one bundle. */
 export type Decision =
@@ -55,8 +55,17 @@ export function decide(input: DecisionInput): Decision {
   if (start?.do === "start") return start;
   if (bundleState === null) return start ?? blocked("nothing-assigned");
   const next = checkProgress(bundleState, progress);
+  if (next.do === "give-up") return withoutForbiddenRollback(next, bundleState);
   if (next.do !== "stay" || next.reason === "moving") return next;
   return start ?? next;
+}
+
+function withoutForbiddenRollback(
+  failure: Decision & { do: "give-up" },
+  { running, committed }: BundleState,
+): Decision {
+  const reason = committed === null ? null : forbiddenReturn(running, committed);
+  return reason === null ? failure : { ...failure, message: `${failure.message}; ${reason}`, needsPerson: true };
 }
 
 /** Null where no other revision is desired. */
@@ -78,8 +87,8 @@ function checkStart({ desired, images = PRESENT, ...site }: DecisionInput): Bloc
 function start(desired: DesiredState, { bundleState, versionMarks }: StartContext, isRetry: boolean): Blocked | Start {
   const { onDisk, values, given, record, run } = desired;
   if (onDisk === null) return blocked("not-on-disk");
-  const { digest, version, pair, floor } = onDisk;
-  const state = { digest, version, pair, floor, values, given, record };
+  const { digest, version, pair, floor, recordFloor = 0 } = onDisk;
+  const state = { digest, version, pair, floor, values, given, record, ...(recordFloor > 0 && { recordFloor }) };
   const up = isUpgrade(bundleState, versionMarks, state);
   return { do: "start", state, run, up, reason: isRetry ? "retry" : desired.origin };
 }

@@ -8,6 +8,8 @@ export interface VersionOnDisk {
   version: string;
   pair: VersionOrder;
   floor: VersionOrder;
+  /** As in `Revision`. */
+  recordFloor?: number;
   /** The oldest version that can be upgraded to this one; null: any. */
   from: VersionOrder | null;
   inScope: boolean;

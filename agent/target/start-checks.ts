@@ -39,6 +39,7 @@ export function firstBlocker(desired: DesiredState, site: StartContext): Blocked
     checkNotEnded(desired) ??
     checkVersionMarksKnown(site) ??
     checkIrreversiblePhase(desired, site) ??
+    checkRecordFloor(desired, site) ??
     checkRecord(desired, site, isCommitted) ??
     checkStartWindow(desired, site) ??
     (isCommitted ? null : checkDowngrade(desired, site)) ??
@@ -81,6 +82,17 @@ function checkIrreversiblePhase({ origin, pair, onDisk }: DesiredState, { bundle
     "no-return",
     `refusing downgrade: the irreversible phase ${passed.phase} of ${passed.version} is done`,
   );
+}
+
+function checkRecordFloor(desired: DesiredState, { bundleState }: StartContext): Blocked | null {
+  const reason = bundleState === null ? null : forbiddenReturn(bundleState.running, desired);
+  return reason === null ? null : blocked("below-floor", reason);
+}
+
+/** Why the site may not go from one revision to the record of another; null where it may. */
+export function forbiddenReturn({ recordFloor = 0 }: Revision, { record }: Pick<Revision, "record">): string | null {
+  if (record >= recordFloor) return null;
+  return `refusing the return to site record ${record}: record ${recordFloor} forbids older values of secrets`;
 }
 
 function checkRecord(desired: DesiredState, { record }: StartContext, isCommitted: boolean): Blocked | null {

@@ -81,6 +81,18 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "root show": ["skerry root show"],
   "root sign": ["skerry root sign --key ~/.ssh/id_ed25519"],
   "root verify": ["skerry root verify"],
+  "secret get": ["skerry secret get pos DB_PASSWORD --site s-0017"],
+  "secret grant": ["skerry secret grant bob age1..."],
+  "secret key": ["skerry secret key"],
+  "secret ls": ["skerry secret ls", "skerry secret ls --site s-0017"],
+  "secret revoke": ["skerry secret revoke bob"],
+  "secret set": [
+    "skerry secret set pos DB_PASSWORD --random",
+    "skerry secret set pos API_TOKEN --selector region=north",
+    "skerry secret set pos TERMINAL_PIN --from ~/pins.csv",
+  ],
+  "secret sign": ["skerry secret sign"],
+  "secret unset": ["skerry secret unset pos API_TOKEN"],
   "site accept": ["skerry site accept --batch spring --key ~/.ssh/id_ed25519"],
   "site hold": ['skerry site hold s-0017 --reason "stock-taking until Friday"'],
   "site label": [

@@ -20,6 +20,7 @@ import { publishCommand } from "./commands/publish.ts";
 import { releaseCommand } from "./commands/release.ts";
 import { rolloutCommand } from "./commands/rollout.ts";
 import { rootCommand } from "./commands/root.ts";
+import { secretCommand } from "./commands/secret.ts";
 import { siteCommand } from "./commands/site.ts";
 import { whoCanCommand } from "./commands/who-can.ts";
 import type { CliContext, CliEnvironment } from "./context.ts";
@@ -36,6 +37,7 @@ const COMMANDS = [
   joinCommand,
   siteCommand,
   bundleCommand,
+  secretCommand,
   publishCommand,
   rolloutCommand,
   headCommand,

@@ -1,6 +1,7 @@
 import { parseWireKey } from "../../shared/crypto/signed-message.ts";
 import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { DETAILS_KEY, descriptionOf } from "../../shared/documents/site-details.ts";
+import { SECRETS_KEY } from "../../shared/documents/site-secrets.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { preparationsOf } from "../assignments/set-items.ts";
 import { currentStatuses } from "../commit-status/commit-status.ts";
@@ -284,7 +285,7 @@ export class EngineState {
 
 /** By bundle; undefined where the record sets none, as for most sites. */
 function variableNames(values: AcceptedRecord["record"]["values"]): FleetMember["sets"] | undefined {
-  const ofBundles = Object.entries(values).filter(([bundle]) => bundle !== DETAILS_KEY);
+  const ofBundles = Object.entries(values).filter(([bundle]) => bundle !== DETAILS_KEY && bundle !== SECRETS_KEY);
   const names = ofBundles.map(([bundle, variables]) => [bundle, Object.keys(variables)] as const);
   return names.length === 0 ? undefined : Object.fromEntries(names);
 }

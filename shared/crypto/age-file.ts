@@ -15,15 +15,22 @@ const TAG_BYTES = 16;
 const CHUNK_BYTES = 64 * 1024;
 const NO_NONCE = Buffer.alloc(12);
 
-/** Encrypts for one recipient, armored. */
-export function ageEncrypt(plaintext: Uint8Array, recipient: string): string {
-  const to = recipientKey(recipient);
-  const fileKey = randomBytes(FILE_KEY_BYTES);
-  const ephemeral = randomBytes(32);
-  const ephemeralPublic = Buffer.from(x25519PublicKey(ephemeral));
-  const wrapped = encryptChunk(wrappingKey(sharedSecret(ephemeral, to), ephemeralPublic, to), NO_NONCE, fileKey);
-  const header = `${VERSION}\n-> X25519 ${unpaddedBase64(ephemeralPublic)}\n${unpaddedBase64(wrapped)}\n---`;
-  const nonce = randomBytes(16);
+/** Encrypts for one recipient or several, armored. `random` gives so many secret bytes. */
+export function ageEncrypt(
+  plaintext: Uint8Array,
+  recipients: string | readonly string[],
+  random: (size: number) => Buffer = randomBytes,
+): string {
+  const fileKey = random(FILE_KEY_BYTES);
+  const stanzas = [recipients].flat().map((recipient) => {
+    const to = recipientKey(recipient);
+    const ephemeral = random(32);
+    const ephemeralPublic = Buffer.from(x25519PublicKey(ephemeral));
+    const wrapped = encryptChunk(wrappingKey(sharedSecret(ephemeral, to), ephemeralPublic, to), NO_NONCE, fileKey);
+    return `-> X25519 ${unpaddedBase64(ephemeralPublic)}\n${unpaddedBase64(wrapped)}\n`;
+  });
+  const header = `${VERSION}\n${stanzas.join("")}---`;
+  const nonce = random(16);
   const payload = payloadKey(fileKey, nonce);
   const chunks: Buffer[] = [];
   for (let offset = 0; offset === 0 || offset < plaintext.length; offset += CHUNK_BYTES) {

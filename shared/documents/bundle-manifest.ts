@@ -78,6 +78,8 @@ const manifestShape = z.strictObject({
   /** This version removes the bundle, and has no files. */
   remove: z.optional(z.boolean()),
   variables: z.optional(z.record(variableName, variableDeclaration)),
+  /** Variables whose values are encrypted in the site record. They may stand only in Secrets. */
+  secretVariables: z.optional(z.array(variableName).check(uniqueBy<string>("secret variable", (entry) => entry))),
   overlays: z.optional(
     z.array(z.strictObject({ sites: labelSelector, patch: filePath, type: z.enum(["strategic", "json"]) })),
   ),
@@ -144,6 +146,9 @@ export const bundleManifest = manifestShape.check(
     if (value.remove !== true && value.files.length === 0) refuse(["files"], "must have at least one file");
     if (value.requires?.some((entry) => entry.bundle === value.name))
       refuse(["requires"], "a bundle cannot require itself");
+    for (const [index, name] of (value.secretVariables ?? []).entries()) {
+      if (value.variables?.[name] !== undefined) refuse(["secretVariables", index], `${name} is also under variables`);
+    }
     const filePaths = new Set(value.files.map((file) => file.path));
     for (const [index, { patch }] of (value.overlays ?? []).entries()) {
       if (!filePaths.has(patch)) refuse(["overlays", index, "patch"], `${patch} is not among the files`);

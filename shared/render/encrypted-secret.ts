@@ -4,8 +4,11 @@ import { type JsonObject, type KubeObject, objectAt } from "../kubernetes/kube-o
 import { parseEncryptedValue, readSopsSecret } from "../kubernetes/sops-secret.ts";
 import { mergeStringData } from "./secret-data.ts";
 
-/** Decrypted Secrets by the path of their file, without the metadata of SOPS. */
-export type DecryptedSecrets = ReadonlyMap<string, KubeObject>;
+/**
+ * Decrypted Secrets by the path of their file, without the metadata of SOPS, and the values of
+ * secret variables by `${NAME}`.
+ */
+export type DecryptedSecrets = ReadonlyMap<string, KubeObject | string>;
 
 /**
  * `sealed:<first 8 bytes of the SHA-256 of the ciphertext>` shows that a value has changed, but
@@ -60,7 +63,8 @@ export function insertDecrypted(
   path: string,
 ): DecryptedObject {
   const secret = secrets.get(path);
-  if (secret === undefined) throw new AppError("internal", "the Secret was not decrypted", { where: `files/${path}` });
+  if (typeof secret !== "object")
+    throw new AppError("internal", "the Secret was not decrypted", { where: `files/${path}` });
   const placeholders = objectAt(redacted, "data");
   const plain = objectAt(mergeStringData(secret, path), "data");
   const data = entries(rendered, "data").map(([key, value]) => [
@@ -71,7 +75,11 @@ export function insertDecrypted(
 }
 
 function placeholder(value: JsonObject[string]): string | null {
-  return parseEncryptedValue(value) === null ? null : `sealed:${sha256Hex(String(value)).slice(0, 16)}`;
+  return parseEncryptedValue(value) === null ? null : placeholderOf(String(value));
+}
+
+export function placeholderOf(ciphertext: string): string {
+  return `sealed:${sha256Hex(ciphertext).slice(0, 16)}`;
 }
 
 function isPlaceholder(value: JsonObject[string]): boolean {

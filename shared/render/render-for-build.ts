@@ -10,12 +10,13 @@ import { applyOverlays, type BundleFiles, type Overlay } from "./overlays.ts";
 import { compileChecks } from "./policy-checks.ts";
 import { type RenderedFile, renderObjects } from "./render.ts";
 import { sampleValues } from "./sample-values.ts";
+import { allVariables } from "./secret-variables.ts";
 import { selectorsOverlap } from "./selector-overlap.ts";
 import { requireValidDeclaration, type Value } from "./variable-values.ts";
 
 /** An unsigned bundle. Its list of images is a result of the build. */
 export interface BundleDraft {
-  manifest: Pick<BundleManifest, "name" | "variables" | "overlays" | "checks">;
+  manifest: Pick<BundleManifest, "name" | "variables" | "secretVariables" | "overlays" | "checks">;
   delegation: Delegation;
   /** Objects and patch files of overlays, in the order of the manifest. */
   files: BundleFiles;
@@ -46,7 +47,8 @@ export function renderForBuild(
   extraCheck: ExtraCheck = () => [],
 ): BuildRender {
   const overlays = manifest.overlays ?? [];
-  const rules = { bundle: manifest.name, delegation, checks: compileChecks(manifest.checks), listed: null };
+  const { name: bundle, secretVariables = [] } = manifest;
+  const rules = { bundle, delegation, checks: compileChecks(manifest.checks), listed: null, secretVariables };
   const images = new Set<string>();
   const refusals = new Map<string, AppError>();
   const sampledVariables = new Set(
@@ -121,19 +123,21 @@ function overlayCombinations(overlays: readonly Overlay[]): (readonly Overlay[])
  * The first sample of each variable, then every other one in turn. The description names what
  * differs from the first.
  */
-function valueCombinations({ variables = {} }: BundleDraft["manifest"]): {
+function valueCombinations({ variables, secretVariables }: BundleDraft["manifest"]): {
   values: ReadonlyMap<string, Value>;
   valueDescription: string;
 }[] {
-  const samples = Object.entries(variables).map(([variable, declaration]): [string, Value[]] => {
-    requireValidDeclaration(declaration, variable);
-    const values = sampleValues(declaration);
-    if (values.length > 0) return [variable, values];
-    throw new AppError("variable", `no allowed value for ${variable} was found, so the bundle cannot be checked`, {
-      where: `bundle.json /variables/${variable}`,
-      fix: "give it a default or an enum",
-    });
-  });
+  const samples = Object.entries(allVariables(variables, secretVariables)).map(
+    ([variable, declaration]): [string, Value[]] => {
+      requireValidDeclaration(declaration, variable);
+      const values = sampleValues(declaration);
+      if (values.length > 0) return [variable, values];
+      throw new AppError("variable", `no allowed value for ${variable} was found, so the bundle cannot be checked`, {
+        where: `bundle.json /variables/${variable}`,
+        fix: "give it a default or an enum",
+      });
+    },
+  );
   const first = new Map(samples.flatMap(([variable, [value]]) => (value === undefined ? [] : [[variable, value]])));
   return [
     { values: first, valueDescription: "" },

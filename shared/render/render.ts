@@ -19,7 +19,7 @@ import type { VerifiedBundle } from "../verify/bundle.ts";
 import { withoutCaPlaceholders } from "./ca-placeholders.ts";
 import { mayDelete, withClaimsRetained } from "./data-protection.ts";
 import { delegationRefusals } from "./delegation-check.ts";
-import { type DecryptedObject, type DecryptedSecrets, insertDecrypted, redactSecret } from "./encrypted-secret.ts";
+import { DecryptedObject, type DecryptedSecrets, insertDecrypted, redactSecret } from "./encrypted-secret.ts";
 import { metadataRefusals } from "./forbidden-metadata.ts";
 import { compileHealthRules, type HealthRules } from "./health-rules.ts";
 import { type IgnoredFields, ignoredFieldsOf, NOTHING_IGNORED } from "./ignored-fields.ts";
@@ -28,6 +28,14 @@ import { applyOverlays, type BundleFiles } from "./overlays.ts";
 import { type CompiledChecks, compileChecks, policyRefusals } from "./policy-checks.ts";
 import { mayRecreate } from "./recreate.ts";
 import { mergeStringData } from "./secret-data.ts";
+import {
+  keysWithVariables,
+  misplacedVariables,
+  requireValues,
+  standIns,
+  withData,
+  withPlaceholders,
+} from "./secret-variables.ts";
 import { substitute } from "./substitute.ts";
 import { hideSiteValues, resolveVariables, type Value } from "./variable-values.ts";
 
@@ -87,7 +95,11 @@ export interface RenderedObject {
  */
 export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBundle {
   const { manifest, delegation } = bundle;
-  const values = resolveVariables(manifest.name, manifest.variables, inputs.record, inputs.hubValues);
+  const { secretVariables = [] } = manifest;
+  const values = new Map([
+    ...resolveVariables(manifest.name, manifest.variables, inputs.record, inputs.hubValues),
+    ...standIns(manifest.name, secretVariables, inputs.record),
+  ]);
   const overlays = manifest.overlays ?? [];
   const selected = overlays.filter(({ sites }) => matchesLabels(sites, inputs.record.labels));
   const listedDigests = new Set(manifest.images.map((image) => image.digest));
@@ -98,23 +110,37 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
   );
   const readable = bundle.files.map(({ path, object }) => ({ path, object: redacted.get(path) ?? object }));
   const files = applyOverlays(readable, overlays, selected);
-  const rules = { bundle: manifest.name, delegation, checks: compileChecks(manifest.checks), listed: listedDigests };
+  const rules = {
+    bundle: manifest.name,
+    delegation,
+    checks: compileChecks(manifest.checks),
+    listed: listedDigests,
+    secretVariables,
+  };
   const ignoredByObject = new Map<string, IgnoredFields>();
   const hiddenValues = hideSiteValues(manifest, inputs.record, values);
   const { allow = [] } = manifest.prune;
   const objects = renderObjects(files, values, rules, throwRefusal).map(({ path, file, object: checked }) => {
-    const object = withClaimsRetained(checked, allow);
+    const secretKeys = keysWithVariables(file, secretVariables);
+    if (secretKeys.length > 0) requireValues(file, manifest.name, secretVariables, inputs.record);
+    const object = secretKeys.length > 0 ? withPlaceholders(checked, secretKeys) : withClaimsRetained(checked, allow);
     const ref = refOf(object);
     const ignored = ignoredFieldsOf(object, ref, manifest.drift.ignore);
     if (ignored !== NOTHING_IGNORED) ignoredByObject.set(formatRef(ref), ignored);
+    const { secrets } = inputs;
     const secret = redacted.get(path);
+    let opened = secret && secrets && insertDecrypted(object, secret, secrets, path);
+    if (secrets !== undefined && secretKeys.length > 0) {
+      const plain = renderObject(file, withPlaintexts(values, secrets), manifest.name, path);
+      const valueOf = (key: string): Json => objectAt(plain, "data")[key] ?? "";
+      opened = new DecryptedObject(withData(opened?.reveal() ?? object, secretKeys, valueOf));
+    }
     const shown = hiddenValues === null ? null : renderObject(file, hiddenValues, manifest.name, path);
     return {
       ref,
       object,
       ...(shown !== null && !equalJson(shown, checked) && { shown: withClaimsRetained(shown, allow) }),
-      ...(secret !== undefined &&
-        inputs.secrets !== undefined && { opened: insertDecrypted(object, secret, inputs.secrets, path) }),
+      ...(opened !== undefined && { opened }),
       recreate: mayRecreate(manifest.recreate, ref) && mayDelete(ref, allow),
       hash: hashOf(object, ignored.ignored),
     };
@@ -127,6 +153,15 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
     drift: manifest.drift.mode,
     overlooked: ignoredByObject,
   } as unknown as RenderedBundle;
+}
+
+function withPlaintexts(values: ReadonlyMap<string, Value>, secrets: DecryptedSecrets): Map<string, Value> {
+  return new Map(
+    [...values].map(([name, value]) => {
+      const plaintext = secrets.get(`\${${name}}`);
+      return [name, typeof plaintext === "string" ? plaintext : value];
+    }),
+  );
 }
 
 /**
@@ -147,6 +182,7 @@ export interface RenderRules {
    * be pinned.
    */
   listed: ReadonlySet<string> | null;
+  secretVariables: readonly string[];
 }
 
 /** A rendered object, and the file that it came from. */
@@ -170,6 +206,7 @@ export function renderObjects(
   return files.flatMap(({ path, object: file }) => {
     const object = renderObjectOrNull(refuse, file, values, rules.bundle, path);
     if (object === null) return [];
+    for (const refusal of misplacedVariables(file, rules.secretVariables, path)) refuse(refusal);
     for (const refusal of refusalsOf(object, rules, path)) refuse(refusal);
     const name = formatRef(refOf(object));
     const duplicateOf = seen.get(name);

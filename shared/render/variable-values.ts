@@ -94,13 +94,17 @@ function missingValue(name: string, label: string | undefined, site: string, whe
  * The values with `${NAME}` in place of those that come from the site record; null where none does.
  */
 export function hideSiteValues(
-  { name: bundle, variables = {} }: Pick<BundleManifest, "name" | "variables">,
+  {
+    name: bundle,
+    variables = {},
+    secretVariables = [],
+  }: Pick<BundleManifest, "name" | "variables" | "secretVariables">,
   record: Pick<SiteRecord, "values">,
   values: ReadonlyMap<string, Value>,
 ): ReadonlyMap<string, Value> | null {
   const siteValues = siteValuesOf(record, bundle);
   const names = [...values.keys()].filter(
-    (name) => variables[name]?.label !== undefined || Object.hasOwn(siteValues, name),
+    (name) => variables[name]?.label !== undefined || Object.hasOwn(siteValues, name) || secretVariables.includes(name),
   );
   if (names.length === 0) return null;
   return new Map([...values, ...names.map((name): [string, Value] => [name, `\${${name}}`])]);

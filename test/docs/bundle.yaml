@@ -47,6 +47,7 @@ examples:
       from: 1.2.0
       epoch: 2
       minAgent: 0.2.0
+      secretVariables: [DB_PASSWORD]
       plainSecrets: [shop/demo]
       checks: [{ cel: "object.kind != 'Pod'", message: no bare pods }]
   - title: A Helm chart
@@ -108,6 +109,8 @@ keys:
   overlays[].values: >-
     One more [values file](../site-values.md#helm-values-for-groups-of-sites) of the chart for these sites. Only with
     `helm`.
+  secretVariables: >-
+    Names of [variables that stand only in Secrets](../secrets.md). `skerry secret set` gives them their values.
   secrets: The files that SOPS encrypted. `*` matches a part of a name.
   phases[].name: The name of the phase, unique in the file.
   phases[].objects: >-

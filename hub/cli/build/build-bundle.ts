@@ -38,6 +38,7 @@ import { readOverlays } from "./overlays.ts";
 import { checkCiphertext } from "./secrets/ciphertext.ts";
 import { plaintextWarnings, readableParts, readEncryptedFiles } from "./secrets/encrypted-files.ts";
 import { type SeparatedObjects, separateEncrypted } from "./secrets/encrypted-objects.ts";
+import { decodeSecretVariables } from "./secrets/secret-variables.ts";
 
 export interface BuiltBundle {
   manifest: BundleManifest;
@@ -111,6 +112,7 @@ export async function tryBuild(
     source.policy.variables,
     bundle.overlays,
     (...field) => validator.typeAt(...field),
+    source.policy.secretVariables,
   );
   const patched = variantsToPatches(compiled.files, bundle.variants ?? []);
   const files = [...patched.files, ...encrypted];
@@ -240,7 +242,10 @@ export async function readBundle(folder: BundleFolder, root?: RootDocument): Pro
     ...content,
     source,
     overlays,
-    files: setImageTags([...content.files, ...files], source.images),
+    files: setImageTags(
+      decodeSecretVariables([...content.files, ...files], source.policy.secretVariables),
+      source.images,
+    ),
     faults: [...content.faults, ...faults],
     warnings: [...content.warnings, ...warnings],
   };

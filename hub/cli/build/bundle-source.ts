@@ -81,6 +81,7 @@ export const bundleSource = z.strictObject({
   /** The rollout files that `skerry release` changes. */
   rollouts: z.optional(z.array(dnsLabel)),
   variables,
+  secretVariables: bundleManifest.shape.secretVariables,
   overlays: z.optional(
     z.array(z.strictObject({ sites: labelSelector, patch: z.optional(z.string()), values: z.optional(z.string()) })),
   ),
@@ -166,6 +167,7 @@ type Policy = Pick<
   | "prune"
   | "requires"
   | "variables"
+  | "secretVariables"
   | "checks"
   | "minAgent"
   | "remove"
@@ -191,6 +193,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
       share: value.prune?.share ?? "50%",
       ...(value.prune?.allow !== undefined && { allow: value.prune.allow }),
     },
+    ...(value.secretVariables?.[0] !== undefined && { secretVariables: value.secretVariables }),
     ...Object.fromEntries(
       Object.entries({ requires, variables, checks, minAgent, remove, hold, recreate, phases, logs }).filter(
         ([, part]) => part !== undefined,

@@ -2,6 +2,7 @@ import type { BundleManifest } from "../../../shared/documents/bundle-manifest.t
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { jsonPointer, parseJsonPointer } from "../../../shared/documents/validate.ts";
 import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { allVariables } from "../../../shared/render/secret-variables.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { base64Hint, escapeHint, quotesHint, variableHint } from "./variable-hint.ts";
 
@@ -36,10 +37,12 @@ const MIN_AGENT_FOR_KEYS = "0.2.0";
  */
 export function compileVariables(
   files: readonly ObjectFile[],
-  variables: Variables = {},
+  declared: Variables = {},
   overlays: NonNullable<BundleManifest["overlays"]> = [],
   typeOf: FieldType = () => "any",
+  secretVariables: readonly string[] = [],
 ): CompiledVariables {
+  const variables = allVariables(declared, secretVariables);
   const constants: Variables = {};
   const constant = (title: string, value: string): string => {
     const name = freeName(title, variables);
@@ -73,7 +76,7 @@ export function compileVariables(
   });
   return {
     files: compiled,
-    variables: { ...variables, ...constants },
+    variables: { ...declared, ...constants },
     ...(compiled.some(({ object }) => hasVariableInKey(object)) && { minAgent: MIN_AGENT_FOR_KEYS }),
     warnings: [...warnings.values()],
   };

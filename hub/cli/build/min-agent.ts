@@ -14,7 +14,12 @@ export function highestMinAgent(...required: (string | undefined)[]): Pick<Bundl
 }
 
 /** Older agents refuse a manifest with one of these keys. */
-export function minAgentForKeys({ health, logs }: Pick<BundleManifest, "health" | "logs">): string | undefined {
+export function minAgentForKeys({
+  health,
+  logs,
+  secretVariables,
+}: Pick<BundleManifest, "health" | "logs" | "secretVariables">): string | undefined {
+  if (secretVariables !== undefined) return "0.4.0";
   return health.checks === undefined && logs === undefined ? undefined : "0.3.0";
 }
 

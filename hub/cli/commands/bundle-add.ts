@@ -26,6 +26,7 @@ import {
 import { openBundle } from "../release/plan-release.ts";
 import { printCommit } from "../release/print-commit.ts";
 import { openWorkplace, type WorkplaceOptions } from "../release/workplace.ts";
+import { withCurrentValues } from "../secrets/seal-records.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { withWorkplaceOptions } from "./release.ts";
 
@@ -63,12 +64,11 @@ export function bundleAddCommand(context: CliContext): Command {
     if (selector !== undefined && chosen.length === 0) {
       throw new AppError("not-found", `no site has the labels ${selector}`, { where: "sites/" });
     }
-    const changes = pendingChanges(
-      chosen.map(({ record, published }) => {
-        const bundles = matchesAnyPattern(record.bundles, name) ? record.bundles : [...record.bundles, name];
-        return { record, published, next: { ...record, bundles } };
-      }),
-    );
+    const listed = chosen.map(({ record, published }) => {
+      const bundles = matchesAnyPattern(record.bundles, name) ? record.bundles : [...record.bundles, name];
+      return { record, published, next: { ...record, bundles } };
+    });
+    const changes = pendingChanges(await withCurrentValues(place, listed));
     if (delegation !== null) await printNextRoot(place, roots, root, delegation);
     if (changes.length > 0) context.print(`sign ${nameSites(changes)}: may run ${name}`);
     if (keepsSites) context.print(`the sites of ${name} stay the same; --selector adds others, and --selector '' all`);

@@ -12,6 +12,8 @@ import { listJoinBatches, readJoinBatch } from "../join/join-files.ts";
 import { publishSites } from "../join/publish-sites.ts";
 import { draftFor, draftOf, reachedFloors, rowOf } from "../join/site-drafts.ts";
 import { readSiteList } from "../join/site-list.ts";
+import { type JoiningSecrets, joiningSecrets } from "../secrets/joining-sites.ts";
+import { keptSecrets } from "../secrets/seal-records.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../sign/group-keys.ts";
 import { readText } from "../sign/signed-files.ts";
 import { readFleetLabels, readSiteRecord } from "../sign/write-site-records.ts";
@@ -64,9 +66,10 @@ export function addRetireCommand(command: Command, context: CliContext): void {
       });
     });
     const message = `Retire ${sites.join(", ")}: ${reason}`;
+    const secretsOf = keptSecrets(context, fleet.repository.folder, fleet);
     await context.progress.during(
       "signing and publishing",
-      () => publishSites(context, fleet, drafts, { ...options, groupKeys: new Map(), message }),
+      () => publishSites(context, fleet, drafts, { ...options, groupKeys: new Map(), secretsOf, message }),
       { mayPrompt: true },
     );
   });
@@ -100,12 +103,13 @@ async function acceptSites(
   const only = new Set(ids);
   const wanted = [...records.values()].filter(({ id }) => only.size === 0 || only.has(id));
   const replaced = await formerKeys(folder, replace ? wanted : []);
-  const planOptions = { records, only, replace, replaced, withSecrets: options.withSecrets === true };
+  const { newValues, secretsOf } = await joiningSecrets(context, folder, fleet, records, replace);
+  const planOptions = { newValues, records, only, replace, replaced, withSecrets: options.withSecrets === true };
   const plan = mergePlans(
     candidates.map((each) => planAccept(replace ? asRecorded(each, records) : each, planOptions)),
   );
   if (options.output === "json") context.printJson(jsonOf(plan));
-  else printPlan(context, plan);
+  else printPlan(context, plan, newValues);
   const isRerun = replace ? (await formerKeys(folder, wanted, 1)).size > 0 : wanted.length > 0;
   context.setExitCode(exitCodeOf(plan, isRerun));
   if (options.dryRun || plan.accepted.length === 0) return;
@@ -121,7 +125,7 @@ async function acceptSites(
   const groupKeys = await readGroupKeys(options, context.path);
   await context.progress.during(
     "signing and publishing",
-    () => publishSites(context, fleet, drafts, { ...options, groupKeys, message }),
+    () => publishSites(context, fleet, drafts, { ...options, groupKeys, secretsOf, message }),
     { mayPrompt: true },
   );
 }
@@ -178,13 +182,17 @@ function jsonOf({ accepted, ...rest }: AcceptPlan): object {
   return { accepted: accepted.map(({ row, box }) => ({ ...row, machine: box.statement })), ...rest };
 }
 
-function printPlan(context: CliContext, { accepted, alarms, waiting, missing }: AcceptPlan): void {
+function printPlan(
+  context: CliContext,
+  { accepted, alarms, waiting, missing }: AcceptPlan,
+  newValues: JoiningSecrets["newValues"],
+): void {
   const rows = accepted.map(({ row, box }) => [
     row.site,
     describeMachine(box.statement),
     box.firstSeen,
     row.bundles.join(" "),
-    row.groups.join(" ") || "-",
+    [...row.groups, ...newValues({ row, box })].join(" ") || "-",
   ]);
   if (rows.length > 0) context.printTable([["SITE", "MACHINE", "ASKED", "BUNDLES", "SECRETS"], ...rows]);
   context.printNotes(

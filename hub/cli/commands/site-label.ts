@@ -28,6 +28,8 @@ import {
 import { rolloutsOf } from "../release/rollout-files.ts";
 import type { Workplace } from "../release/workplace.ts";
 import { openWorkplace, type WorkplaceOptions } from "../release/workplace.ts";
+import { printNextRuns } from "../secrets/change-values.ts";
+import { withCurrentValues } from "../secrets/seal-records.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readText } from "../sign/signed-files.ts";
 import { withWorkplaceOptions } from "./release.ts";
@@ -67,11 +69,12 @@ export function siteLabelCommand(context: CliContext): Command {
       const labels = wanted.get(site.record.id);
       return labels ? [{ ...site, next: { ...site.record, labels: applyLabels(site.record.labels, labels) } }] : [];
     });
-    const changes = pendingChanges(all);
+    const changes = pendingChanges(await withCurrentValues(place, all));
     if (changes.length === 0) return context.print("the sites have these labels already");
     const groups = Map.groupBy(changes, ({ published, next }) => describeLabelChange(published.labels, next.labels));
     for (const [change, group] of groups) context.print(`sign ${nameSites(group)}: ${change || "the same labels"}`);
     await printConsequences(place, changes);
+    await printNextRuns(place, changes);
     await requireNoDraftEdits(place, changes);
     if (place.dryRun) return context.print("dry run: nothing was changed");
     await place.keys.require({ root: newest.document, role: newest.document.roles.site }, "a site record");

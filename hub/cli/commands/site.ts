@@ -7,6 +7,7 @@ import { listFolder } from "../../../shared/files/list-folder.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
+import { keptSecrets, noteOfMissingValues } from "../secrets/seal-records.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../sign/group-keys.ts";
 import { signingKeys } from "../sign/local-keys.ts";
 import { readRootChain } from "../sign/root-chain.ts";
@@ -47,10 +48,12 @@ export function siteCommand(context: CliContext): Command {
       if (!positiveInteger.safeParse(minNumber).success) {
         throw new AppError("usage", `--number ${options.number} is not a positive whole number`);
       }
-      const root = (await readRootChain(context.repo())).newest.document;
+      const roots = await readRootChain(context.repo());
+      const root = roots.newest.document;
+      const secretsOf = keptSecrets(context, context.repo(), roots);
       const groupKeys = await readGroupKeys(options, context.path);
       const files = drafts.map(context.path);
-      const records = await draftRecords(context.repo(), files, { root, createdAt, minNumber, groupKeys });
+      const records = await draftRecords(context.repo(), files, { root, createdAt, minNumber, groupKeys, secretsOf });
       const keys = roleKeys(root, root.roles.site);
       // Without a key, no record may lose the signatures that it has.
       await signingKeys(context, options, root.fleet, keys);
@@ -62,6 +65,7 @@ export function siteCommand(context: CliContext): Command {
         namespace: SITE_NAMESPACE,
         keys,
       });
+      if (records.some(({ content }) => content !== null)) await noteOfMissingValues(context);
     });
   addSiteInspectCommands(command, context);
   addAcceptCommands(command, context);

@@ -30,8 +30,10 @@ export interface AcceptOptions {
   records: ReadonlyMap<string, SiteRecord>;
   /** Only these sites; empty: all. */
   only: ReadonlySet<string>;
-  /** Machines with a join file that others have, too, may get the secrets of groups. */
+  /** Machines with a join file that others have, too, may get secrets. */
   withSecrets: boolean;
+  /** The secret variables that a machine would get. */
+  newValues?: (machine: AcceptedBox) => readonly string[];
   /** Sites that have a record get new keys. */
   replace: boolean;
   /** Report keys of machines that were replaced. They may be stolen. */
@@ -41,7 +43,7 @@ export interface AcceptOptions {
 /** Decides which machines become sites. Nothing of what the hub says is trusted. */
 export function planAccept(
   { sites, isShared, boxes, rejected }: Candidates,
-  { records, only, withSecrets, replace, replaced = new Set() }: AcceptOptions,
+  { records, only, withSecrets, newValues, replace, replaced = new Set() }: AcceptOptions,
 ): AcceptPlan {
   const alarms: Notice[] = rejected.map(({ request, reason }) => {
     return { site: undefined, message: `a request of ${request.firstSeen} is refused: ${reason}` };
@@ -62,11 +64,12 @@ export function planAccept(
   );
   const accepted: AcceptedBox[] = [];
   const consider = (row: ListedSite, box: JoiningBox) => {
-    const { site, groups } = row;
+    const { site } = row;
+    const secrets = [...row.groups, ...(newValues?.({ row, box }) ?? [])];
     if (isOther(site, box) && !replace) {
       wait(site, box, `${site} has a record with other keys; if its machine was replaced, run \`skerry site replace\``);
-    } else if (groups.length > 0 && isShared && !withSecrets) {
-      const reason = `${site} would get the secrets of ${groups.join(" and ")}, and its join file is not for it alone`;
+    } else if (secrets.length > 0 && isShared && !withSecrets) {
+      const reason = `${site} would get the secrets of ${secrets.join(" and ")}, and its join file is not for it alone`;
       wait(site, box, `${reason}; if you trust all who had the file, add --with-secrets`);
     } else accepted.push({ row, box });
   };

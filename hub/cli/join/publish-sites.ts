@@ -16,12 +16,19 @@ import type { RootChain } from "../sign/root-chain.ts";
 import { roleKeys, signFiles } from "../sign/sign-file.ts";
 import { readSignedDocument, readTextOrEmpty, writeInGroups, writeJournaled } from "../sign/signed-files.ts";
 import { validSigners } from "../sign/signers.ts";
-import { draftRecord, readSiteRecord, type SiteDraft, writeRecord } from "../sign/write-site-records.ts";
+import {
+  draftRecord,
+  readSiteRecord,
+  type SecretsOfDraft,
+  type SiteDraft,
+  writeRecord,
+} from "../sign/write-site-records.ts";
 
 export interface PublishOptions {
   key?: string;
   as?: string;
   groupKeys: ReadonlyMap<string, AgeIdentity>;
+  secretsOf: SecretsOfDraft;
   /** Of the commit. */
   message: string;
 }
@@ -35,7 +42,7 @@ export async function publishSites(
   context: CliContext,
   { repository, ...roots }: RootChain & { repository: Repository },
   drafts: readonly SiteDraft[],
-  { key, as, groupKeys, message }: PublishOptions,
+  { key, as, groupKeys, secretsOf, message }: PublishOptions,
 ): Promise<void> {
   const { folder } = repository;
   const root = roots.newest;
@@ -45,7 +52,7 @@ export async function publishSites(
     signed: count,
     files,
     incomplete,
-  } = await signSites(context, folder, root, drafts, { keyFiles, as, groupKeys });
+  } = await signSites(context, folder, root, drafts, { keyFiles, as, groupKeys, secretsOf });
   context.print(`signed site records: ${count}`);
   const commit = await commitFiles(repository, files, message);
   if (commit !== null) context.print(`committed ${commit}: push it with \`git push\``);
@@ -78,7 +85,8 @@ export async function signSites(
     keyFiles,
     as,
     groupKeys,
-  }: Pick<PublishOptions, "groupKeys"> & { keyFiles: readonly string[]; as?: string | undefined },
+    secretsOf,
+  }: Pick<PublishOptions, "groupKeys" | "secretsOf"> & { keyFiles: readonly string[]; as?: string | undefined },
 ): Promise<{ signed: number; files: string[]; incomplete: string[] }> {
   const keys = roleKeys(root.document, root.document.roles.site);
   const createdAt = formatTimestamp(context.now);
@@ -91,6 +99,7 @@ export async function signSites(
         root: root.document,
         createdAt,
         minNumber: 1,
+        secretsOf,
         groupKeys: new Map([...groupKeys].filter(isNew)),
       };
       return draftRecord(folder, `sites/${draft.id}.yaml`, draft, options);

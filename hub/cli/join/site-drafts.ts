@@ -1,15 +1,19 @@
 import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { descriptionOf, withDescription } from "../../../shared/documents/site-details.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { NO_SECRETS, withSecrets } from "../../../shared/documents/site-secrets.ts";
 import type { FleetExport } from "../../views/fleet-export.ts";
 import type { SiteDraft } from "../sign/write-site-records.ts";
 import type { AcceptedBox } from "./accept-plan.ts";
 import type { ListedSite } from "./site-list.ts";
 
-/** The draft that gives this record again. */
+/** The draft that gives this record again. A draft has no secret values. */
 export function draftOf({ id, labels, bundles, reportKeys, box, groups, floors, ...record }: SiteRecord): SiteDraft {
   const { displayName, address } = descriptionOf(record.values);
-  const values = withDescription(record.values, { displayName: undefined, address: undefined });
+  const values = withDescription(withSecrets(record.values, NO_SECRETS), {
+    displayName: undefined,
+    address: undefined,
+  });
   return {
     id,
     ...(displayName && { displayName }),

@@ -14,8 +14,14 @@ const TITLE_LINES = 30;
  * Reads a CSV file as spreadsheets save it. Lines above the header, such as a title or `sep=;`, and
  * empty rows are left out. The header is the line and delimiter with the highest `rateHeader`, and
  * is the first row of the result. The result is empty if no line is rated above 0.
+ * `clean` gives the text of a cell.
  */
-export function readSheet(text: string, file: string, rateHeader: (cells: string[]) => number): SheetRow[] {
+export function readSheet(
+  text: string,
+  file: string,
+  rateHeader: (cells: string[]) => number,
+  clean: (cell: string) => string = textOf,
+): SheetRow[] {
   const lines = text.replace(/^\u{feff}/u, "").split(/\r\n|\r|\n/);
   const [header] = lines
     .slice(0, TITLE_LINES)
@@ -39,7 +45,7 @@ export function readSheet(text: string, file: string, rateHeader: (cells: string
       trim: true,
     }) as unknown as { record: string[]; info: { lines: number } }[];
     return rows
-      .map(({ record, info }) => ({ cells: record.map(textOf), line: info.lines }))
+      .map(({ record, info }) => ({ cells: record.map(clean), line: info.lines }))
       .filter(({ cells }) => cells.some((cell) => cell !== ""));
   } catch (cause) {
     if (!(cause instanceof Error)) throw cause;

@@ -2,6 +2,7 @@ import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { render } from "../../../shared/render/render.ts";
 import { withSampleDefaults } from "../../../shared/render/sample-values.ts";
+import { allVariables } from "../../../shared/render/secret-variables.ts";
 import { verifyFiles, verifyManifest } from "../../../shared/verify/bundle.ts";
 import { verifyStoredFile } from "../../../shared/verify/bundle-file.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
@@ -39,8 +40,8 @@ export function verifyStaged({ manifest, document, files }: StagedBundle, root: 
   });
   const bundle = verifyFiles(verified, new Map(contents.map((file) => [file.sha256, file])));
   // Some variables get their value from the site record only, and there is no site here.
-  const variables = withSampleDefaults(manifest.variables);
-  const complete = { ...bundle, manifest: { ...bundle.manifest, variables } };
+  const variables = withSampleDefaults(allVariables(manifest.variables, manifest.secretVariables));
+  const complete = { ...bundle, manifest: { ...bundle.manifest, variables, secretVariables: [] } };
   render(complete, { record: { id: "", labels: {}, values: {} }, hubValues: {} });
   return verified.digest;
 }

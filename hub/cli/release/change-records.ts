@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { canonicalJson, equalJson } from "../../../shared/documents/canonical-json.ts";
 import { SITE_NAMESPACE, type SiteRecord } from "../../../shared/documents/site-record.ts";
+import { NO_SECRETS, secretsOf } from "../../../shared/documents/site-secrets.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
@@ -16,7 +17,7 @@ import { draftOf } from "../join/site-drafts.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readSignedDocument, readTextOrEmpty, writeUnsigned } from "../sign/signed-files.ts";
-import { readSiteRecord } from "../sign/write-site-records.ts";
+import { readSiteRecord, type SiteDraft } from "../sign/write-site-records.ts";
 import { missingSigners, waitsForSigner } from "./own-keys.ts";
 import type { Workplace } from "./workplace.ts";
 
@@ -136,7 +137,12 @@ export async function publishRecords(
   const rule = { root, role: root.roles.site, namespace: SITE_NAMESPACE };
   await restoreRecords(place, changes, root.number);
   const drafts = changes.map(({ next }) => draftOf(next));
-  const options = { keyFiles: await keys.filesFor(rule), groupKeys: new Map() };
+  const secrets = new Map(changes.map(({ next }) => [next.id, secretsOf(next)]));
+  const options = {
+    keyFiles: await keys.filesFor(rule),
+    groupKeys: new Map(),
+    secretsOf: ({ id }: SiteDraft) => Promise.resolve(secrets.get(id) ?? NO_SECRETS),
+  };
   const signing = () => signSites(context, repository.folder, roots.newest, drafts, options);
   const { incomplete } = await context.progress.during("signing", signing, { mayPrompt: true });
   const ids = new Set(drafts.map(({ id }) => id));

@@ -7,6 +7,7 @@ import type { RootDocument } from "../../../shared/documents/root.ts";
 import { dnsLabel } from "../../../shared/documents/schema-types.ts";
 import { detailText, withDescription } from "../../../shared/documents/site-details.ts";
 import { SITE_MAX_BYTES, type SiteRecord, siteRecord } from "../../../shared/documents/site-record.ts";
+import { NO_SECRETS, type SiteSecrets, withSecrets } from "../../../shared/documents/site-secrets.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
@@ -38,12 +39,16 @@ function withoutComments(lines: string[]): string[] {
   return lines.map((line) => line.trim().split(/\s+/).slice(0, 2).join(" "));
 }
 
+export type SecretsOfDraft = (draft: SiteDraft) => Promise<SiteSecrets>;
+
 export interface RecordOptions {
   root: RootDocument;
   createdAt: string;
   minNumber: number;
   /** Group keys to encrypt. Other groups keep the encrypted key of the present record. */
   groupKeys: ReadonlyMap<string, AgeIdentity>;
+  /** The values of secret variables. They never come from the draft. */
+  secretsOf?: SecretsOfDraft;
 }
 
 export interface DraftedRecord {
@@ -105,16 +110,17 @@ export async function draftRecord(
   repository: string,
   from: string,
   draft: SiteDraft,
-  { root, createdAt, minNumber, groupKeys }: RecordOptions,
+  { root, createdAt, minNumber, groupKeys, secretsOf }: RecordOptions,
 ): Promise<DraftedRecord> {
   const file = join(repository, "sites", `${draft.id}.json`);
   const present = await readSiteRecord(file);
   const { displayName, address, ...signed } = draft;
+  const values = withSecrets(draft.values ?? {}, (await secretsOf?.(draft)) ?? NO_SECRETS);
   const record: SiteRecord = {
     ...signed,
     fleet: root.fleet,
     root: root.number,
-    values: withDescription(draft.values ?? {}, { ...(displayName && { displayName }), ...(address && { address }) }),
+    values: withDescription(values, { ...(displayName && { displayName }), ...(address && { address }) }),
     groups: encryptGroupKeys(draft, present, groupKeys, from),
     floors: draft.floors ?? {},
     number: Math.max((present?.number ?? 0) + 1, minNumber),

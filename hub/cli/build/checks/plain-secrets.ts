@@ -1,6 +1,7 @@
 import { AppError } from "../../../../shared/errors.ts";
 import { isJsonObject, objectAt, refOf } from "../../../../shared/kubernetes/kube-object.ts";
 import { removesObject } from "../../../../shared/render/overlays.ts";
+import { keysWithVariables } from "../../../../shared/render/secret-variables.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 
@@ -12,15 +13,26 @@ const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----/;
  */
 export function checkPlainSecrets(
   files: readonly ObjectFile[],
-  { plainSecrets: allowed, where }: Pick<BundleSource, "plainSecrets" | "where">,
+  { plainSecrets: allowed, where, policy }: Pick<BundleSource, "plainSecrets" | "where" | "policy">,
   alreadyRefused: ReadonlySet<ObjectFile>,
 ): { faults: AppError[]; warnings: string[] } {
-  const secrets = files.filter(isPlainSecret).map((file) => ({ file, names: namesOf(file) }));
+  const secrets = files.filter(isPlainSecret).flatMap((file) => {
+    const sealed = keysWithVariables(file.object, policy.secretVariables ?? []);
+    const keys = Object.keys({ ...objectAt(file.object, "data"), ...objectAt(file.object, "stringData") });
+    const plainKeys = sealed.length === 0 ? null : keys.filter((key) => !sealed.includes(key));
+    return plainKeys?.length === 0 ? [] : [{ file, names: namesOf(file), plainKeys }];
+  });
   const refused = secrets.filter(({ file }) => !mayBePublic(file, allowed) && !alreadyRefused.has(file));
   const fix =
-    "encrypt it with `sops` and list its file under secrets, use a SealedSecret or an ExternalSecret, or allow it under plainSecrets";
-  const faults = refused.map(({ file }) => {
+    "name its values under secretVariables, encrypt it with `sops` and list its file under secrets, use a SealedSecret or an ExternalSecret, or allow it under plainSecrets";
+  const faults = refused.map(({ file, names, plainKeys }) => {
     const where = locationIn(file, "");
+    if (plainKeys !== null) {
+      return new AppError("unsupported", `anyone can read these values of the Secret: ${plainKeys.join(", ")}`, {
+        where,
+        fix: `use secret variables for them, too; if they are not secret, add \`plainSecrets: [${names[0]}]\``,
+      });
+    }
     return new AppError("unsupported", "the Secret is not encrypted, and anyone can read a bundle", { where, fix });
   });
   const unused = allowed.flatMap((name, index) =>

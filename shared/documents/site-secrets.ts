@@ -1,0 +1,72 @@
+import * as z from "zod/mini";
+import { ownValue } from "../own-value.ts";
+import { stringifySorted } from "./canonical-json.ts";
+import type { SiteRecord } from "./site-record.ts";
+
+/**
+ * A record has the values of secret variables among its `values`, as if for a bundle of this name.
+ * Agents and hubs before 0.4.0 refuse a new key, and a site that cannot read its record cannot be
+ * upgraded. But they ignore values of bundles that they do not run.
+ */
+export const SECRETS_KEY = "skerry-secrets";
+
+/** The limit for one value of a record. The JSON text is cut into `PART_0`, `PART_1`, ... */
+const PART_LENGTH = 1024;
+
+const sealedValue = z.object({
+  /** The id of the entry in `sealed/values.json` that the value comes from. */
+  entry: z.string(),
+  /** An age file for the box key, see `sealValue`. */
+  sealed: z.string(),
+});
+
+const bundleSecrets = z.object({
+  /** A site that runs this record does not return to a record with a lower number. */
+  floor: z.optional(z.int()),
+  values: z.record(z.string(), sealedValue),
+});
+
+const siteSecrets = z.object({
+  /** The number of `sealed/values.json` when these values last changed. */
+  number: z.int(),
+  bundles: z.record(z.string(), bundleSecrets),
+});
+
+export type SealedValue = z.infer<typeof sealedValue>;
+export type SiteSecrets = z.infer<typeof siteSecrets>;
+type WithValues = Pick<SiteRecord, "values">;
+
+export const NO_SECRETS: SiteSecrets = { number: 0, bundles: {} };
+
+/** A part that cannot be read counts as no secrets, so the site names the value that it lacks. */
+export function secretsOf({ values }: WithValues): SiteSecrets {
+  const parts = values[SECRETS_KEY];
+  if (parts === undefined) return NO_SECRETS;
+  const texts = Object.keys(parts).map((_, index) => parts[`PART_${index}`]);
+  try {
+    return siteSecrets.parse(JSON.parse(texts.join("")));
+  } catch {
+    return NO_SECRETS;
+  }
+}
+
+export function withSecrets(values: SiteRecord["values"], secrets: SiteSecrets): SiteRecord["values"] {
+  const { [SECRETS_KEY]: _, ...others } = values;
+  if (Object.keys(secrets.bundles).length === 0) return others;
+  const text = stringifySorted(secrets);
+  const parts = Array.from({ length: Math.ceil(text.length / PART_LENGTH) }, (_, index) => [
+    `PART_${index}`,
+    text.slice(index * PART_LENGTH, (index + 1) * PART_LENGTH),
+  ]);
+  return { ...others, [SECRETS_KEY]: Object.fromEntries(parts) };
+}
+
+/** By the name of the variable. */
+export function sealedValuesOf(record: WithValues, bundle: string): Readonly<Record<string, SealedValue>> {
+  return ownValue(secretsOf(record).bundles, bundle)?.values ?? {};
+}
+
+/** The lowest record number that a site may return to, once it runs the bundle with this record. */
+export function recordFloor(record: WithValues, bundle: string): number {
+  return ownValue(secretsOf(record).bundles, bundle)?.floor ?? 0;
+}

@@ -1,0 +1,116 @@
+import { expect, it } from "vitest";
+import { neededRecords } from "../../../agent/reconcile/needed-content.ts";
+import { ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
+import { sealValue, type ValuePlace } from "../../../shared/crypto/sealed-value.ts";
+import { withSecrets } from "../../../shared/documents/site-secrets.ts";
+import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import { box } from "../../support/secrets.ts";
+import { deployment, labSite } from "./lab-site.ts";
+
+const REF = { apiVersion: "v1", kind: "Secret", namespace: "shop", name: "db" };
+const SECRET: KubeObject = {
+  apiVersion: "v1",
+  kind: "Secret",
+  metadata: { name: "db", namespace: "shop" },
+  stringData: { url: "postgres://till:${DB_PASSWORD}@db/$${DB_PASSWORD}" },
+};
+const DECLARED = { secretVariables: ["DB_PASSWORD"] };
+
+interface RecordOptions {
+  floor?: number;
+  place?: Partial<ValuePlace>;
+  recipient?: string;
+}
+
+async function secretSite() {
+  const site = await labSite();
+  const give = (number: number, value: string, { floor, place, recipient = box.recipient }: RecordOptions = {}) => {
+    const at = { site: "s-1", bundle: "pos", name: "DB_PASSWORD", ...place };
+    const values = {
+      DB_PASSWORD: { entry: String(number), sealed: sealValue(value, at, recipient, Buffer.alloc(32)) },
+    };
+    site.record({ number, values: withSecrets({}, { number, bundles: { pos: { values, ...(floor && { floor }) } } }) });
+  };
+  const password = async () => {
+    const url = objectAt((await site.kube.get(REF)) ?? {}, "data")["url"];
+    return /^postgres:\/\/till:(.*)@db\/\$\{DB_PASSWORD\}$/.exec(Buffer.from(String(url), "base64").toString())?.[1];
+  };
+  const assign = (record: number) => site.assign(1, [SECRET], DECLARED, { record });
+  const reach = (state: string, value: string) =>
+    site.until(`${state} with ${value}`, async () => site.hold()?.state === state && (await password()) === value);
+  /** Starts a version with this record that never gets healthy, and lets its deadline pass. */
+  const fail = async (record: number, value: string) => {
+    site.assign(2, [SECRET, deployment("till", "stuck")], DECLARED, { record });
+    await reach("verifying", value);
+    site.now({ assignment: null });
+    site.restart();
+    site.skip(61_000);
+  };
+  give(2, "first ${HOME}");
+  assign(2);
+  await reach("committed", "first ${HOME}");
+  return { site, give, password, assign, reach, fail };
+}
+
+it("a rotation starts with its assignment, and the hub can revert it", async () => {
+  const { site, give, password, assign, reach } = await secretSite();
+  give(3, "second");
+  await site.run();
+  expect(await password()).toBe("first ${HOME}");
+  assign(3);
+  await reach("committed", "second");
+  give(4, "third");
+  site.cache.deleteRecordsExcept(neededRecords(site.cache, null));
+  assign(2);
+  await reach("committed", "first ${HOME}");
+  const stored = [site.hold(), site.cache.inventory("pos"), site.cache.nextEventBatch(100), await site.run()];
+  expect(JSON.stringify(stored)).not.toMatch(/first|second|cG9zdGdyZXM6/);
+});
+
+it("a rollback without the hub restores the older value", async () => {
+  const { give, reach, fail } = await secretSite();
+  give(3, "second");
+  await fail(3, "second");
+  await reach("reverted", "first ${HOME}");
+});
+
+it("a floor forbids the return by the hub, and allows one to its own record", async () => {
+  const { site, give, password, assign, reach } = await secretSite();
+  give(3, "second", { floor: 3 });
+  assign(3);
+  await reach("committed", "second");
+  site.restart();
+  assign(2);
+  await site.until("refused", () => site.refusals().includes("floor"));
+  expect(await password()).toBe("second");
+  give(4, "third", { floor: 3 });
+  assign(4);
+  await reach("committed", "third");
+  assign(3);
+  await reach("committed", "second");
+});
+
+it("a floor forbids the rollback, and a further rotation repairs the site", async () => {
+  const { site, give, assign, reach, fail } = await secretSite();
+  give(3, "second", { floor: 3 });
+  await fail(3, "second");
+  await reach("stuck", "second");
+  expect(site.hold()?.failed.at(-1)?.words).toContain("record 3 forbids older values");
+  give(4, "third", { floor: 3 });
+  assign(4);
+  await reach("committed", "third");
+});
+
+it("a value that is missing, or for another site, bundle, variable or box, is refused", async () => {
+  const { site, give, password, assign } = await secretSite();
+  const recipient = ageIdentityFrom(Buffer.alloc(32, 1)).recipient;
+  const wrong = [{ place: { site: "s-2" } }, { place: { bundle: "shop" } }, { place: { name: "PIN" } }, { recipient }];
+  for (const [index, options] of [...wrong, null].entries()) {
+    if (options === null) site.record({ number: 3 + index });
+    else give(3 + index, "of another", options);
+    assign(3 + index);
+    await site.run();
+    expect([site.hold()?.running.record, await password()]).toEqual([2, "first ${HOME}"]);
+  }
+  expect(new Set(site.refusals())).toEqual(new Set(["record", "key", "variable"]));
+});
