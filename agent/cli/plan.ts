@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import { diffLines } from "../../shared/messages/diff.ts";
 import type { Log } from "../../shared/ports.ts";
 import type { AgentConfig } from "../config.ts";
 import { buildDiff } from "../dry-run/diff.ts";
@@ -144,19 +145,9 @@ const DIFF: View = {
     again: dryRun.retryReason,
   }),
   lines: (planned) => {
-    const { objects, unchanged, left } = buildDiff(planned.dryRun.changes);
-    return [
-      `${titleOf(planned)}${objects.length === 0 ? ": no changes" : ""}`,
-      ...objects.flatMap(({ object, action, fields = [], left: more, words, warnings = [] }) => [
-        `  ${action} ${object}${words === undefined ? "" : `: ${words}`}`,
-        ...fields.map(({ path, from, to }) => `    ${path}: ${from ?? "-"} -> ${to ?? "-"}`),
-        ...(more === undefined ? [] : [`    and ${more.count} more fields`]),
-        ...warnings.map((text) => `    warning: ${text}`),
-      ]),
-      ...(left === undefined ? [] : [`  and ${left.count} more objects`]),
-      ...(unchanged === 0 ? [] : [`  unchanged objects: ${unchanged}`]),
-      ...problemLines(planned),
-    ];
+    const diff = buildDiff(planned.dryRun.changes);
+    const title = `${titleOf(planned)}${diff.objects.length === 0 ? ": no changes" : ""}`;
+    return [title, ...diffLines(diff), ...problemLines(planned)];
   },
 };
 

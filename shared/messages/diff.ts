@@ -58,3 +58,17 @@ export const diff = z.strictObject({
 export type Diff = z.infer<typeof diff>;
 export type DiffEntry = z.infer<typeof diffEntry>;
 export type FieldChange = z.infer<typeof fieldChange>;
+
+/** For a terminal, indented below a title. */
+export function diffLines({ objects, unchanged, left }: Diff): string[] {
+  return [
+    ...objects.flatMap(({ object, action, fields = [], left: more, words, warnings = [] }) => [
+      `  ${action} ${object}${words === undefined ? "" : `: ${words}`}`,
+      ...fields.map(({ path, from, to }) => `    ${path}: ${from ?? "-"} -> ${to ?? "-"}`),
+      ...(more === undefined ? [] : [`    and ${more.count} more fields`]),
+      ...warnings.map((warning) => `    warning: ${warning}`),
+    ]),
+    ...(left === undefined ? [] : [`  and ${left.count} more objects`]),
+    ...(unchanged === 0 ? [] : [`  unchanged objects: ${unchanged}`]),
+  ];
+}

@@ -10,8 +10,8 @@ export function runLine({ id, bundle, version, phase, words }: RunView): string 
 }
 
 /** `revert`: the effect of that verb; null if it is not allowed now. */
-export function runDetails(run: RunView, revert: ReturnView | null): string[] {
-  const { values, startedAt, since, left, verbs, waves, preview } = run;
+export function runDetails(run: RunView, revert: ReturnView | null, dryRun: readonly string[] = []): string[] {
+  const { values, startedAt, since, left, verbs, waves } = run;
   const hubValues = Object.entries(values).map(([name, value]) => `${name}=${String(value)}`);
   const rows = waves.map(({ name, state, counts, sites, success, soakSeconds, approvals }) => [
     name,
@@ -30,7 +30,7 @@ export function runDetails(run: RunView, revert: ReturnView | null): string[] {
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
     ...reasonLines(run),
     ...left.map(({ site, why }) => `left out ${site}: ${why}`),
-    ...(preview === null ? [] : ["", ...previewLines(preview)]),
+    ...(dryRun.length === 0 ? [] : ["", ...dryRun]),
     ...(revert === null ? [] : ["", ...revertLines(revert)]),
     "",
     `allowed verbs: ${verbs.join(", ") || "none"}`,
@@ -43,21 +43,6 @@ function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): strin
     const more = sites > first.length ? ` and ${sites - first.length} more` : "";
     return `${first.join(", ")}${more}: ${code}: ${words}`;
   });
-}
-
-/** One row for all sites with the same dry-run result. */
-export function previewLines({ rows, more, sites, of }: NonNullable<RunView["preview"]>): string[] {
-  const results = rows.map(({ sites, code, diff, first }) => [
-    `${sites}`,
-    code === null ? "ready" : `not ready: ${code}`,
-    diff ?? "-",
-    first.join(" ") + (sites > first.length ? " ..." : ""),
-  ]);
-  return [
-    `dry run: ${sites} of ${of} sites`,
-    ...formatTable([["SITES", "RESULT", "DIFF", "NAMES"], ...results]),
-    ...(more === 0 ? [] : [`and ${more} more results, each of fewer sites`]),
-  ];
 }
 
 function revertLines({ sites, left, jobs }: ReturnView): string[] {

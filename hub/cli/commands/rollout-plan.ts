@@ -18,9 +18,9 @@ import type { Plan, Target } from "../../rollout/run.ts";
 import { type FleetExport, fleetExport } from "../../views/fleet-export.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
+import { dryRunResults } from "../inspect/dry-run-results.ts";
 import { plannedChanges } from "../inspect/planned-changes.ts";
 import { readBytes, readText } from "../sign/signed-files.ts";
-import { previewLines } from "./rollout-output.ts";
 
 const MAX_SITES_SHOWN = 12;
 
@@ -71,8 +71,8 @@ async function dryRunLines(hub: HubClient, { bundle, version, given }: Target): 
   const same = runs.filter((run) => {
     return run.bundle === bundle && run.version === version && equalJson(run.values, given) && run.preview !== null;
   });
-  const preview = same.at(-1)?.preview ?? null;
-  return preview === null ? [] : previewLines(preview);
+  const last = same.at(-1);
+  return last === undefined ? [] : await dryRunResults(hub, last);
 }
 
 async function readExport(path: string): Promise<FleetExport> {

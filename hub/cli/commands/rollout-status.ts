@@ -7,6 +7,7 @@ import type { RunPhase } from "../../../shared/run-verbs.ts";
 import type { RolloutList, RunView } from "../../contract/fleet.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
+import { dryRunResults } from "../inspect/dry-run-results.ts";
 import { type OutputOption, withHubOptions } from "./options.ts";
 import { runDetails, runLine } from "./rollout-output.ts";
 import {
@@ -73,7 +74,7 @@ export function rolloutStatusCommand(context: CliContext): Command {
     }
     const revert = run.verbs.includes("revert") ? await client.revertPreview(run) : null;
     if (options.output === "json") context.printJson({ ...run, return: revert });
-    else context.print(runDetails(run, revert));
+    else context.print(runDetails(run, revert, await dryRunResults(client, run)));
     context.setExitCode(EXIT_CODES[run.phase]);
   });
 }

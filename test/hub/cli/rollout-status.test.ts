@@ -105,6 +105,10 @@ test("status shows the dry-run results, and the effect of a revert", async () =>
     { code: null, diff: hash, sites: 7, first: ["s-1", "s-2"] },
   ];
   hub.show({ runs: [{ ...one, preview: { rows, more: 2, sites: 8 } }] });
+  expect((await skerry("status", "pos")).out).toContain("  no site has sent them to the hub yet");
+  const fields = [{ path: "/spec/replicas", from: "2", to: "3" }];
+  const objects = [{ object: "apps/v1 Deployment shop/till", action: "change" as const, fields }];
+  hub.diffs.set(`pos-2 ${hash}`, { objects, unchanged: 4 });
   hub.rollback = {
     sites: 3,
     left: [
@@ -123,6 +127,11 @@ test("status shows the dry-run results, and the effect of a revert", async () =>
     `1      not ready: policy  -                                 s-3`,
     `7      ready              ${hash}  s-1 s-2 ...`,
     "and 2 more results, each of fewer sites",
+    "",
+    "differences at s-1 s-2 ...:",
+    "  change apps/v1 Deployment shop/till",
+    "    /spec/replicas: 2 -> 3",
+    "  unchanged objects: 4",
     "",
     "revert rolls back 3 sites to their previous version",
     "revert leaves out s-2: a phase without return is through there",
