@@ -13,6 +13,7 @@ import { type Kube, KubeError, type Ownership } from "../kube/kube.ts";
 import type { Step } from "../plan/apply-plan.ts";
 import type { InventoryRow } from "../store/store.ts";
 import { safePropagation } from "./claim-guard.ts";
+import { withHashOfMarks, withLiveMarks, withNewMarks } from "./config-marks.ts";
 import { type ConflictingFields, conflictingFields } from "./conflicting-fields.ts";
 import { areAllAccepted, type FieldDifference, findDifferences } from "./differences.ts";
 import { omitForeignFields, withChanges } from "./omit-foreign-fields.ts";
@@ -63,8 +64,9 @@ export function restoresSameContent(step: Step, inventory: readonly InventoryRow
 
 /** Applies one object. Throws the refusal of the API server where no remedy is left. */
 export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<ApplyResult> {
-  const desired = step.opened?.reveal() ?? step.object;
-  const live = step.readFirst === true || mayAdoptForeignFields(step) ? await deps.kube.get(step.ref) : null;
+  const needsLive = step.readFirst === true || step.restart?.is === "config" || mayAdoptForeignFields(step);
+  const live = needsLive ? await deps.kube.get(step.ref) : null;
+  const desired = await markedObject(step, live, deps.kube);
   const differences = differencesBefore(step, desired, live);
   if (isHealing(step)) {
     const untouched = { object: live, differences, takenOver: [] };
@@ -77,6 +79,16 @@ export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<App
   const versions = live === null || isHealing(step) ? null : storedVersions(desired, live);
   const written = await new ObjectWriter(step, desired, deps).write(live);
   return { ...(versions !== null && { lasting: versions.message }), ...written, differences };
+}
+
+/** With the annotations that restart Pods. The correction of drift adds no restart. */
+async function markedObject(step: ApplyStep, live: KubeObject | null, kube: Kube): Promise<KubeObject> {
+  const { restart, because } = step;
+  const desired = step.opened?.reveal() ?? step.object;
+  if (restart === undefined) return desired;
+  if (because === "drift" && live !== null) return withLiveMarks(desired, live, restart);
+  if (restart.is === "config") return withNewMarks(desired, live, restart.keys, ignoredFields(step));
+  return await withHashOfMarks(desired, restart.reads, kube);
 }
 
 /**

@@ -19,6 +19,7 @@ import {
   type ObjectPath,
 } from "../../shared/kubernetes/managed-fields.ts";
 import { type ManualFields, manualEdits } from "../../shared/kubernetes/manual-edits.ts";
+import { isScaledToZero, REPLICAS } from "../../shared/kubernetes/replicas.ts";
 import { largerPvcSize, PVC_SIZE } from "./pvc-size.ts";
 
 /**
@@ -74,6 +75,7 @@ export function findDifferences(
   return found.map((difference) => {
     const { field, how } = difference;
     if (isLarger && field === formatFieldPath(PVC_SIZE)) return { ...difference, accepted: "size" };
+    if (field === formatFieldPath(REPLICAS) && isScaledToZero(live)) return { ...difference, accepted: "number" };
     return isService && how === "added" && NODE_PORT.test(field) ? { ...difference, accepted: "number" } : difference;
   });
 }

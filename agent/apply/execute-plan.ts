@@ -16,6 +16,7 @@ import { type ApplyResult, applyObject, isHealing } from "./apply-object.ts";
 import { safePropagation } from "./claim-guard.ts";
 import { areAllAccepted, describeDifferences, type FieldDifference, findDifferences } from "./differences.ts";
 import type { Failure } from "./retry-policy.ts";
+import { takeScaledReplicas } from "./take-ownership.ts";
 
 /** More parallel requests gain nothing against one API server. */
 const PARALLEL_STEPS = 8;
@@ -157,6 +158,8 @@ async function executeStep(
       break;
     }
     case "delete": {
+      // First, because nothing would tell of the autoscaler after a kill.
+      if (step.releases !== undefined) await releaseReplicas(step.releases, deps);
       const options = { uid: step.uid, propagation: await safePropagation(step.ref, allow, kube) };
       const answer = await journaled(journal, "kube.delete", () => kube.remove(step.ref, options));
       if (step.because === "blocking") break;
@@ -173,6 +176,13 @@ async function executeStep(
       break;
   }
   results.completed.push({ step });
+}
+
+async function releaseReplicas(ref: ObjectRef, { kube, live, journal }: ExecutorDeps): Promise<void> {
+  const workload = await kube.get(ref);
+  const ownership = workload === null ? null : takeScaledReplicas(workload);
+  if (workload === null || ownership === null) return;
+  live.recordApplied(await journaled(journal, "kube.reown", () => kube.setManagedFields(workload, ownership)));
 }
 
 function recordApply(

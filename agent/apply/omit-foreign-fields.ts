@@ -10,6 +10,7 @@ import {
   type ObjectPath,
   projectFields,
 } from "../../shared/kubernetes/managed-fields.ts";
+import { isScaledToZero, REPLICAS } from "../../shared/kubernetes/replicas.ts";
 import { valueAt } from "./differences.ts";
 import { largerPvcSize, PVC_SIZE } from "./pvc-size.ts";
 import { storedVersions } from "./stored-versions.ts";
@@ -40,6 +41,7 @@ export function omitForeignFields(
     .flatMap(({ fields }) => leafPaths(fields))
     .filter((path) => path[0] === "f:spec")
     .map((path) => ({ path, value: undefined }));
+  if (isScaledToZero(live)) changes.push({ path: REPLICAS, value: undefined });
   for (const objectPath of ignored) {
     const owned = fieldPathOf(ours, objectPath);
     if (owned === null) changes.push({ path: changePath(objectPath), value: undefined });

@@ -12,12 +12,12 @@ import {
   withoutPath,
 } from "../../shared/kubernetes/managed-fields.ts";
 import { manuallyOwnedFields } from "../../shared/kubernetes/manual-edits.ts";
+import { REPLICAS } from "../../shared/kubernetes/replicas.ts";
 import type { Ownership } from "../kube/kube.ts";
 
 /** Owns the number of replicas where the manifest does not set it, so that it stays as it is. */
 const REPLICAS_MANAGER = "skerry-replicas";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
-const REPLICAS: FieldPath = ["f:spec", "f:replicas"];
 
 /**
  * Moves fields that were set with kubectl or Helm into our entry, so that the next apply removes
@@ -50,6 +50,20 @@ export function takeOwnership(live: KubeObject, desired: KubeObject, ignored: re
     managedFields: withOurEntry(others, owned, desired.apiVersion),
     dropAnnotations: LAST_APPLIED in annotations ? [LAST_APPLIED] : [],
   };
+}
+
+/**
+ * Moves the number of replicas from the clients of `/scale` into our entry, so that the next apply
+ * sets that of the bundle. null where they own nothing.
+ */
+export function takeScaledReplicas(live: KubeObject): Ownership | null {
+  const entries = managedFieldsEntries(live);
+  const scalers = entries.filter(({ subresource }) => subresource === "scale");
+  const ours = entries.find(isOurApply);
+  if (scalers.length === 0 || ours === undefined) return null;
+  const owned = scalers.reduce((all, { fields }) => union(all, fields), ours.fields);
+  const others = entries.filter((entry) => entry !== ours && !scalers.includes(entry)).map(({ raw }) => raw);
+  return { managedFields: withOurEntry(others, owned, live.apiVersion), dropAnnotations: [] };
 }
 
 /** Adds our entry, unless it has no fields. */

@@ -69,10 +69,8 @@ export async function dryRunBundle(input: DryRunInput): Promise<DryRunResult> {
       context,
     );
     if (!("action" in result)) return result;
-    if (result.action === "create" || result.action === "change") {
-      if (ref.kind === "Namespace") newNamespaces.add(ref.name);
-      if (isWebhookConfiguration(ref)) context.hasNewWebhooks = true;
-    }
+    if (result.action === "create" && ref.kind === "Namespace") newNamespaces.add(ref.name);
+    if (["create", "change"].includes(result.action) && isWebhookConfiguration(ref)) context.hasNewWebhooks = true;
     // Drift that cannot be healed does not stop an update that leaves the object's content as it
     // is.
     const hasSameContent = row?.desired === hash && row.fields !== null && live.objects.has(name);

@@ -9,9 +9,12 @@ import {
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import type { ObjectPath } from "../../shared/kubernetes/managed-fields.ts";
+import { serviceClaimsOf, servicesInTheWay } from "../../shared/kubernetes/service-claims.ts";
+import type { FieldChange } from "../../shared/messages/diff.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import { BUNDLE_LABEL, type RenderedBundle, type RenderedObject } from "../../shared/render/render.ts";
 import { safePropagation } from "../apply/claim-guard.ts";
+import { CHANGED_ANNOTATION, changedKeys, withLiveMarks } from "../apply/config-marks.ts";
 import { valueAt } from "../apply/differences.ts";
 import { omitForeignFields, withChanges } from "../apply/omit-foreign-fields.ts";
 import { refusedDefaults } from "../apply/stale-defaults.ts";
@@ -25,7 +28,7 @@ import { changedFields, type DisplayedObject, declaredFields } from "./changed-f
 import { schemaProblem } from "./crd-schemas.ts";
 import type { ObjectChange } from "./diff.ts";
 import { classifyDryRunError } from "./dry-run-error.ts";
-import { isSecret } from "./redact.ts";
+import { formatValue, isSecret } from "./redact.ts";
 
 export interface DryRunContext {
   desired: RenderedBundle;
@@ -70,8 +73,22 @@ export async function dryRunObject(
     if (is === "not-checked") return declared(is, wanted, { message });
     if (is === "immutable" && (isJob(ref) || wanted.recreate))
       return (await claimProblem(ref, context, wanted.object)) ?? declared("recreate", wanted);
-    return refused(ref, message);
+    const holder = message.includes("already allocated") ? formerHolder(wanted, context) : undefined;
+    if (holder === undefined) return refused(ref, message);
+    return declared("not-checked", wanted, { message: `${holder.name} has its ${holder.claim} until the update` });
   }
+}
+
+/** A Service that gives up a node port or address of `wanted` in the update. */
+function formerHolder(
+  wanted: RenderedObject,
+  { desired, live }: DryRunContext,
+): ReturnType<typeof servicesInTheWay>[number] | undefined {
+  return servicesInTheWay(wanted.object, desired.bundle, live).find(({ name, claim }) => {
+    const next = desired.objects.find(({ ref }) => formatRef(ref) === name)?.object;
+    if (next === undefined) return true;
+    return !serviceClaimsOf(next).includes(claim) && servicesInTheWay(next, desired.bundle, live).length === 0;
+  });
 }
 
 /** Why the object is not deleted, to keep its volume claims; null where it is. */
@@ -111,10 +128,14 @@ async function askServer(
     return { again: `${formatRef(ref)}: the old object is still being deleted` };
   }
   const ignored = bundle.overlooked.get(formatRef(ref))?.ignored ?? [];
+  // Marks differ from site to site, so the diff only says that the Pods restart.
+  const marked = live === null || wanted.restart === undefined ? desired : withLiveMarks(desired, live, wanted.restart);
   const answer =
     live === null
       ? (first ?? (await dryRun(desired)))
-      : await dryRunOver(live, desired, ignored, first, (object) => dryRunPastDefaults(live, object, dryRun));
+      : await dryRunOver(live, marked, ignored, marked === desired ? first : null, (object) =>
+          dryRunPastDefaults(live, object, dryRun),
+        );
   if (context.hasNewWebhooks && isCheckedBy(provided.webhooks, ref)) {
     const message = "an admission webhook that comes with this bundle has not checked it";
     return declared("not-checked", wanted, { message });
@@ -129,6 +150,7 @@ async function askServer(
   let fields = changedFields(versions);
   if (takenOver !== null && fields.some(({ path, to }) => to === undefined && path.startsWith("/spec/")))
     fields = changedFields({ ...versions, ...(await serverDefaults(desired, dryRun)) });
+  fields.push(...(await restartField(wanted, context)));
   const action = fields.length === 0 ? "unchanged" : "change";
   return {
     object: formatRef(ref),
@@ -136,6 +158,23 @@ async function askServer(
     fields,
     warnings: warnings.concat(storedVersions(desired, live)?.message ?? []),
   };
+}
+
+/** The change of a Pod template that follows from changed configuration; else empty. */
+async function restartField({ restart }: RenderedObject, { desired, kube }: DryRunContext): Promise<FieldChange[]> {
+  const reads = restart?.is === "workload" ? restart.reads : [];
+  const changed: string[] = [];
+  for (const { ref, object, opened } of reads.length === 0 ? [] : desired.objects) {
+    const name = formatRef(ref);
+    const keys = reads.filter((read) => formatRef(read.ref) === name).map(({ key }) => key);
+    if (keys.length === 0) continue;
+    const ignored = desired.overlooked.get(name)?.ignored ?? [];
+    if (changedKeys(opened?.reveal() ?? object, await kube.get(ref), keys, ignored).length > 0)
+      changed.push(`${ref.kind} ${ref.name}`);
+  }
+  if (changed.length === 0) return [];
+  const path = `/spec/template/metadata/annotations/${CHANGED_ANNOTATION.replace("/", "~1")}`;
+  return [{ path, to: formatValue(`the Pods restart for ${changed.join(", ")}`) }];
 }
 
 /**

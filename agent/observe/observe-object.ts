@@ -11,6 +11,8 @@ import {
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { fieldsAt, isOurApply, managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
+import { isScaled, REPLICAS, scaleTargetOf } from "../../shared/kubernetes/replicas.ts";
+import { serviceClaimsOf } from "../../shared/kubernetes/service-claims.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import { BUNDLE_LABEL, type RenderedBundle } from "../../shared/render/render.ts";
@@ -49,6 +51,8 @@ export function observeObject(
   const podRevision = podRevisionOf(object);
   const uid = String(object.metadata["uid"] ?? "");
   const keep = keepMarkOf(object);
+  const serviceClaims = serviceClaimsOf(object);
+  const scaleTarget = scaleTargetOf(object);
   const hasGrace = rule === undefined && mayLackStatus(object);
   return {
     ref,
@@ -58,6 +62,8 @@ export function observeObject(
     verdict: healthOf(object, rule),
     ...deletionOf(object),
     ...(mayBeInTheWay(object) && { mayBeInTheWay: true }),
+    ...(serviceClaims.length > 0 && { serviceClaims }),
+    ...(scaleTarget !== undefined && { scaleTarget }),
     bundle,
     ...(keep !== undefined && { keep }),
     ...(replicas !== undefined && { replicas }),
@@ -75,10 +81,9 @@ function deletionOf({ metadata }: KubeObject): Pick<ObservedObject, "deleting" |
 
 /** Who sets the number of replicas: we, or a client of `/scale`. */
 function replicasOf(object: KubeObject): ObservedObject["replicas"] {
-  const entries = managedFieldsEntries(object);
-  if (entries.some(({ subresource }) => subresource === "scale")) return "scaled";
-  const ours = entries.find(isOurApply);
-  return ours !== undefined && fieldsAt(ours.fields, ["f:spec", "f:replicas"]) !== undefined ? "ours" : undefined;
+  if (isScaled(object)) return "scaled";
+  const ours = managedFieldsEntries(object).find(isOurApply);
+  return ours !== undefined && fieldsAt(ours.fields, REPLICAS) !== undefined ? "ours" : undefined;
 }
 
 /** Kinds with different rules, as `apiVersion kind`. */

@@ -1,6 +1,7 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import type { Fingerprint, KubeObject, LiveView, ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import type { RestartRole } from "../../shared/render/config-readers.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import type { DecryptedObject } from "../../shared/render/encrypted-secret.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
@@ -52,6 +53,7 @@ export type Step =
       readonly ifImmutable?: "recreate" | "keep";
       /** Changes of these fields are no drift. */
       readonly overlooked?: IgnoredFields;
+      readonly restart?: RestartRole;
     }
   /** Reports drift that is not healed. */
   | {
@@ -83,6 +85,8 @@ export type Step =
        * same name. `blocking`: an outdated Pod that its StatefulSet waits for.
        */
       readonly because: "pruned" | "finished" | "predecessor" | "blocking";
+      /** Of an autoscaler: the workload that gets the replicas of the bundle again. */
+      readonly releases?: ObjectRef;
     }
   /** Deletes the inventory row of an object that is not ours. `gone`: the object was deleted. */
   | { readonly do: "forget"; readonly stage: number; readonly ref: ObjectRef; readonly gone: boolean };

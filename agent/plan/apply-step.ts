@@ -30,6 +30,7 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
     because,
     ...(readFirst && { readFirst }),
     ...(ifImmutable !== null && { ifImmutable }),
+    ...(wanted.restart !== undefined && { restart: wanted.restart }),
   };
 }
 

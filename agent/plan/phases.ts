@@ -1,4 +1,4 @@
-import type { ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import { matchesObject } from "../../shared/kubernetes/object-selector.ts";
 import type { Phase, PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import type { ObjectContext } from "./object-context.ts";
@@ -22,6 +22,18 @@ export function phaseOf(ref: ObjectRef, phases: readonly Phase[]): number {
   return index === -1 ? phases.length : index;
 }
 
+/** Configuration comes no later than the first workload that restarts for it. */
+function phasesOfObjects(contexts: readonly ObjectContext[], phases: readonly Phase[]): number[] {
+  const neededIn = new Map<string, number>();
+  for (const { wanted } of contexts) {
+    for (const { ref } of wanted.restart?.is === "workload" ? wanted.restart.reads : []) {
+      const name = formatRef(ref);
+      neededIn.set(name, Math.min(phaseOf(wanted.ref, phases), neededIn.get(name) ?? phases.length));
+    }
+  }
+  return contexts.map(({ wanted, name }) => Math.min(phaseOf(wanted.ref, phases), neededIn.get(name) ?? phases.length));
+}
+
 /** A phase is complete when all of its objects are applied and healthy. */
 export function phaseProgress(
   { phases }: PlanInput,
@@ -29,7 +41,7 @@ export function phaseProgress(
   steps: ObjectSteps,
 ): PhaseProgress {
   if (phases.length === 0) return { waitMessage: () => null, irreversiblePhase: null, failedPhase: null };
-  const phaseByObject = contexts.map(({ wanted }) => phaseOf(wanted.ref, phases));
+  const phaseByObject = phasesOfObjects(contexts, phases);
   const isComplete = (index: number) => steps[index] === null && contexts[index]?.verdict.health === "healthy";
   let current = phases.length;
   let firstIncomplete = -1;

@@ -1,4 +1,5 @@
 import { formatRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { servicesInTheWay } from "../../shared/kubernetes/service-claims.ts";
 import { type ApplyPlan, describeWaiting, type PlanInput, type Step, type WaitingObject } from "./apply-plan.ts";
 import { applyStep, findDrift } from "./apply-step.ts";
 import { blockingPodStep } from "./blocking-pods.ts";
@@ -22,6 +23,7 @@ export function plan(input: PlanInput): ApplyPlan {
   const dependencyMessage = dependencyCheck(input, contexts, objectSteps);
   const steps: Step[] = [];
   const waiting: WaitingObject[] = [];
+  const inTheWay = new Set<string>();
   for (const [index, step] of objectSteps.entries()) {
     if (step === null) continue;
     if (!("do" in step)) {
@@ -34,12 +36,18 @@ export function plan(input: PlanInput): ApplyPlan {
     const object = formatRef(step.ref);
     if (dependency !== null) waiting.push({ reason: "order", object, message: dependency });
     else if (phase !== null) waiting.push({ reason: "phase", object, message: phase });
-    else steps.push(step);
+    else {
+      const services = servicesToWaitFor(step, input, contexts, objectSteps);
+      for (const { name } of services) inTheWay.add(name);
+      const [first] = services;
+      if (first === undefined) steps.push(step);
+      else waiting.push({ reason: "order", object, message: `waits: ${first.name} has its ${first.claim}` });
+    }
   }
   // The remaining rows are objects that the version does not have.
   for (const { wanted, name } of contexts) if (!isJob(wanted.ref) || isJobOfVersion(wanted, input)) rows.delete(name);
   const reached = steps.length + waiting.length > 0 ? "started" : milestoneOnceApplied(input);
-  const pruned = prune(input, rows, reached);
+  const pruned = prune(input, rows, reached, inTheWay);
   // After the commit, a prune must not interrupt the time for which the version has been healthy.
   if (reached !== "started") (input.isSettled ? pruned.leftOver : waiting).unshift(...pruned.waiting);
   // An object that cannot be deleted is left over, so only the first attempt delays the update.
@@ -56,6 +64,24 @@ export function plan(input: PlanInput): ApplyPlan {
     failedPhase: phases.failedPhase,
     drifted: contexts.flatMap((context) => findDrift(context, input) ?? []),
   };
+}
+
+/**
+ * Services that must give up a node port or address first. The API server is left to refuse one
+ * that the version names twice, or that two Services exchange.
+ */
+function servicesToWaitFor(
+  step: Step,
+  { desired, live }: PlanInput,
+  contexts: readonly ObjectContext[],
+  steps: ObjectSteps,
+): ReturnType<typeof servicesInTheWay> {
+  if (step.do !== "apply") return [];
+  return servicesInTheWay(step.object, desired.bundle, live).filter(({ name }) => {
+    const index = contexts.findIndex((context) => context.name === name);
+    const other = contexts[index]?.wanted.object;
+    return other === undefined || (steps[index] !== null && servicesInTheWay(other, desired.bundle, live).length === 0);
+  });
 }
 
 function milestoneOnceApplied({ isSettled, health }: PlanInput): Milestone {
@@ -100,10 +126,18 @@ function dependencyCheck(
     if (!isNamespaceOrDefinition(wanted.ref) || isReady(index)) return false;
     return step === null ? verdict.health === "progressing" : "do" in step;
   });
+  // Pods that restart before their configuration is applied would test the old one.
+  const configsOf = ({ restart }: ObjectContext["wanted"]): number[] =>
+    restart?.is === "workload" && input.isUpdating
+      ? restart.reads
+          .map(({ ref }) => formatRef(ref))
+          .map((config) => contexts.findIndex(({ name }) => name === config))
+      : [];
   return (index) => {
     const { wanted } = contexts[index] as ObjectContext;
     if (isNamespaceOrDefinition(wanted.ref)) return null;
-    const missing = dependencies(wanted).find((dependency) => dependency !== index && !isReady(dependency));
+    const needed = [...dependencies(wanted), ...configsOf(wanted)];
+    const missing = needed.find((dependency) => dependency !== index && !isReady(dependency));
     const blocker = missing ?? firstPending;
     return blocker === -1 ? null : `waits: ${incompleteMessage(blocker, contexts, steps)}`;
   };

@@ -1,5 +1,6 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { formatRef, groupKindOf, type ObjectRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { scaleTargetOf } from "../../shared/kubernetes/replicas.ts";
 import { isProtected, mayDelete } from "../../shared/render/data-protection.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
@@ -19,6 +20,8 @@ interface PrunedObject {
   ref: ObjectRef;
   /** The committed version does not have it, so no rollback needs it. */
   isAbandoned: boolean;
+  /** An object of the version cannot be applied until it is gone. */
+  isInTheWay: boolean;
   step: Step | WaitingObject;
 }
 
@@ -31,9 +34,14 @@ interface PrunePlan {
 
 /**
  * Deletes objects that the version does not have. `rows`: their inventory; nothing else is ever
- * pruned.
+ * pruned. `inTheWay`: names of those that an apply waits for.
  */
-export function prune(input: PlanInput, rows: ReadonlyMap<string, InventoryRow>, reached: Milestone): PrunePlan {
+export function prune(
+  input: PlanInput,
+  rows: ReadonlyMap<string, InventoryRow>,
+  reached: Milestone,
+  inTheWay: ReadonlySet<string> = new Set(),
+): PrunePlan {
   const successors = successorsOf(input, rows);
   const objects = [...rows].map(([name, row]): PrunedObject => {
     const ref = row.object;
@@ -45,6 +53,7 @@ export function prune(input: PlanInput, rows: ReadonlyMap<string, InventoryRow>,
       name,
       ref,
       isAbandoned,
+      isInTheWay: inTheWay.has(name),
       step: isUnknown || successors.has(identityOf(ref)) ? forget : pruneStep(name, row, input),
     };
   });
@@ -109,8 +118,8 @@ function stepNow(object: PrunedObject, input: PlanInput, reached: Milestone, las
  * may keep the version from running. Jobs of a version that was given up must stop at once.
  */
 function dueAt(object: PrunedObject, { live, removesBundle }: PlanInput): Milestone {
-  const { name, ref, isAbandoned } = object;
-  if (isJob(ref)) return "started";
+  const { name, ref, isAbandoned, isInTheWay, step } = object;
+  if (isJob(ref) || isInTheWay || "releases" in step) return "started";
   if (removesBundle || !isDeletion(object)) return "applied";
   if (live.objects.get(name)?.mayBeInTheWay === true) return isAbandoned ? "started" : "applied";
   if (!isAbandoned) return "committed";
@@ -142,7 +151,16 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   if (resident !== null) return wait("protected", `is kept: it contains ${resident}`);
   const retry = backoff.get(name);
   if (retry !== undefined && retry.until > now) return wait("backoff", retry.message);
-  return { do: "delete", stage, ref, uid: observed.uid, because: "pruned" };
+  const releases = releasedWorkload(observed.scaleTarget, input);
+  return { do: "delete", stage, ref, uid: observed.uid, because: "pruned", ...(releases && { releases }) };
+}
+
+/** The workload of an autoscaler, where the version has it without any autoscaler. */
+function releasedWorkload(target: ObjectRef | undefined, { desired }: PlanInput): ObjectRef | undefined {
+  if (target === undefined) return undefined;
+  const isTarget = (ref: ObjectRef | undefined) => ref !== undefined && identityOf(ref) === identityOf(target);
+  if (desired.objects.some(({ object }) => isTarget(scaleTargetOf(object)))) return undefined;
+  return desired.objects.find(({ ref }) => isTarget(ref))?.ref;
 }
 
 /** An object that must stay, and would be deleted with this namespace. */

@@ -88,6 +88,10 @@ export interface ObservedObject extends Fingerprint {
   finalizers?: readonly string[];
   /** A version without it may be unable to run while it exists. */
   mayBeInTheWay?: true;
+  /** Of a Service: its node ports and addresses, which no other Service can have. */
+  serviceClaims?: readonly string[];
+  /** Of an autoscaler: its workload. */
+  scaleTarget?: ObjectRef;
   /** The value of the annotation that keeps the object when it leaves its bundle. */
   keep?: string;
   /** The value of our label. */

@@ -17,6 +17,7 @@ import {
 } from "../kubernetes/kube-object.ts";
 import type { VerifiedBundle } from "../verify/bundle.ts";
 import { withoutCaPlaceholders } from "./ca-placeholders.ts";
+import { type RestartRole, withRestartRoles } from "./config-readers.ts";
 import { mayDelete, withClaimsRetained } from "./data-protection.ts";
 import { delegationRefusals } from "./delegation-check.ts";
 import { DecryptedObject, type DecryptedSecrets, insertDecrypted, redactSecret } from "./encrypted-secret.ts";
@@ -83,7 +84,9 @@ export interface RenderedObject {
   readonly shown?: KubeObject;
   /** Whether it may be deleted and created again to change an immutable field. */
   readonly recreate: boolean;
-  /** SHA-256 of the canonical object and its ignored fields. */
+  /** Of a workload that restarts for its configuration, and of that configuration. */
+  readonly restart?: RestartRole;
+  /** SHA-256 of the canonical object, its ignored fields, and the configuration that restarts it. */
   readonly hash: string;
 }
 
@@ -148,7 +151,7 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
   return {
     bundle: manifest.name,
     digest: bundle.digest,
-    objects,
+    objects: withRestartRoles(objects),
     health: compileHealthRules(manifest.health.rules),
     drift: manifest.drift.mode,
     overlooked: ignoredByObject,

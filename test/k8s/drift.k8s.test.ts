@@ -8,8 +8,10 @@ import { heals } from "../agent/drift/healing.ts";
 import { sendTo } from "../agent/drift/lab.ts";
 import { ALL, HELD } from "../agent/drift/objects.ts";
 import { play, SCRIPTS } from "../agent/drift/others.ts";
+import { RESTARTS } from "../agent/drift/restarts.ts";
 import { RIGHTFUL } from "../agent/drift/rightful.ts";
 import { type Cluster, type DriftSite, driftSite, pathOf, placed } from "../agent/drift/site.ts";
+import { SUCCESSORS } from "../agent/drift/successors.ts";
 import { metaOf } from "../contract/kube/objects.ts";
 import { sitesOfThisRun } from "./sites.ts";
 
@@ -43,7 +45,7 @@ describe("an edit on a real API server is healed, and reported with field and ma
 });
 
 describe("other controllers on a real API server", { timeout: 120_000 }, () => {
-  it.each(Object.entries({ ...SCRIPTS, ...RIGHTFUL }))("%s", async (_title, script) => {
+  it.each(Object.entries({ ...SCRIPTS, ...RIGHTFUL, ...RESTARTS, ...SUCCESSORS }))("%s", async (_title, script) => {
     const namespace = `${NAMESPACE}-${randomBytes(2).toString("hex")}`;
     const space = { ...SPACE, metadata: { name: namespace } };
     await kube.apply(space, ADMIN);

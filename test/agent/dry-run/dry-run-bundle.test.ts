@@ -7,6 +7,9 @@ import type { JsonObject, KubeObject, LiveView } from "../../../shared/kubernete
 import { BUNDLE_LABEL, type RenderedBundle } from "../../../shared/render/render.ts";
 import { object, rendered } from "../../shared/render/sample.ts";
 import { configMap } from "../../support/fleet.ts";
+import { ALL_OF_CONFIG, reader } from "../drift/restarts.ts";
+import { placed } from "../drift/site.ts";
+import { nodePortService } from "../drift/successors.ts";
 import { observed } from "../observe/sample.ts";
 import { bundleOf, KINDS, liveOf, rowsOf, seen } from "../plan/sample.ts";
 import { deployment, labSite } from "../reconcile/lab-site.ts";
@@ -97,7 +100,48 @@ it("sends no request for an object that is unchanged since its last apply", asyn
   expect(site.lab.state().requests["get"]).toBe(before);
 });
 
+it("says which Pods restart for their configuration, and shows no mark", async () => {
+  const site = await labSite();
+  const version = (mode: string, other: string) => [
+    configMap("config", { mode }),
+    configMap("other", { other }),
+    placed(reader("till", ALL_OF_CONFIG), "shop"),
+  ];
+  site.assign(1, version("a", "a"));
+  await site.until("committed", () => site.state() === "committed 1.0.0");
+  const fields = async (objects: KubeObject[]) =>
+    (await dryRun(site, bundleOf(objects), {}, true)).changes.flatMap((change) => change.fields);
+  expect(await fields(version("a", "b"))).toEqual([{ path: "/data/other", from: '"a"', to: '"b"' }]);
+  expect((await fields(version("b", "a"))).toSorted((a, b) => (a.path < b.path ? -1 : 1))).toEqual([
+    { path: "/data/mode", from: '"a"', to: '"b"' },
+    {
+      path: "/spec/template/metadata/annotations/skerry.dev~1config-changed",
+      to: '"the Pods restart for ConfigMap config"',
+    },
+  ]);
+});
+
+it("refuses a node port of another Service, unless that one gives it up", async () => {
+  const site = await labSite();
+  const service = (name: string) => placed(nodePortService(name, 30003), "shop");
+  site.assign(1, [service("mqtt")]);
+  await site.until("committed", () => site.state() === "committed 1.0.0");
+  const now = { live: site.live().view(), inventory: site.cache.inventory("pos") };
+  expect(formatChanges(await dryRun(site, bundleOf([service("broker")]), now))).toEqual([
+    "delete v1 Service shop/mqtt",
+    "not-checked v1 Service shop/broker: v1 Service shop/mqtt has its node port 30003 until the update",
+  ]);
+  const both = await dryRun(site, bundleOf([service("broker"), service("mqtt")]), now);
+  expect(both.refused?.message).toContain("provided port is already allocated");
+});
+
 describe("objects that need another object of their bundle", () => {
+  it("a namespace that exists: objects in it are checked, although it changes", async () => {
+    const wanted = rendered([namespace("shop"), configMap("a")], { kinds: KINDS });
+    const result = await dryRun(await labSite(), wanted);
+    expect(formatChanges(result)).toEqual(["change v1 Namespace shop", "create v1 ConfigMap shop/a"]);
+  });
+
   it("a new namespace: objects in it are shown but not checked", async () => {
     const site = await labSite();
     const away = { ...configMap("a", { x: "1" }), metadata: { name: "a", namespace: "depot" } };

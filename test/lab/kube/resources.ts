@@ -1,5 +1,11 @@
 import { randomBytes } from "node:crypto";
-import type { Json, JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import {
+  type Json,
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  objectsAt,
+} from "../../../shared/kubernetes/kube-object.ts";
 import { applyTo, trackUpdate } from "./apply.ts";
 import type { Catalog } from "./catalog.ts";
 import { conversionFault } from "./conversion.ts";
@@ -209,7 +215,9 @@ export class Resources {
 
   private tracked(kind: Kind, live: KubeObject | null, next: KubeObject, writing: Writing): KubeObject {
     const endpoint = writing.subresource;
-    const managers = trackUpdate(kind.type, live, next, {
+    // A Scale has no field for zero replicas, so that no manager owns this number afterwards.
+    const { replicas, ...spec } = objectAt(next, "spec");
+    const managers = trackUpdate(kind.type, live, endpoint === "scale" && replicas === 0 ? { ...next, spec } : next, {
       managers: startingManagers(live, next, endpoint),
       writer: this.writer(kind, writing, "Update"),
       reset: resetFields(kind, endpoint),
@@ -224,22 +232,38 @@ export class Resources {
   }
 
   private insert(kind: Kind, object: KubeObject, writing: Writing): KubeObject {
+    const taken = this.takenNodePorts(kind, object, null);
     prepareCreate(kind, object, timestamp(this.now()), this.allocator);
-    refuseFaults(kind, object, validate(kind, object));
+    refuseFaults(kind, object, [...validate(kind, object), ...taken]);
     return writing.dryRun ? object : this.store.put(kind, object);
   }
 
   private replace(target: Target, live: KubeObject, next: KubeObject, writing: Writing): KubeObject {
     const { kind } = target;
     const endpoint = writing.subresource === "status" ? "status" : "";
+    const taken = this.takenNodePorts(kind, next, live);
     const object = prepareUpdate(kind, live, next, endpoint, this.allocator);
     if (endpoint === "") {
-      refuseFaults(kind, object, [...validate(kind, object), ...immutable(kind, live, object)]);
+      refuseFaults(kind, object, [...validate(kind, object), ...immutable(kind, live, object), ...taken]);
     }
     if (isSame(live, object)) return live;
     if (writing.dryRun) return object;
     if (isFinished(object)) return this.store.delete(kind, object);
     return this.store.put(kind, object);
+  }
+
+  private takenNodePorts(kind: Kind, object: KubeObject, live: KubeObject | null): FieldFault[] {
+    if (kind.kind !== "Service") return [];
+    const portsOf = (service: KubeObject) =>
+      objectsAt(objectAt(service, "spec"), "ports").map(({ nodePort }) => nodePort);
+    const own = live === null ? [] : portsOf(live);
+    const taken = new Set(this.store.list(kind).flatMap(portsOf));
+    const words = "provided port is already allocated";
+    return portsOf(object).flatMap((value, index): FieldFault[] =>
+      value !== undefined && taken.has(value) && !own.includes(value)
+        ? [{ type: "Invalid", field: `spec.ports[${index}].nodePort`, value, words }]
+        : [],
+    );
   }
 
   private generatedName(kind: Kind, object: KubeObject): string {

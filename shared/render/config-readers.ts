@@ -1,0 +1,101 @@
+import { sha256Hex } from "../crypto/sha256.ts";
+import { isAgentDeployment } from "../kubernetes/agent-deployment.ts";
+import {
+  formatRef,
+  groupKindOf,
+  type Json,
+  type JsonObject,
+  type KubeObject,
+  type ObjectRef,
+  objectAt,
+  objectsAt,
+  refOf,
+} from "../kubernetes/kube-object.ts";
+import { containersOf, podTemplatesOf } from "./pod-template.ts";
+
+/** Which workloads of a bundle read which of its ConfigMaps and Secrets. */
+
+/** `"true"` on a workload: its Pods restart when an update changes what they read. */
+export const RESTART_ANNOTATION = "skerry.dev/restart-on-change";
+/** Stands for all keys. No ConfigMap or Secret can have a key with this name. */
+export const ALL_KEYS = "*";
+
+const RESTARTABLE: ReadonlySet<string> = new Set(["Deployment.apps", "StatefulSet.apps", "DaemonSet.apps"]);
+
+/** One key of a ConfigMap or Secret, or all of them. */
+export interface ConfigRead {
+  ref: ObjectRef;
+  key: string;
+}
+
+/** The part that an object has in restarts. */
+export type RestartRole =
+  | { readonly is: "workload"; readonly reads: readonly ConfigRead[] }
+  | { readonly is: "config"; readonly keys: readonly string[] };
+
+/** The agent has its own way to start a successor. */
+export function isRestartable(ref: ObjectRef): boolean {
+  return RESTARTABLE.has(groupKindOf(ref)) && !isAgentDeployment(ref);
+}
+
+export function restartAnnotationOf({ metadata }: KubeObject): Json | undefined {
+  return objectAt(metadata, "annotations")[RESTART_ANNOTATION];
+}
+
+/** What the Pods of an object read by variables and volumes, in a fixed order and once each. */
+export function configReadsOf(object: KubeObject): ConfigRead[] {
+  const { namespace } = refOf(object);
+  const read = (kind: string, name: Json | undefined, keys: readonly (Json | undefined)[]): ConfigRead[] =>
+    typeof name === "string"
+      ? keys.map((key) => ({ ref: { apiVersion: "v1", kind, namespace, name }, key: String(key ?? ALL_KEYS) }))
+      : [];
+  const ofVariable = (kind: string, { name, key }: JsonObject): ConfigRead[] => read(kind, name, [key]);
+  const ofVolume = (kind: string, source: JsonObject): ConfigRead[] => {
+    const keys = objectsAt(source, "items").map(({ key }) => key);
+    return read(kind, source["secretName"] ?? source["name"], keys.length === 0 ? [ALL_KEYS] : keys);
+  };
+  const reads = podTemplatesOf(object).flatMap(({ spec }) => [
+    ...containersOf(spec).flatMap(({ container }) => [
+      ...objectsAt(container, "envFrom").flatMap((from) => [
+        ...ofVariable("ConfigMap", objectAt(from, "configMapRef")),
+        ...ofVariable("Secret", objectAt(from, "secretRef")),
+      ]),
+      ...objectsAt(container, "env").flatMap((variable) => [
+        ...ofVariable("ConfigMap", objectAt(objectAt(variable, "valueFrom"), "configMapKeyRef")),
+        ...ofVariable("Secret", objectAt(objectAt(variable, "valueFrom"), "secretKeyRef")),
+      ]),
+    ]),
+    ...objectsAt(spec, "volumes")
+      .flatMap((volume) => [volume, ...objectsAt(objectAt(volume, "projected"), "sources")])
+      .flatMap((source) => [
+        ...ofVolume("ConfigMap", objectAt(source, "configMap")),
+        ...ofVolume("Secret", objectAt(source, "secret")),
+      ]),
+  ]);
+  const byName = new Map(reads.map((each) => [`${formatRef(each.ref)} ${each.key}`, each]));
+  return [...byName].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, each]) => each);
+}
+
+/**
+ * Adds the roles. The hash of a workload then covers what it reads, so that it is applied again
+ * after each change of that. Whether its Pods restart is decided by the data in the cluster.
+ */
+export function withRestartRoles<T extends { ref: ObjectRef; object: KubeObject; hash: string }>(
+  objects: readonly T[],
+): readonly (T & { restart?: RestartRole })[] {
+  const workloads = objects.filter(({ ref, object }) => restartAnnotationOf(object) === "true" && isRestartable(ref));
+  if (workloads.length === 0) return objects;
+  const hashes = new Map(objects.map(({ ref, hash }) => [formatRef(ref), hash]));
+  const readsByWorkload = new Map(
+    workloads.map((each) => [each, configReadsOf(each.object).filter(({ ref }) => hashes.has(formatRef(ref)))]),
+  );
+  const readsByConfig = Map.groupBy([...readsByWorkload.values()].flat(), ({ ref }) => formatRef(ref));
+  return objects.map((each) => {
+    const keys = readsByConfig.get(formatRef(each.ref))?.map(({ key }) => key);
+    if (keys !== undefined) return { ...each, restart: { is: "config", keys: [...new Set(keys)].toSorted() } };
+    const reads = readsByWorkload.get(each) ?? [];
+    if (reads.length === 0) return each;
+    const hash = sha256Hex([each.hash, ...reads.map(({ ref }) => hashes.get(formatRef(ref)))].join());
+    return { ...each, hash, restart: { is: "workload", reads } };
+  });
+}
