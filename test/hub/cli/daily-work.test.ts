@@ -62,7 +62,7 @@ test("why does s-2 not update?", async () => {
     "agent           0.2.0",
     "site record     1, for the bundles pos*",
     "",
-    "bundle          pos 1.0.0 -> 1.1.0, reverted since 2026-11-02T08:00:05Z",
+    "bundle          pos 1.0.0 -> 1.1.0, reverted since 2026-11-02T09:00:33Z",
     `  why not       failed with 1.1.0: ${FAILURE}`,
     "  objects       1 of 1 healthy, 0 changed by others",
     `  last failure  2026-11-02T09:01:00Z with 1.1.0: unhealthy: ${FAILURE}`,

@@ -1,7 +1,7 @@
+import { buildReport } from "../../../agent/hub-link/report.ts";
 import { encodeFrame, openFrame, openUnsigned } from "../../../shared/crypto/signed-message.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
-import { formatTimestamp, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
 import {
@@ -17,11 +17,11 @@ import {
   topicOf,
 } from "../../../shared/messages/protocol.ts";
 import { type TrustMessage, trustMessage } from "../../../shared/messages/relayed-documents.ts";
-import type { PreparedRevision, Report, ReportItem } from "../../../shared/messages/report.ts";
+import type { PreparedRevision } from "../../../shared/messages/report.ts";
 import type { Clock } from "../../../shared/ports.ts";
-import { hashValues } from "../../../shared/render/values-hash.ts";
 import { type VerifiedAssignment, verifyAssignment } from "../../../shared/verify/assignment.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
+import { FakeBundle } from "./fake-bundle.ts";
 
 export const FLEET = "shops";
 
@@ -35,8 +35,8 @@ export interface SiteOptions {
 }
 
 /**
- * A site that accepts each assignment, is healthy at once, and reports it. It uses no code of the
- * agent.
+ * A site without a cluster, whose versions are healthy at once. The agent's own code decides what
+ * it starts, commits and gives up, and builds its reports.
  */
 export class FakeSite {
   /** Versions that fail there. */
@@ -57,16 +57,18 @@ export class FakeSite {
   proxyIssuer: () => string | undefined = () => undefined;
   /** How often the hub has told it of new versions. */
   news = 0;
-  /** It accepts assignments, and begins none. */
+  /** It accepts assignments, and cannot fetch their versions yet. */
   waits = false;
-  /** It reports that it still applies its versions. */
+  /** An update that it starts stays in the state `applying`. */
   applies = false;
+  /** An update is healthy, but not yet for long enough to be committed. */
+  verifies = false;
   /** It neither receives nor sends anything. */
   dark = false;
   private readonly options: SiteOptions;
   /** The last frames of the hub. */
   private readonly shown: NonNullable<Hello["shown"]> = {};
-  private items = new Map<string, { item: ReportItem; healthySince: number }>();
+  private readonly bundles = new Map<string, FakeBundle>();
 
   constructor(options: SiteOptions) {
     this.options = options;
@@ -114,7 +116,10 @@ export class FakeSite {
     if (opened === null) return;
     this.set = opened.set;
     this.shown.assign = Buffer.from(frame).toString("base64");
-    for (const wanted of opened.set.items) if (!this.waits) this.move(wanted);
+    for (const { bundle } of opened.set.items) {
+      if (!this.bundles.has(bundle)) this.bundles.set(bundle, new FakeBundle(bundle, this));
+    }
+    this.reconcile();
   }
 
   hello(over: Partial<Hello> = {}): Promise<void> {
@@ -135,20 +140,22 @@ export class FakeSite {
   report(): Promise<void> {
     const now = this.options.clock.now();
     this.number += 1;
-    const body: Report = {
-      number: this.number,
+    this.reconcile();
+    const bundles = [...this.bundles.values()];
+    const report = buildReport({
       boot: this.boot,
-      ...(this.set === null ? {} : { assignment: [this.set.term, this.set.number] }),
+      assignment: this.set === null ? null : [this.set.term, this.set.number],
       ...this.holds,
-      at: formatTimestamp(now),
+      head: null,
+      staleSince: null,
+      now,
       synced: true,
-      items: [...this.items.values()].map(({ item, healthySince }) => {
-        const healthyFor = Math.floor((now - healthySince) / 1000);
-        return { ...item, healthyFor, ...(this.applies && { state: "applying" as const }) };
-      }),
-      ...(this.prepared.length > 0 && { prepared: this.prepared }),
-    };
-    return this.say("up/report", body);
+      holdReason: null,
+      bundles: bundles.flatMap((bundle) => bundle.reportInput(now)),
+      refused: bundles.flatMap((bundle) => bundle.refused()),
+      prepared: this.prepared,
+    });
+    return this.say("up/report", { number: this.number, ...report });
   }
 
   event(...events: SiteEvent[]): Promise<void> {
@@ -185,28 +192,7 @@ export class FakeSite {
     }).json;
   }
 
-  private move(wanted: VerifiedAssignment["items"][number]): void {
-    const now = this.options.clock.now();
-    const digest = wanted.digest.slice(0, 32);
-    const values = hashValues(wanted.values);
-    const { record } = wanted;
-    const before = this.items.get(wanted.bundle)?.item;
-    if (before?.digest === digest && before.values === values && before.record === record) return;
-    if (before?.failed?.digest === digest && before.failed.values === values && wanted.retry !== true) return;
-    const marks: [VersionOrder, VersionOrder] = [wanted.pair, [1, 1]];
-    const moved = {
-      bundle: wanted.bundle,
-      digest,
-      values,
-      record,
-      since: formatTimestamp(now),
-      healthyFor: 0,
-      ...(before === undefined ? {} : { previous: before.digest, previousValues: before.values }),
-    };
-    const item: ReportItem =
-      this.sick.has(wanted.version) && before !== undefined
-        ? { ...before, state: "reverted", failed: { digest, values, code: "unhealthy" } }
-        : { ...moved, state: "committed", marks, objects: { total: 1, healthy: 1, drifted: 0 } };
-    this.items.set(wanted.bundle, { item, healthySince: now });
+  private reconcile(): void {
+    for (const bundle of this.bundles.values()) bundle.reconcile(this.options.clock.now());
   }
 }
