@@ -7,6 +7,8 @@ import type { Condition, Connection, SiteCause } from "../contract/fleet.ts";
 import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
 import type { Assigned, FleetMember, Site } from "../fleet/site.ts";
+import { isRollback } from "../rollout/phase.ts";
+import type { Run } from "../rollout/run.ts";
 import { isFinal } from "../rollout/run-order.ts";
 import { failureOf, isHealthy, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
@@ -24,6 +26,8 @@ export interface ConditionContext {
   now: number;
   /** Without aborted and superseded ones. */
   runs: readonly RunSnapshot[];
+  /** Runs that send sites back, also superseded ones. */
+  rollbacks: readonly Run[];
   established: readonly EstablishedRollout[];
   connected: Snapshot["connected"];
 }
@@ -39,7 +43,14 @@ export interface SiteCondition {
 
 export function conditionContext(snapshot: Snapshot): ConditionContext {
   const { now, runs, connected } = snapshot;
-  return { now, runs: runs.filter(({ run }) => !isFinal(run)), established: establishedRollouts(snapshot), connected };
+  const rollbacks = runs.map(({ run }) => run).filter(isRollback);
+  return {
+    now,
+    runs: runs.filter(({ run }) => !isFinal(run)),
+    rollbacks,
+    established: establishedRollouts(snapshot),
+    connected,
+  };
 }
 
 /** A site at rest reports on changes and every 6 hours; two of these reports may be lost. */
@@ -110,6 +121,7 @@ type Finding = readonly [Condition, SiteCause, message: string] | null;
 const CHECKS: readonly ((facts: Facts) => Finding)[] = [
   twoMachines,
   agentProblem,
+  noWayBack,
   failedVersion,
   noConnection,
   noFreshReport,
@@ -128,6 +140,14 @@ function twoMachines({ member }: Facts): Finding {
 function agentProblem({ member, connection }: Facts): Finding {
   const problem = member.site.report?.body.problem;
   return problem === undefined || connection === "offline" ? null : ["failed", problem.kind, describeProblem(problem)];
+}
+
+function noWayBack({ member, context }: Facts): Finding {
+  for (const { id, sites } of context.rollbacks) {
+    const why = sites.get(member.id)?.why;
+    if (why !== undefined) return ["failed", "not-reverted", `cannot go back in the rollback of ${id}: ${why}`];
+  }
+  return null;
 }
 
 function failedVersion({ member, items, context }: Facts): Finding {

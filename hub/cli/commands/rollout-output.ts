@@ -1,5 +1,6 @@
 import type { ReturnView, RunView } from "../../contract/fleet.ts";
 import { formatCount } from "../../texts/labels.ts";
+import { migrationWarning } from "../../texts/verb-effect.ts";
 import { formatTable } from "../output/table.ts";
 
 /** Of sites with the same reason. */
@@ -45,9 +46,10 @@ function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): strin
   });
 }
 
-function revertLines({ sites, left, jobs }: ReturnView): string[] {
+function revertLines({ sites, migrated, left, jobs }: ReturnView): string[] {
   return [
     `revert rolls back ${sites} sites to their previous version`,
+    ...(migrated === undefined ? [] : [`warning: ${migrationWarning(migrated)}`]),
     ...[...Map.groupBy(left, ({ why }) => why)].map(([why, same]) => `revert leaves out ${listSites(same)}: ${why}`),
     ...jobs.map(({ job, sites }) => `revert does not undo Job ${job} (sites: ${sites})`),
   ];
