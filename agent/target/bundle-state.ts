@@ -17,6 +17,8 @@ export interface GiveUpReason {
   /** The revision fails even if it is committed: it has an agent that cannot run the site. */
   undoesCommit?: boolean;
   cause?: FailureCause;
+  /** The run whose assignment asks for a retry already. Only a later request is one. */
+  usedRetry?: string;
 }
 
 export function isSameRevision(a: Pick<Revision, "digest" | "values" | "record">, b: typeof a): boolean {
@@ -80,10 +82,12 @@ export function giveUp(before: BundleState, reason: GiveUpReason, since: string)
   return { ...before, running: committed, state: "reverting", since, failed, up: false };
 }
 
-function withFailure({ running, failed }: BundleState, { code, message, cause }: GiveUpReason): BundleState["failed"] {
+function withFailure({ running, failed }: BundleState, reason: GiveUpReason): BundleState["failed"] {
+  const { code, message, cause, usedRetry } = reason;
   const { digest, values, record } = running;
   const before = failed.find((revision) => isSameRevision(running, revision));
-  const retried = before?.retried === undefined ? {} : { retried: before.retried };
+  const run = usedRetry ?? before?.retried;
+  const retried = run === undefined ? {} : { retried: run };
   const others = failed.filter((revision) => revision !== before).map(withoutCause);
   return [...others, { digest, values, record, code, words: message, ...retried, ...(cause && { cause }) }].slice(
     -MAX_FAILED_REVISIONS,

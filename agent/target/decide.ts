@@ -54,7 +54,7 @@ export function decide(input: DecisionInput): Decision {
   const start = checkStart(input);
   if (start?.do === "start") return start;
   if (bundleState === null) return start ?? blocked("nothing-assigned");
-  const next = checkProgress(bundleState, progress);
+  const next = withUsedRetry(checkProgress(bundleState, progress), bundleState, input.desired);
   if (next.do === "give-up") return withoutForbiddenRollback(next, bundleState);
   if (next.do !== "stay" || next.reason === "moving") return next;
   return start ?? next;
@@ -66,6 +66,12 @@ function withoutForbiddenRollback(
 ): Decision {
   const reason = committed === null ? null : forbiddenReturn(running, committed);
   return reason === null ? failure : { ...failure, message: `${failure.message}; ${reason}`, needsPerson: true };
+}
+
+/** An assignment from before a failure does not ask to repeat it. */
+function withUsedRetry(next: Decision, { running }: BundleState, desired: DesiredState | null): Decision {
+  const isAsked = desired?.retry === true && isSameRevision(running, desired);
+  return next.do === "give-up" && isAsked ? { ...next, usedRetry: desired.run } : next;
 }
 
 /** Null where no other revision is desired. */
