@@ -130,7 +130,9 @@ async function printConsequences({ context, checkout }: Workplace, changes: read
         (change) => stays(change) && rendersDifferently(manifest, change.published.labels, change.next.labels),
       );
       if (leaving.length > 0) {
-        context.print(`the rollout ${name} no longer reaches ${nameSites(leaving)}; what runs there stays`);
+        const stay = `${bundle} ${deployed} stays there without updates`;
+        const cure = "to remove it, release a version with `remove: true` for these sites";
+        context.print(`the rollout ${name} no longer reaches ${nameSites(leaving)}; ${stay}; ${cure}`);
       }
       if (outdated.length === 0) continue;
       const cure = `\`skerry rollout start ${name} --reason relabelled\` renews it in waves`;

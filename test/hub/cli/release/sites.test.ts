@@ -42,7 +42,7 @@ test("sites are relabelled by selector and from a list, and those that are out o
     "left out: s-9: not accepted yet, or retired",
     "sign s-1: floor: (none) -> 2",
     "sign s-3: ring: lab -> (none)",
-    "the rollout pos no longer reaches s-3; what runs there stays",
+    expect.stringMatching(/^the rollout pos no longer reaches s-3; pos 1.4.2 stays there.*`remove: true`/),
   ]);
   expect([recordOf(fleet, "s-2").number, recordOf(fleet, "s-3").labels]).toEqual([2, { region: "north" }]);
   expect(await fleet.ok("site", "label", "s-3", "ring-")).toEqual(["the sites have these labels already"]);
@@ -51,6 +51,28 @@ test("sites are relabelled by selector and from a list, and those that are out o
   await fleet.write("sites/s-3.yaml", `${fleet.read("sites/s-3.yaml")}values: { pos: { VAT: 19 } }\n`);
   expect((await fleet.skerry("site", "label", "s-3", "ring=lab", ...ADA)).err[0]).toContain("would be replaced");
   expect(fleet.read("sites/s-3.yaml")).toContain("VAT");
+});
+
+test("a bundle that stays behind at a site outside its scope is named, and can be removed there", async () => {
+  const fleet = await releaseFleet();
+  await addSites(fleet, SITES);
+  const north = BUNDLE_YAML.replace(/^scope:.*\n(?: .*\n)*/m, "scope: [{ sites: { region: north } }]\n");
+  await fleet.write("bundles/pos/bundle.yaml", north);
+  await fleet.ok("release", "pos", ...ADA);
+  const out = await fleet.ok("site", "label", "s-3", "region=west", ...ADA);
+  expect(out[1]).toMatch(/no longer reaches s-3; pos 1.4.2 stays there without updates.*`remove: true`/);
+
+  const scope = "scope: [{ sites: { region: west } }]";
+  const removal = `kind: BundleSource/v1\nname: pos\nversion: 1.4.2\nremove: true\n${scope}\nrollouts: [pos-remove]\n`;
+  await fleet.write("bundles/pos-remove/bundle.yaml", removal);
+  await fleet.write(
+    "rollouts/pos-remove.yaml",
+    "kind: Rollout/v1\nbundle: pos\nversion: 1.4.2\nsites: { region: west }\n",
+  );
+  await fleet.ok("release", "pos-remove", ...ADA);
+  expect(fleet.newest()).toMatchObject({ version: "1.4.3", remove: true, scope: [{ sites: { region: "west" } }] });
+  expect(fleet.pushed("main", "rollouts/pos-remove.yaml")).toContain("version: 1.4.3");
+  expect(fleet.pushed("main", "rollouts/pos.yaml")).toContain("version: 1.4.2");
 });
 
 test("two signers add an application and relabel, each with the same command", async () => {
