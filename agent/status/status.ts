@@ -99,7 +99,11 @@ export function headlineOf({ running, joining, problem, held, bundles }: Status)
       text: `${failed.bundle} ${failed.version} ${failed.state === "stuck" ? "is stuck" : "failed"}`,
     };
   }
-  const unhealthy = bundles.find(({ objects, state }) => isSettled(state) && objects !== null && !isHealthy(objects));
+  // Objects are not counted before the first cycle, and where the running version is not on disk.
+  const unhealthy = bundles.find(
+    ({ objects, state, waitingOn }) =>
+      isSettled(state) && (objects !== null || waitingOn !== null) && !isHealthy(objects),
+  );
   if (unhealthy !== undefined) return { tone: "warn", text: `${unhealthy.bundle} ${unhealthy.version} is not healthy` };
   for (const { bundle, version, state } of bundles) {
     const activity = ACTIVITY.get(state);

@@ -10,6 +10,7 @@ import { failureReasons } from "../views/failure-reasons.ts";
 import { stoppedBy } from "../views/fleet-pause.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import type { Snapshot } from "../views/snapshot.ts";
+import { isForOtherSites } from "../views/wanted-refusals.ts";
 import type { Problem, Problems } from "./next-alerts.ts";
 
 /** After this time people hear of a problem; `certificate`: so long before its end. */
@@ -59,13 +60,13 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
     const { id, site } = member;
     const { cause, connection } = siteCondition(member, context);
     const isOfMachine = cause !== null && OF_THE_MACHINE.has(cause.code);
-    const isExplained = holdReason(site) !== null && !isOfMachine;
+    const isExplained = (holdReason(site) !== null && !isOfMachine) || cause?.code === "delayed";
     if (connection === "offline" && !isOfMachine)
       problems.offline.set(id, { since: null, afterMs: times.offline, words: "" });
     else if (cause !== null && connection !== "never" && !isExplained)
       problems.stuck.set(id, { since: null, afterMs: times.stuck, words: `${id}: ${cause.message}` });
     for (const { code, bundle, digest } of site.report?.body.refused ?? []) {
-      if (problems.refused.has(code)) continue;
+      if (problems.refused.has(code) || isForOtherSites(member, { code, bundle, digest })) continue;
       const words =
         site.refusals?.find((refusal) => refusal.digest === digest)?.words ?? `refuses a version of ${bundle}`;
       problems.refused.set(code, { since: null, afterMs: 0, words: `${id}: ${words}` });

@@ -51,6 +51,7 @@ export const SITE_CAUSES = [
   "missing", // it lacks a bundle that the fleet has
   "updating",
   "objects", // objects are not healthy
+  "delayed", // it waits for the signed delay of a version
 ] as const;
 
 /** What a hub needs and cannot use. Later hubs may have more, too. */
@@ -70,7 +71,11 @@ const refusedState = z.object({
   /** The explanation of the site, if it sent one. */
   words: z.nullable(z.string()),
 });
-const failedState = z.extend(refusedState, { values: valuesHash });
+const failedState = z.extend(refusedState, {
+  values: valuesHash,
+  /** Number of the site record. Left out where the site or the hub is too old to name it. */
+  record: z.optional(positiveInteger),
+});
 
 export const bundleView = z.object({
   bundle: dnsLabel,

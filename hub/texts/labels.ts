@@ -237,5 +237,5 @@ export function hasWantedFailed({ failed, wanted, ...running }: BundleView): boo
   if (failed === null || wanted === null) return false;
   const isWanted = ({ digest, values, record }: Pick<BundleView, "digest" | "values" | "record">) =>
     digest === wanted.digest && values === wanted.values && record === wanted.record;
-  return isWanted({ ...failed, record: wanted.record }) && !isWanted(running);
+  return isWanted({ ...failed, record: failed.record ?? wanted.record }) && !isWanted(running);
 }

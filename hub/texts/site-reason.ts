@@ -16,6 +16,7 @@ const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set<SiteCause>([
   "offline",
   "no-report",
   "updating",
+  "delayed",
   "objects",
 ]);
 

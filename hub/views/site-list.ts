@@ -59,7 +59,7 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
 
 /** A bundle that the site neither runs nor is assigned has no row, and so no `why`. */
 function isBehind(cause: SiteCondition["cause"]): boolean {
-  return cause?.code === "missing" || cause?.code === "updating";
+  return cause?.code === "missing" || cause?.code === "updating" || cause?.code === "delayed";
 }
 
 /** Makes the row of a site. */

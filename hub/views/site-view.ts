@@ -100,6 +100,7 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs 
         : {
             ...withVersion(item.failed.digest),
             values: item.failed.values ?? "",
+            ...(item.failed.record !== undefined && { record: item.failed.record }),
             code: item.failed.code,
             words: siteExplanation(member, bundle, item.failed.digest),
           },

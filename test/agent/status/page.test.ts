@@ -4,7 +4,7 @@ import { metricsText } from "../../../agent/status/metrics.ts";
 import { renderPage } from "../../../agent/status/page.ts";
 import { formatDuration, headlineOf, isAtRest } from "../../../agent/status/status.ts";
 import { statusText } from "../../../agent/status/text.ts";
-import { describeBlocked } from "../../../shared/messages/blocked.ts";
+import { describeBlocked, RUNNING_NOT_ON_DISK } from "../../../shared/messages/blocked.ts";
 import { bundleAt, SCENES, siteAt } from "./sample.ts";
 
 const page = (name: keyof typeof SCENES) => renderPage(SCENES[name] ?? siteAt(), "t0k3n");
@@ -20,6 +20,11 @@ describe("the headline", () => {
     [
       "Checking the health of pos 1.5.0",
       siteAt({ bundles: [bundleAt({ state: "verifying", version: "1.5.0" })] }),
+      false,
+    ],
+    [
+      "pos 1.5.0 is not healthy",
+      siteAt({ bundles: [bundleAt({ version: "1.5.0", objects: null, waitingOn: RUNNING_NOT_ON_DISK })] }),
       false,
     ],
     ["pos is waiting", siteAt({ bundles: [bundleAt({ waitingOn: "not-on-disk" })] }), false],

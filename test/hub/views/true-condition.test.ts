@@ -52,7 +52,7 @@ describe("a version that failed with an older site record", () => {
   test("is no failure while it is assigned with the new one", () => {
     const member = siteOf("s-1", { state: "reverted", failed: { ...failed, record: 1 } }, { assigned: 2 });
     expect(shown(member).condition).toBe("failed");
-    expect(shown(withRecord(member))).toMatchObject({ condition: "moving" });
+    expect(shown(withRecord(member))).toMatchObject({ condition: "moving", reasons: [] });
   });
 });
 
@@ -61,7 +61,7 @@ describe("a refused version", () => {
     reporting(siteOf("s-1", {}, { assigned }), { refused: [{ bundle, digest: short(2), code }] });
 
   test.each(["trial", "pos"])("of %s for other sites changes nothing", (bundle) => {
-    expect(shown(refusing("scope", bundle))).toEqual({ ...WELL, alerts: ["refused"] });
+    expect(shown(refusing("scope", bundle))).toEqual(WELL);
   });
 
   test("of a removed key changes neither condition nor bundles, and is an alert", () => {
