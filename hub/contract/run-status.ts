@@ -28,8 +28,13 @@ const pauseReason = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("file"), words: z.string() }),
 ]);
 
+/**
+ * For a role with limits: the run also counts sites of others. Sites and their numbers are those that
+ * the person may see, and `needed` is the least number of these that the gate needs.
+ */
+const partial = z.exactOptional(z.literal(true));
 /** Sites that the gate does not count now. */
-const away = { offline: some, held: some, deferred: some };
+const away = { offline: some, held: some, deferred: some, partial };
 const waiting = { wave: dnsLabel, healthy: count, of: count, waitingFor: some, ...away };
 /** A Job that ran, as sites name it, and at how many sites. A rollback does not undo it. */
 export const ranJob = z.object({ job: z.string(), sites: count });
@@ -40,6 +45,7 @@ const rollback = {
   behind: some,
   left: ordered(siteId),
   jobs: ordered(ranJob),
+  partial,
 };
 
 export const runStatus = z.discriminatedUnion("kind", [
@@ -74,15 +80,16 @@ export const runStatus = z.discriminatedUnion("kind", [
     notBy: z.nullable(z.string()),
   }),
   z.object({ kind: z.literal("after"), rollout: dnsLabel, forSeconds: z.nullable(count), soakSeconds: z.number() }),
-  z.object({ kind: z.literal("queued"), run: dnsLabel, rollout: dnsLabel, site: siteId, sites: count }),
+  z.object({ kind: z.literal("queued"), run: dnsLabel, rollout: dnsLabel, site: siteId, sites: count, partial }),
   z.object({ kind: z.literal("reverting"), ...rollback }),
   z.object({ kind: z.literal("reverted"), ...rollback }),
-  z.object({ kind: z.literal("paused"), why: pauseReason, finishing: z.exactOptional(some) }),
+  z.object({ kind: z.literal("paused"), why: pauseReason, finishing: z.exactOptional(some), partial }),
   z.object({
     kind: z.literal("completed"),
     healthy: count,
     of: count,
     behind: some,
+    partial,
     fleetPaused: z.exactOptional(z.literal(true)),
   }),
   z.object({ kind: z.literal("aborted"), who: z.string(), reason: z.string() }),

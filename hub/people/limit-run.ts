@@ -6,7 +6,7 @@ import type { AvailableVerbs } from "../rollout/available-verbs.ts";
 import type { Run } from "../rollout/run.ts";
 import type { RunStatus } from "../rollout/run-status.ts";
 import { ProgressMap } from "../rollout/sites/progress-map.ts";
-import { covers, type Grant, grantsFor, isLimited } from "./grant.ts";
+import { covers, coversLabels, type Grant, grantsFor, isLimited } from "./grant.ts";
 import { type FleetStop, whyNotDuringPause } from "./limit-pause.ts";
 import { limitStatus } from "./limit-status.ts";
 
@@ -20,6 +20,7 @@ export interface RunLimits {
   grants: readonly Grant[];
   /** The whole fleet. */
   members: ReadonlyMap<string, FleetMember>;
+  runs: readonly { run: Run }[];
   stop: FleetStop;
   isVisibleRollout(name: string): boolean;
 }
@@ -37,7 +38,11 @@ export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus 
     whyNotAllowed(verb, run, limits) ??
     (grantsFor(grants, verb).every(isLimited) ? whyNotDuringPause(verb, limits.stop) : null);
   const allowed = { verbs: verbs.map(({ verb, blocker }) => ({ verb, blocker: blocker ?? whyNot(verb) })) };
-  if (isWhole && seen.status.kind !== "after" && seen.status.kind !== "queued") return { ...seen, ...allowed };
+  const isVisibleSite = (site: string) =>
+    grants.some((grant) => coversLabels(grant, members.get(site)?.labels ?? null));
+  const statusOf = (visible: Run) =>
+    limitStatus(seen.status, { whole: run, run: visible, runs: limits.runs, isVisibleRollout, isVisibleSite });
+  if (isWhole) return { ...seen, ...allowed, status: statusOf(run) };
   const ids = new Set(sites.map(([site]) => site));
   const { plan } = run;
   const limited: Run = {
@@ -53,8 +58,7 @@ export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus 
   };
   const { preview: _, ...rest } = seen;
   const preview = limitPreview(limited, members);
-  const status = limitStatus(seen.status, { run: limited, isVisibleRollout });
-  return { ...rest, ...allowed, run: limited, status, ...(preview && { preview }) };
+  return { ...rest, ...allowed, run: limited, status: statusOf(limited), ...(preview && { preview }) };
 }
 
 /** Whether the person may know of the run: it updates one of their sites, or they see all sites. */

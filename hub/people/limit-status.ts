@@ -1,24 +1,38 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { NEVER_COUNTED, UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
-import type { PauseReason, Run } from "../rollout/run.ts";
+import type { Failure, PauseReason, Run } from "../rollout/run.ts";
 import type { NotCounted, RunStatus, SiteSample } from "../rollout/run-status.ts";
+import { FAILURES } from "../rollout/sites/outcome.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 
 const SAMPLE_SIZE = 10;
-/** Stands for the name of a rollout or run that the person may not know. */
+/** Stands for the name of a rollout, run or site that the person may not know. */
 const ANOTHER = "another";
+const PARTIAL = { partial: true } as const;
 
 interface StatusLimits {
+  whole: Run;
   /** With only those sites that the person may see. */
   run: Run;
+  /** All runs of the hub, whole. */
+  runs: readonly { run: Run }[];
   isVisibleRollout(name: string): boolean;
+  /** An empty name stands for all sites. */
+  isVisibleSite(site: string): boolean;
 }
 
+type Status<Kind extends RunStatus["kind"]> = Extract<RunStatus, { kind: Kind }>;
+
 /**
- * The status of a run that also updates sites which the person may not see. All numbers are those
- * of the visible sites.
+ * The status of a run for a role with limits. One that counts only visible sites stays as it is.
+ * Any other becomes `partial`, with the numbers of the visible sites.
  */
-export function limitStatus(status: RunStatus, { run, isVisibleRollout }: StatusLimits): RunStatus {
+export function limitStatus(status: RunStatus, limits: StatusLimits): RunStatus {
+  const { run, isVisibleRollout } = limits;
+  if (status.kind === "after") return isVisibleRollout(status.rollout) ? status : { ...status, rollout: ANOTHER };
+  if (status.kind === "queued") return limitQueued(status, limits);
+  if (status.kind === "quorum" && status.returning) return limitReturning(status, limits);
+  if (seesAll(limits, "wave" in status ? status.wave : null)) return status;
   switch (status.kind) {
     case "preparing": {
       const sites = countSites(run, null);
@@ -26,34 +40,43 @@ export function limitStatus(status: RunStatus, { run, isVisibleRollout }: Status
       const notReady = sites.where((progress) => progress.notReady === true);
       const waitingFor = sites.of("pending", "preparing");
       const of = ready + notReady.count + waitingFor.count;
-      return { kind: "preparing", ready, of, needed: of, waitingFor, notReady, ...sites.notCounted };
+      const needed = leastNeeded(status, of);
+      return { kind: "preparing", ready, of, needed, waitingFor, notReady, ...sites.notCounted, ...PARTIAL };
     }
     case "moving":
-      return { kind: "moving", ...waveProgress(run, status.wave) };
     case "soaking": {
-      const { shortestSeconds, soakSeconds } = status;
-      return { kind: "soaking", shortestSeconds, soakSeconds, ...waveProgress(run, status.wave) };
+      const sites = countSites(run, status.wave);
+      const counts = {
+        healthy: sites.of("succeeded").count,
+        of: sites.counted,
+        needed: leastNeeded(status, sites.counted),
+      };
+      const waitingFor = sites.of("pending", "preparing", "ready", "notified", "applying", "verifying");
+      return { ...status, ...counts, waitingFor, ...sites.notCounted, ...PARTIAL };
     }
     case "quorum": {
-      const { counted, notCounted } = countSites(run, status.wave);
-      const of = counted + notCounted.offline.count + notCounted.held.count + notCounted.deferred.count;
-      return { kind: "quorum", wave: status.wave, counted, of, needed: of, ...notCounted };
+      const sites = countSites(run, status.wave);
+      const of = sites.counted + sites.of(...UNAVAILABLE).count;
+      return {
+        ...status,
+        counted: sites.counted,
+        of,
+        needed: leastNeeded(status, of),
+        ...sites.notCounted,
+        ...PARTIAL,
+      };
     }
-    case "after":
-      return isVisibleRollout(status.rollout) ? status : { ...status, rollout: ANOTHER };
-    case "queued": {
-      const isVisible = isVisibleRollout(status.rollout) && run.sites.has(status.site);
-      if (isVisible) return { ...status, sites: Math.min(status.sites, run.sites.size) };
-      const [first] = run.sites;
-      return { kind: "queued", run: ANOTHER, rollout: ANOTHER, site: first?.[0] ?? ANOTHER, sites: 1 };
+    case "paused": {
+      const why = limitReason(status.why, limits);
+      const finishing = countSites(run, null).of("applying", "verifying", "deferred");
+      const isFinishing = status.finishing !== undefined && finishing.count > 0;
+      return { kind: "paused", why, ...(isFinishing && { finishing }), ...(why !== status.why && PARTIAL) };
     }
-    case "paused":
-      return { kind: "paused", why: limitReason(status.why) };
     case "completed": {
       const sites = countSites(run, null);
       const healthy = sites.of("succeeded").count;
       const behind = sites.where(({ outcome }) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
-      return { kind: "completed", healthy, of: healthy + behind.count, behind };
+      return { ...status, healthy, of: healthy + behind.count, behind, ...PARTIAL };
     }
     case "reverting":
     case "reverted": {
@@ -64,7 +87,7 @@ export function limitStatus(status: RunStatus, { run, isVisibleRollout }: Status
       const left = status.left.filter((site) => run.sites.has(site));
       const of = back + behind.count + left.length;
       // Jobs are counted over all sites.
-      return { kind: status.kind, why: limitReason(status.why), back, of, behind, left, jobs: [] };
+      return { kind: status.kind, why: limitReason(status.why, limits), back, of, behind, left, jobs: [], ...PARTIAL };
     }
     case "approval":
     case "aborted":
@@ -73,21 +96,73 @@ export function limitStatus(status: RunStatus, { run, isVisibleRollout }: Status
   }
 }
 
-function limitReason(why: PauseReason): PauseReason {
-  if (why.kind === "person" || why.kind === "file") return why;
-  return { kind: "file", words: "a gate of this run did not pass" };
+/** Of one wave; `null`: of the run. */
+function seesAll({ whole, run }: StatusLimits, wave: string | null): boolean {
+  return run === whole || sitesOf(run, wave).length === sitesOf(whole, wave).length;
 }
 
-function waveProgress(run: Run, wave: string) {
+/** So many of the `visible` sites are needed even if all others succeed. */
+function leastNeeded({ needed, of }: { needed: number; of: number }, visible: number): number {
+  return Math.max(0, needed - Math.max(0, of - visible));
+}
+
+function limitQueued(status: Status<"queued">, limits: StatusLimits): RunStatus {
+  const { run, runs, isVisibleRollout } = limits;
+  const isVisible = isVisibleRollout(status.rollout);
+  if (isVisible && seesAll(limits, null)) return status;
+  const first = runs.find((other) => other.run.id === status.run)?.run;
+  const shared = [...run.sites].filter(([site]) => first?.sites.has(site) === true);
+  const names = isVisible ? {} : { run: ANOTHER, rollout: ANOTHER };
+  return { ...status, ...names, site: shared[0]?.[0] ?? ANOTHER, sites: shared.length, ...PARTIAL };
+}
+
+/** It counts the sites of the whole fleet, and names a few that are missing. */
+function limitReturning(status: Status<"quorum">, { isVisibleSite }: StatusLimits): RunStatus {
+  if (isVisibleSite("")) return status;
+  const first = status.offline.first.filter(({ site }) => isVisibleSite(site));
+  const count = first.length;
+  return { ...status, counted: 0, of: count, needed: count, offline: { count, first }, ...PARTIAL };
+}
+
+/** The reason itself where it concerns only visible sites. */
+function limitReason(why: PauseReason, limits: StatusLimits): PauseReason {
+  if (why.kind === "person" || why.kind === "file") return why;
+  const wave = "wave" in why ? why.wave : null;
+  if (seesAll(limits, wave)) return why;
+  const { run } = limits;
   const sites = countSites(run, wave);
-  const healthy = sites.of("succeeded").count;
-  const waitingFor = sites.of("pending", "preparing", "ready", "notified", "applying", "verifying");
-  return { wave, healthy, of: sites.counted, needed: sites.counted, waitingFor, ...sites.notCounted };
+  const visible = (failed: readonly Failure[]) => failed.filter(({ site }) => run.sites.has(site));
+  switch (why.kind) {
+    case "failures":
+      return { ...why, failed: visible(why.failed), ended: sites.of("succeeded", ...FAILURES).count };
+    case "cannotPass":
+    case "notReady": {
+      const counted = sites.counted + (why.kind === "notReady" ? visible(why.failed).length : 0);
+      return {
+        ...why,
+        failed: visible(why.failed),
+        counted,
+        needed: leastNeeded({ ...why, of: why.counted }, counted),
+      };
+    }
+    case "nobody":
+      return { ...why, sites: sites.of(...NEVER_COUNTED).count };
+    case "silent":
+      return {
+        ...why,
+        sites: why.sites.filter((site) => run.sites.has(site)),
+        of: run.sites.size - sites.of("ineligible").count,
+      };
+  }
+}
+
+function sitesOf(run: Run, wave: string | null): (readonly [string, SiteProgress])[] {
+  const index = run.plan.waves.findIndex(({ name }) => name === wave);
+  return [...run.sites].filter(([, progress]) => wave === null || progress.wave === index);
 }
 
 function countSites(run: Run, wave: string | null) {
-  const index = run.plan.waves.findIndex(({ name }) => name === wave);
-  const inWave = [...run.sites].filter(([, progress]) => wave === null || progress.wave === index);
+  const inWave = sitesOf(run, wave);
   const where = (matches: (progress: SiteProgress) => boolean): SiteSample => {
     const found = inWave.filter(([, progress]) => matches(progress));
     const first = found.slice(0, SAMPLE_SIZE).map(([site, { outcome, code }]) => ({ site, outcome, code }));

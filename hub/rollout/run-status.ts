@@ -28,7 +28,15 @@ export interface NotCounted {
  * What a run waits for, or how it ended. The API has these values; the page does not parse the
  * text.
  */
-export type RunStatus =
+export type RunStatus = WholeStatus & {
+  /**
+   * For a role with limits: the run also counts sites of others. Sites and their numbers are those
+   * that the person may see, and `needed` is the least number of these that the gate needs.
+   */
+  partial?: true;
+};
+
+type WholeStatus =
   /** Before the first wave: fewer than `needed` sites are ready. */
   | ({
       kind: "preparing";
@@ -76,6 +84,53 @@ export type RunStatus =
 
 /** One line: `canary: 3 of 4 healthy for 6 of 10 s; waiting for s-2 (applying)`. */
 export function describeStatus(status: RunStatus): string {
+  return status.partial ? describePartial(status) : describeWhole(status);
+}
+
+/** It says what the run waits for, and gives no figure of the gate. */
+function describePartial(status: RunStatus): string {
+  switch (status.kind) {
+    case "preparing":
+      return `too few sites are ready; of your sites, ${describeWhole({ ...status, needed: status.of })}`;
+    case "moving":
+    case "soaking": {
+      const gate =
+        status.kind === "moving"
+          ? "too few sites are healthy"
+          : `soaking for ${ofDuration(status.shortestSeconds, status.soakSeconds)}`;
+      const own = status.of === 0 ? "" : `; of your sites, ${status.healthy} of ${status.of} healthy`;
+      return `${status.wave}: ${gate}${own}${describeWaiting(status)}`;
+    }
+    case "quorum":
+      if (status.returning) return "waiting up to 1 min for the sites that were connected before the hub started";
+      return `${nameOf(status.wave)}: too few sites are available${describeNotCounted(status)}`;
+    case "queued":
+      return `waiting for ${status.run === status.rollout ? "another run" : status.run}, which updates some of the same sites`;
+    case "paused":
+      return describeWhole(status, describePartialPause);
+    default:
+      return `${describeWhole(status, describePartialPause)}; only your sites are counted`;
+  }
+}
+
+function describePartialPause(why: PauseReason): string {
+  const own = (sites: readonly string[]) => `of your sites: ${sites.length === 0 ? "none" : firstOf(sites)}`;
+  switch (why.kind) {
+    case "failures":
+    case "cannotPass":
+      return `${why.wave}: too many sites failed; ${own(why.failed.map(withOutcomeAndCode))}`;
+    case "notReady":
+      return `too many sites are not ready; ${own(why.failed.map(withCode))}`;
+    case "nobody":
+      return `${nameOf(why.wave)}: no site can show that the version works`;
+    case "silent":
+      return `more than ${why.atMost} of the sites are offline; ${own(why.sites)}`;
+    default:
+      return describePause(why);
+  }
+}
+
+function describeWhole(status: WholeStatus, describeReason = describePause): string {
   switch (status.kind) {
     case "preparing": {
       const progress = `${status.ready} of ${status.of} ready${describeNeeded(status)}`;
@@ -117,11 +172,11 @@ export function describeStatus(status: RunStatus): string {
       const notBack = left.length === 0 ? "" : `; cannot go back: ${firstOf(left)}`;
       const sites = list("waiting for", behind, withOutcome) + notBack;
       const stopped = kind === "reverted" && back === 0 && of > 0 ? "the run is stopped, but " : "";
-      return `${kind}: ${stopped}${back} of ${of} back on their previous version${sites}${describeJobs(jobs)}; ${describePause(why)}`;
+      return `${kind}: ${stopped}${back} of ${of} back on their previous version${sites}${describeJobs(jobs)}; ${describeReason(why)}`;
     }
     case "paused": {
       const { why, finishing } = status;
-      return `paused: ${describePause(why)}${finishing === undefined ? "" : list("may still finish:", finishing, withOutcome)}`;
+      return `paused: ${describeReason(why)}${finishing === undefined ? "" : list("may still finish:", finishing, withOutcome)}`;
     }
     case "completed": {
       const { healthy, of, behind, fleetPaused } = status;

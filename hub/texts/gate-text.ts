@@ -6,6 +6,9 @@ type Away = { count: number };
 /** The arithmetic of the gate that the run waits for, a sentence for each number. */
 export function gateSentences(run: Pick<RunView, "because" | "waves">): string[] {
   const { because } = run;
+  if ("offline" in because && because.partial) {
+    return ["The gate also counts sites of others, so its figures are not shown.", ...notCounted(because)];
+  }
   switch (because.kind) {
     case "preparing":
       return [

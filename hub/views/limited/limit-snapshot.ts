@@ -18,7 +18,13 @@ export function limitSnapshot(
   known: LimitedMembers = new WeakMap(),
 ): Snapshot {
   const members = new Map(snapshot.members.map((member) => [member.id, member]));
-  const limits = { grants, members, stop: snapshot, isVisibleRollout: rolloutFilter(snapshot, grants, members) };
+  const limits = {
+    grants,
+    members,
+    runs: snapshot.runs,
+    stop: snapshot,
+    isVisibleRollout: rolloutFilter(snapshot, grants, members),
+  };
   const limited = (member: FleetMember) => {
     const entry = known.get(member) ?? { member: limitMember(member, grants) };
     known.set(member, entry);
