@@ -125,7 +125,7 @@ export class HubClient {
   }
 
   fleet(): Promise<FleetExport> {
-    return this.#request(fleetExport, "/api/v1/fleet/export");
+    return this.#request(fleetExport, "/api/v1/fleet/export?with=scope");
   }
 
   sites(): Promise<FleetView> {

@@ -290,8 +290,12 @@ function publishedTargets(bundle: string, bundles: RepositoryState["bundles"]): 
 
 /** Without values. */
 function targetOf(bundle: string, version: string, published: Extract<BundleVersion, { kind: "accepted" }>): Target {
-  const { digest, pair, floor, noReturn } = published;
-  return { bundle, version, digest, pair, floor, given: {}, values: "", ...(noReturn && { noReturn }) };
+  const { digest, pair, floor, noReturn, scope } = published;
+  const limits = {
+    ...(noReturn && { noReturn }),
+    ...(scope?.every(({ sites }) => Object.keys(sites).length > 0) && { scope }),
+  };
+  return { bundle, version, digest, pair, floor, given: {}, values: "", ...limits };
 }
 
 /** `runs`: oldest first. */

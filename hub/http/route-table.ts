@@ -46,7 +46,8 @@ export const API_ROUTES: readonly ApiRoute[] = [
   {
     name: "exportFleet",
     path: "/api/v1/fleet/export",
-    summary: "What `skerry rollout plan` needs to work without a hub",
+    summary: "What `skerry rollout plan` needs to work without a hub; `?with=scope` adds the signed scopes",
+    query: z.object({ with: z.optional(z.literal("scope")) }),
     answer: fleetExport,
   },
   {

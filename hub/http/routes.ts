@@ -92,7 +92,9 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
       : mirrorFile(context, mirror);
   });
   app.get("/api/v1/fleet", (context) => json(context, currentFleet(seenBy(context))));
-  app.get("/api/v1/fleet/export", (context) => json(context, exportFleet(seenBy(context).hub.read())));
+  app.get("/api/v1/fleet/export", (context) =>
+    json(context, exportFleet(seenBy(context).hub.read(), context.req.query("with") === "scope")),
+  );
   app.get("/api/v1/rollouts/:name/runs/:id/diffs/:hash", async (context) => {
     const { name, id, hash } = context.req.param();
     const seen = seenBy(context).hub;

@@ -1,3 +1,4 @@
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { Rollout, SiteOutcome } from "../../shared/documents/rollout.ts";
 import type { VariableValues, VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
@@ -105,6 +106,8 @@ export interface Target {
   values: string;
   /** The version has a phase with `noReturn`. */
   noReturn?: true;
+  /** As it is signed. Left out where it includes all sites, and by hubs before 0.4.0. */
+  scope?: BundleManifest["scope"];
 }
 
 /** Does not change during the run. Each site that the file selects is in one wave, or in `left`. */
@@ -135,9 +138,9 @@ export interface ExcludedSite {
   site: string;
   /**
    * `record`: its site record forbids it. `floor`: the target is too old. `not-found`: its old
-   * version is unknown.
+   * version is unknown. `scope`: the target is not signed for it.
    */
-  code: "record" | "floor" | "not-found";
+  code: "record" | "floor" | "not-found" | "scope";
   why: string;
 }
 

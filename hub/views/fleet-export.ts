@@ -1,4 +1,5 @@
 import * as z from "zod/mini";
+import { bundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import {
   dnsLabel,
   formatTimestamp,
@@ -53,13 +54,15 @@ export const fleetExport = z.strictObject({
       pair: versionOrder,
       floor: versionOrder,
       variables: z.optional(z.record(variableName, variableDeclaration)),
+      /** Only with `?with=scope`, because `skerry` before 0.4.0 refuses it. */
+      scope: z.optional(bundleManifest.shape.scope),
     }),
   ),
 });
 
 export type FleetExport = z.infer<typeof fleetExport>;
 
-export function exportFleet({ fleet, now, members, runs, archive, bundles }: Snapshot): FleetExport {
+export function exportFleet({ fleet, now, members, runs, archive, bundles }: Snapshot, hasScope = false): FleetExport {
   const versions = new Map<string, FleetExport["versions"][number]>();
   for (const run of allRuns({ runs, archive })) {
     const { bundle, version: name, digest, pair, floor } = run.target;
@@ -68,8 +71,8 @@ export function exportFleet({ fleet, now, members, runs, archive, bundles }: Sna
   for (const [bundle, published] of bundles) {
     for (const [name, found] of published) {
       if (found.kind === "refused") continue;
-      const { digest, pair, floor, variables } = found;
-      versions.set(digest, { bundle, version: name, digest, pair, floor, variables });
+      const { digest, pair, floor, variables, scope } = found;
+      versions.set(digest, { bundle, version: name, digest, pair, floor, variables, ...(hasScope && { scope }) });
     }
   }
   const sites = members.map(({ id, labels, bundles, floors, sets, barred, site }) => ({

@@ -18,7 +18,7 @@ export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, Flee
     wave: openWave === null ? null : (run.plan.waves[openWave]?.name ?? null),
     step: run.phase.kind === "rolling" ? run.phase.step : null,
     waves: wavesOf(snapshot),
-    left: run.plan.left.map(({ site, why }) => ({ site, why })),
+    left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
     because: status,
     words: describeStatus(status),
     reasons: failureReasons(run, members),

@@ -34,7 +34,7 @@ export function siteReasons(runs: readonly RunSnapshot[]): ReasonOf {
     run,
     openWave,
     status: describeStatus(status),
-    excluded: new Map(run.plan.left.map(({ site, why }) => [site, why])),
+    excluded: new Map(run.plan.left.flatMap(({ site, why }) => (run.sites.has(site) ? [] : [[site, why]]))),
     // In a rollback, a site should run what it ran before, which is assigned to it.
     isRollback: run.phase.kind === "reverting" || run.phase.kind === "reverted",
   }));

@@ -84,7 +84,7 @@ async function readExport(path: string): Promise<FleetExport> {
     throw new AppError("malformed", "the export is not JSON", {
       where: basename(path),
       cause,
-      fix: "save it again: `curl -o export.json http://HUB/api/v1/fleet/export`",
+      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope'`",
     });
   }
   return validate(fleetExport, value, basename(path));
@@ -99,7 +99,17 @@ function targetOf(spec: Rollout, published: FleetExport["versions"][number] | un
   } satisfies Partial<Target>;
   const { digest, pair, floor } = published ?? unpublished;
   const { bundle, version, values: given } = spec;
-  return { bundle, version, digest, pair: [...pair], floor: [...floor], given, values: hashValues(given) };
+  const scope = published?.scope;
+  return {
+    bundle,
+    version,
+    digest,
+    pair: [...pair],
+    floor: [...floor],
+    given,
+    values: hashValues(given),
+    ...(scope && { scope }),
+  };
 }
 
 function planLines({ waves, left, doubly, own = [] }: Plan, spec: Rollout, isPublished: boolean): string[] {

@@ -7,6 +7,7 @@ import { delegationFor, type RootDocument } from "../../../shared/documents/root
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
+import { isInScope } from "../../../shared/verify/bundle.ts";
 import { buildBundle } from "../build/build-bundle.ts";
 import { requireDelegation } from "../build/history-position.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
@@ -60,7 +61,7 @@ export async function release(place: Workplace, request: ReleaseRequest, mirror:
     context.print(`${name}@${version}: nothing is new`);
     return plan;
   }
-  const sites = await countSites(checkout, plan);
+  const sites = await countSites(place, plan);
   if (newDelegation !== null) await printNextRoot(place, roots, root, newDelegation);
   await warnOfLostEffects(place, plan);
   await printPlan(place, plan);
@@ -140,14 +141,25 @@ async function requireRolloutsForOthers({ checkout, keys }: Workplace, plan: Rel
   }
 }
 
-/** Throws if the fleet has sites and none may run the bundle: the hub would refuse the rollout. */
-async function countSites({ repository }: Checkout, { name, draft, outdated }: ReleasePlan): Promise<number> {
+/**
+ * The sites of a first rollout. Throws if the fleet has sites and no record lists the bundle: the
+ * hub would refuse the rollout.
+ */
+async function countSites(
+  { checkout, context }: Workplace,
+  { name, draft, outdated, built }: ReleasePlan,
+): Promise<number> {
   if (outdated.every(({ deployed }) => deployed !== null)) return 0;
-  const folder = join(repository.folder, "sites");
+  const folder = join(checkout.repository.folder, "sites");
   const files = (await listFolder(folder)).filter((file) => file.endsWith(".json"));
   const records = await Promise.all(files.map((file) => readSiteRecord(join(folder, file))));
-  const count = records.filter((record) => record !== null && matchesAnyPattern(record.bundles, name)).length;
-  if (count > 0 || files.length === 0) return count;
+  const listing = records.flatMap((record) =>
+    record !== null && matchesAnyPattern(record.bundles, name) ? record : [],
+  );
+  const count = listing.filter((record) => isInScope(built.manifest, record)).length;
+  if (count < listing.length)
+    context.print(`the scope includes ${count} of ${listing.length} sites: a rollout leaves out the others`);
+  if (listing.length > 0 || files.length === 0) return count;
   throw new AppError("record", `no site record lists the bundle ${name}`, {
     fix: `run \`skerry bundle add ${draft.path.slice("bundles/".length)}\` first; --selector chooses the sites`,
   });

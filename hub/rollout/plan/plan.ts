@@ -7,7 +7,7 @@ import { ownValue } from "../../../shared/own-value.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { minCount } from "../percent.ts";
 import type { ExcludedSite, Plan, PlannedWave, Target } from "../run.ts";
-import { ineligibleReason } from "../sites/eligibility.ts";
+import { ineligibleReason, isOutOfScope } from "../sites/eligibility.ts";
 import { timeZoneOf, ZONE_LABEL } from "../windows.ts";
 import { sitesWithOwnValues } from "./hub-values.ts";
 import { stratify } from "./stratify.ts";
@@ -18,8 +18,8 @@ import { stratify } from "./stratify.ts";
  * most one other site from each wave to the next.
  *
  * Throws an `AppError` with a JSON pointer into the rollout file as `where`. Its code is `schema`
- * if the selection or a wave matches no site, and `record` or `floor` if no selected site can have
- * the target.
+ * if the selection or a wave matches no site, and `record`, `scope` or `floor` if no selected site
+ * can have the target.
  */
 export function createPlan(spec: Rollout, target: Target, fleet: readonly FleetMember[], seed: string): Plan {
   const selected = fleet.filter((member) => matchesLabels(spec.sites, member.labels));
@@ -39,6 +39,7 @@ export function createPlan(spec: Rollout, target: Target, fleet: readonly FleetM
     seed,
   );
   if (eligible.length === 0) throw noEligibleSite(left, target);
+  checkWavesInScope(spec, target, selected);
   checkTimeZones(spec, eligible);
   const own = sitesWithOwnValues(spec, eligible);
   return {
@@ -48,6 +49,18 @@ export function createPlan(spec: Rollout, target: Target, fleet: readonly FleetM
     doubly: sitesOfSeveralWaves(spec, eligible),
     ...(own.length > 0 && { own }),
   };
+}
+
+/** Without such a wave, the later ones would get a version that it has not tested. */
+function checkWavesInScope({ waves }: Rollout, target: Target, selected: readonly FleetMember[]): void {
+  for (const [index, { name, sites }] of target.scope === undefined ? [] : waves.entries()) {
+    const members = sites === undefined ? [] : selected.filter(({ labels }) => matchesLabels(sites, labels));
+    if (members.length === 0 || !members.every((member) => isOutOfScope(member, target))) continue;
+    throw new AppError("scope", `all sites of wave ${name} are outside the signed scope of ${target.version}`, {
+      where: `/waves/${index}/sites`,
+      fix: "remove the wave, or release a version with a wider `scope`",
+    });
+  }
 }
 
 /** A site without a known time zone would never have an open window. */
@@ -155,6 +168,12 @@ function emptyWave(
 
 function noEligibleSite(left: readonly ExcludedSite[], { bundle, version }: Target): AppError {
   const tooOld = left.find(({ code }) => code === "floor");
+  if (tooOld === undefined && left.some(({ code }) => code === "scope")) {
+    return new AppError("scope", `the signed scope of ${bundle} ${version} includes none of the selected sites`, {
+      where: "/sites",
+      fix: "correct `sites` or the labels of the sites, or release a version with a wider `scope`",
+    });
+  }
   if (tooOld === undefined) {
     return new AppError("record", `none of the ${left.length} selected sites may have the bundle ${bundle}`, {
       where: "/sites",

@@ -5,6 +5,7 @@ import {
   type VersionOrder,
 } from "../../../shared/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { isInScope } from "../../../shared/verify/bundle.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { ExcludedSite, Target } from "../run.ts";
 import { highestVersionOrder, itemOf } from "./evidence.ts";
@@ -19,6 +20,7 @@ export function ineligibleReason(member: FleetMember, target: Target): Omit<Excl
   if (!isAllowedByRecord(member, bundle)) {
     return { code: "record", why: `its site record does not list the bundle ${bundle}` };
   }
+  if (isOutOfScope(member, target)) return { code: "scope", why: `it is outside the signed scope of ${version}` };
   const { marks, flags, digest } = itemOf(member.site, bundle) ?? {};
   const isOther = digest !== shortenDigest(target.digest);
   const isOlder = marks === undefined || compareVersionOrder(pair, marks[0]) <= 0;
@@ -28,6 +30,10 @@ export function ineligibleReason(member: FleetMember, target: Target): Omit<Excl
   const floor = floorOf(member, target);
   if (floor === undefined || compareVersionOrder(pair, floor) >= 0) return null;
   return { code: "floor", why: `its floor is pair ${floor.join(".")}, and ${version} is pair ${pair.join(".")}` };
+}
+
+export function isOutOfScope(member: FleetMember, { scope }: Pick<Target, "scope">): boolean {
+  return scope !== undefined && !isInScope({ scope }, member);
 }
 
 export function isAllowedByRecord(member: FleetMember, bundle: string): boolean {

@@ -1,4 +1,5 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { isReportOf, isSettled } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
@@ -8,7 +9,7 @@ import { isAutomatic, isRollback, rollbackOf } from "../phase.ts";
 import type { Run, Target } from "../run.ts";
 import { rolloutOf, runNumber } from "../run-id.ts";
 import { directionOf } from "./direction.ts";
-import { isAllowedByRecord } from "./eligibility.ts";
+import { isAllowedByRecord, isOutOfScope } from "./eligibility.ts";
 import {
   failureOf,
   hasAcknowledged,
@@ -150,6 +151,8 @@ function evaluate(before: SiteProgress, member: FleetMember | undefined, context
   if (member === undefined || !isAllowedByRecord(member, run.target.bundle)) {
     return { outcome: "ineligible", code: "record" };
   }
+  if (before.returnTo === undefined && hasLeftScope(member, run.target))
+    return { outcome: "ineligible", code: "scope" };
   const isFirstTry = before.returnTo === undefined && before.retriedAt === undefined;
   const prepares = isFirstTry && preparesFirst(run) && canPrepareOrPaused(run.phase);
   if (waveState === "closed" && !prepares) return PENDING;
@@ -166,6 +169,11 @@ function evaluate(before: SiteProgress, member: FleetMember | undefined, context
   }
   const preparation = prepares ? evaluatePreparation(before, member, context) : null;
   return preparation ?? evaluateWaiting(before, member, context, prepares);
+}
+
+/** A site that has begun the version stays in the run, so that a rollback reaches it. */
+function hasLeftScope(member: FleetMember, target: Target): boolean {
+  return isOutOfScope(member, target) && itemOf(member.site, target.bundle)?.digest !== shortenDigest(target.digest);
 }
 
 /** Of a site that acknowledged its assignment. */

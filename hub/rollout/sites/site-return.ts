@@ -134,7 +134,9 @@ function returnToVersion(
   if (target === undefined) {
     return unknown(`no run of this hub assigned what it ran before (digest ${commit.digest.slice(0, 8)})`);
   }
-  const refusal = ineligibleReason(member, target);
+  // It returns with the site record that it had then, which was in the scope.
+  const { scope: _, ...anywhere } = target;
+  const refusal = ineligibleReason(member, anywhere);
   // A site may always return to what it has committed, unless it has completed an irreversible phase.
   const isCommitted = index === commits.length - 1 && item.flags?.includes("no-return") !== true;
   if (refusal !== null && !(refusal.code === "floor" && isCommitted)) return { kind: "stays", ...refusal };

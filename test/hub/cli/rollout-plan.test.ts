@@ -55,17 +55,18 @@ test("the printed plan is the one that the hub makes", async () => {
   for (const index of Array.from({ length: 9 }, (_, number) => number)) {
     world.addSite(`s-${index}`, { ring: index === 3 ? "lab" : "shop", region: `r${index % 2}` });
   }
-  world.publish(1);
+  world.publish(1, undefined, { scope: [{ sites: { region: "r1" } }] });
   await world.start();
   try {
     await world.pass(3);
-    const before = exportFleet(world.hub.read());
+    const before = exportFleet(world.hub.read(), true);
     world.deploy(FILE);
     await world.pass(6);
     const args = await planArguments(before);
     const { code, out } = await skerry(...args, "--json");
     expect(code).toBe(0);
     expect(JSON.parse(out.join("\n"))).toEqual(world.run("pos-1").run.plan);
+    expect((await skerry(...args)).out).toContain("left out s-0: it is outside the signed scope of 1.0.0");
   } finally {
     await world.end();
   }
