@@ -221,7 +221,7 @@ function unhealthyObjects({ member, items }: Facts): Finding {
 function delayedUpdate({ member }: Facts): Finding {
   const [bundle] = Object.entries(member.assigned).find(([name, wanted]) => isDelayed(member.site, name, wanted)) ?? [];
   if (bundle === undefined) return null;
-  return ["moving", "updating", `starts the update of ${bundle} later: ${whyNotStarted(member, bundle)}`];
+  return ["moving", "delayed", `starts the update of ${bundle} later: ${whyNotStarted(member, bundle)}`];
 }
 
 function isDelayed(site: Site, bundle: string, wanted: Assigned): boolean {

@@ -78,7 +78,7 @@ describe("a site that does not start its assignment", () => {
   const delay = "the signed pace lets this site start at 2026-11-09T08:00:00Z";
 
   test("is no problem while it waits for its signed delay, unless what it runs is not healthy", () => {
-    const waiting = { condition: "moving", cause: `starts the update of pos later: ${delay}` };
+    const waiting = { condition: "moving", cause: `starts the update of pos later: ${delay}`, alerts: [] };
     expect(shown(blocked(`rushed: ${delay}`))).toMatchObject(waiting);
     const sick = blocked(`rushed: ${delay}`, { objects: { total: 2, healthy: 1, drifted: 0 } });
     expect(shown(sick)).toMatchObject({ condition: "unhealthy", cause: "pos is not healthy", alerts: ["stuck"] });
