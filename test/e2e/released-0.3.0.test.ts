@@ -130,6 +130,20 @@ test("from the data folders: the offline site goes back, the run completes, and 
   expect(await everRan("s-1", "signage")).toEqual(["1.1.0 summer", "1.3.0 winter"]);
 });
 
+test("a revert of the run that is half way ends on what each site had committed before", LONG, async () => {
+  await open();
+  await fleet.startHub();
+  // No agent runs yet, so the hub has only what 0.3.0 stored.
+  await eventually(() => run("skerry rollout revert pos --reason broken"));
+  startAgents();
+  await runs(SITES, "pos", "1.1.0 summer");
+  await runIs("pos-3", "reverted");
+  for (const site of ["s-1", "s-2", "s-3"]) {
+    expect(await everRan(site, "pos"), site).toEqual(["1.1.0 summer", "1.2.0 autumn"]);
+  }
+  expect(await everRan("s-4", "pos")).toEqual(["1.1.0 summer"]);
+});
+
 test("from the backup, with the keys and the certificate in it", LONG, async () => {
   await open();
   for (const lost of ["hub", "assign", "tls.pem"]) rmSync(join(fleet.dir, lost), { recursive: true });
