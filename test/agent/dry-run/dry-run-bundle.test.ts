@@ -181,7 +181,7 @@ describe("objects that need another object of their bundle", () => {
     await site.until("served", async () => (await site.kube.get(old.ref)) !== null);
     const wanted = bundleOf([definition({ ...known, colour: { type: "string" } }), till({ colour: "red" })]);
     await expect
-      .poll(async () => formatChanges(await dryRun(site, wanted)), { timeout: 10_000 })
+      .poll(async () => formatChanges(await dryRun(site, wanted)))
       .toEqual([
         "change apiextensions.k8s.io/v1 CustomResourceDefinition tills.example.com",
         "not-checked example.com/v1 Till shop/till: its CustomResourceDefinition comes with this bundle",
