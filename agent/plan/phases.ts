@@ -1,5 +1,5 @@
-import { formatRef, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
-import { matchesObject } from "../../shared/kubernetes/object-selector.ts";
+import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import { phaseOf } from "../../shared/kubernetes/object-selector.ts";
 import type { Phase, PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { isNamespaceOrDefinition } from "./stages.ts";
@@ -14,12 +14,6 @@ export interface PhaseProgress {
   irreversiblePhase: string | null;
   /** The failure of an object that later phases wait for. */
   failedPhase: string | null;
-}
-
-/** The first phase that selects the object. Objects without a phase come after all phases. */
-export function phaseOf(ref: ObjectRef, phases: readonly Phase[]): number {
-  const index = phases.findIndex(({ objects }) => matchesObject(objects ?? {}, ref));
-  return index === -1 ? phases.length : index;
 }
 
 /** Configuration comes no later than the first workload that restarts for it. */

@@ -16,3 +16,13 @@ export function matchesObject({ apiVersion, kind, namespace, name }: ObjectSelec
     (name === undefined || name === ref.name)
   );
 }
+
+/**
+ * The index of the first phase that selects the object. Other objects belong to the phase without
+ * `objects`, or else come after all phases.
+ */
+export function phaseOf(ref: ObjectRef, phases: readonly { objects?: ObjectSelector | undefined }[]): number {
+  const selecting = phases.findIndex(({ objects }) => objects !== undefined && matchesObject(objects, ref));
+  const index = selecting === -1 ? phases.findIndex(({ objects }) => objects === undefined) : selecting;
+  return index === -1 ? phases.length : index;
+}

@@ -16,6 +16,9 @@ const NAMED_IMAGES: Readonly<Record<string, string[]>> = {
   "k3s-upgrade": ["rancher/kubectl:v1.30.3"],
 };
 
+/** These charts look for an earlier password, unless they get the name of a Secret. */
+const WITH_LOOKUP: ReadonlySet<string> = new Set(["influxdb", "kube-prometheus-stack"]);
+
 let fleet: FleetFixture;
 beforeAll(async () => {
   vi.stubEnv("PATH", pathWithBuiltTools());
@@ -31,7 +34,8 @@ test.for(APPLICATIONS)("examples/%s builds as it stands", async (name, { skip })
   if (/^config: .* on the PATH/.test(err[0] ?? "")) skip(err[0]);
   const warnings = err.filter((line) => !line.endsWith(": the Helm test is left out"));
   const named = (NAMED_IMAGES[name] ?? []).map((image) => expect.stringContaining(`image ${image} is not pinned`));
-  expect({ code, warnings }).toEqual({ code: 0, warnings: named });
+  const lookups = WITH_LOOKUP.has(name) ? [expect.stringContaining("the template uses `lookup`")] : [];
+  expect({ code, warnings }).toEqual({ code: 0, warnings: [...lookups, ...named] });
 });
 
 test("keeps `$` in dashboards, rules and scripts", async ({ skip }) => {

@@ -50,6 +50,29 @@ examples:
       secretVariables: [DB_PASSWORD]
       plainSecrets: [shop/demo]
       checks: [{ cel: "object.kind != 'Pod'", message: no bare pods }]
+  - title: A chart of a repository, with manifests
+    text: |
+      kind: BundleSource/v1
+      name: till
+      version: 1.0.0
+      content:
+        helm: { repository: "https://charts.example.com", name: till, version: "6.x" }
+        namespace: shop
+        manifests: manifests
+      scope: [{ sites: {} }]
+  - title: Several charts
+    text: |
+      kind: BundleSource/v1
+      name: pos
+      version: 1.0.0
+      content:
+        charts:
+          - { helm: till, releaseName: till, namespace: shop, values: till.yaml, skipHooks: [cleanup] }
+          - helm: { repository: "oci://registry.example.com/charts", name: db, version: 16.1.0 }
+            releaseName: db
+            namespace: shop
+      scope: [{ sites: {} }]
+      overlays: [{ sites: { size: large }, values: large.yaml, releaseName: till }]
   - title: A Helm chart
     text: |
       kind: BundleSource/v1
@@ -111,11 +134,12 @@ keys:
     `helm`.
   secretVariables: >-
     Names of [variables that stand only in Secrets](../secrets.md). `skerry secret set` gives them their values.
+  overlays[].releaseName: The chart that gets the `values`. Required if the bundle has several.
   secrets: The files that SOPS encrypted. `*` matches a part of a name.
   phases[].name: The name of the phase, unique in the file.
   phases[].objects: >-
     The objects of the phase. A phase starts when all objects of earlier phases are healthy. Objects of no phase come
-    last.
+    last. A phase without `objects` takes them, so that other phases can follow.
   phases[].noReturn: If `true`, a site that has completed this phase does not roll back automatically.
   requires[].bundle: Another bundle that a site must run before it starts this version.
   requires[].atLeast: The lowest version of that bundle.
@@ -133,12 +157,23 @@ keys:
   checks[].message: The message if the expression is not true.
   content.manifests: A folder with YAML or JSON manifests.
   content.kustomize: A folder with a `kustomization.yaml`.
-  content.helm: A folder with a Helm chart.
+  content.helm: A folder with a Helm chart, or a [chart of a repository](../charts.md#a-chart-of-a-repository).
+  content.helm.repository: The address of the repository, with `https://` or `oci://`.
+  content.helm.name: The name of the chart in the repository.
+  content.helm.version: Its version, or a range in which each release takes the highest version.
+  content.charts[].helm: One of [several charts](../charts.md#charts-and-manifests), as `content.helm`.
+  content.charts[].helm.repository: As `content.helm.repository`.
+  content.charts[].helm.name: As `content.helm.name`.
+  content.charts[].helm.version: As `content.helm.version`.
+  content.charts[].releaseName: The name of its Helm release, unique in the bundle.
+  content.charts[].namespace: The namespace that this chart is rendered for.
+  content.charts[].values: As `content.values`.
+  content.charts[].skipHooks: As `content.skipHooks`.
   content.releaseName: The name of the Helm release, which charts put into the names of objects. Only with `helm`.
   content.values: The values file of the chart, or a list in which a later file has priority. Only with `helm`.
   content.namespace: The namespace that the chart is rendered for. Required with `helm`, and only there.
-  content.apiVersions: APIs that the sites have in addition to those of Kubernetes. Only with `helm`.
-  content.kubeVersion: The oldest Kubernetes version of the sites. Only with `helm`.
+  content.apiVersions: APIs that the sites have in addition to those of Kubernetes. Only with charts.
+  content.kubeVersion: The oldest Kubernetes version of the sites. Only with charts.
   content.skipHooks: Names of Helm hooks that the bundle does not need. `*` matches a part of a name. Only with `helm`.
   variables.NAME.type: The type of the value.
   variables.NAME.default: The value for sites that have no other. Without it, such sites refuse the version.
@@ -186,7 +221,7 @@ keys:
   object selector.name: Only objects with this name.
 defaults:
   scope[].after: '`"0"`'
-  phases[].objects: all that remain
+  phases[].objects: all that no other phase selects
   phases[].noReturn: "`false`"
   health.checks[].prometheus.allowNoData: "`false`"
   health.checks[].initialDelay: "`0`; for a query its longest range, at least `1m`"
@@ -202,8 +237,9 @@ defaults:
   variables.NAME.type: "`string`"
   variables.NAME.settable: site records only
 sections:
+  overlays: Patches and Helm values for some sites.
   images: Which tags of its images the bundle uses.
-  content: Where the objects come from. Exactly one of `manifests`, `kustomize` and `helm`.
+  content: Where the objects come from. `manifests` or `kustomize`, `helm` or `charts`, or one of each pair.
   variables: >-
     Values that differ between sites. `${NAME}` in an object stands for the value of the variable `NAME`.
   health: When a site accepts the version, and when it gives up.

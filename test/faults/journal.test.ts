@@ -59,6 +59,8 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "hub/cli/commands/login.ts": "one file, written whole: without it, the person signs in again",
   "hub/cli/git/write-commit.ts": "temporary files",
   "hub/cli/build/content/helm.ts": "temporary files",
+  "hub/cli/build/content/files-above.ts": "temporary files",
+  "hub/cli/release/pull-chart.ts": "temporary files",
   "hub/cli/build/content/workspace.ts": "temporary files",
   "hub/cli/hub-client.ts": "a request to the hub, which stores it before it answers",
   "hub/cli/images/hub-images.ts": "an upload, which goes on where the hub's copy ends",

@@ -129,7 +129,7 @@ describe("helm", () => {
       'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: asks }\ndata:\n  kube: {{ .Capabilities.KubeVersion }}\n  namespace: {{ .Release.Namespace }}\n  found: {{ lookup "v1" "Namespace" "" "default" | toJson | quote }}\n',
     );
     const one = await build(asks, { helm });
-    expect(one.err).toEqual([]);
+    expect(one.err).toEqual([expect.stringMatching(/^warning: .*more\.yaml:7: the template uses `lookup`/)]);
     expect(one.objects.find(({ metadata }) => metadata.name === "asks").data).toEqual({
       kube: "v1.30.0",
       namespace: "shop",
@@ -145,7 +145,7 @@ describe("helm", () => {
     const hook = (on: string) =>
       template(`apiVersion: v1\nkind: ConfigMap\nmetadata: { name: h, annotations: { "helm.sh/hook": ${on} } }\n`);
     expect((await build(hook("pre-upgrade"), { helm })).err[0]).toMatch(
-      /^unsupported: Helm hooks are not supported: pre-upgrade \(bundles\/pos\/chart\/templates\/more\.yaml v1 ConfigMap h\)/,
+      /^unsupported: the Helm hook pre-upgrade is not supported: .* \(bundles\/pos\/chart\/templates\/more\.yaml v1 ConfigMap h\)/,
     );
     const tested = await build(hook("test"), { helm });
     expect([tested.objects.length, tested.err]).toEqual([

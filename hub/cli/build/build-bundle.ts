@@ -21,7 +21,7 @@ import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
 import { dataWarnings, storageVersionWarnings } from "./checks/lasting-effects.ts";
 import { MissingRights } from "./checks/missing-rights.ts";
 import { checkMarksOfOtherTools } from "./checks/other-tools.ts";
-import { checkPhases } from "./checks/phases.ts";
+import { minAgentForPhases, phaseErrors } from "./checks/phases.ts";
 import { checkPlainSecrets, mayBePublic } from "./checks/plain-secrets.ts";
 import { checkRenderedObjects } from "./checks/rendered-objects.ts";
 import { refuseRequirementCycle, versionWarnings } from "./checks/requirements.ts";
@@ -32,9 +32,11 @@ import { readContent } from "./content/read-content.ts";
 import { type Variant, variantsToPatches } from "./content/variants.ts";
 import { combineErrors, ErrorList } from "./error-list.ts";
 import { positionInHistory, requireDelegation } from "./history-position.ts";
+import { phasesWithHooks } from "./hook-phases.ts";
 import { pinImages, readLock, setImageTags } from "./images/lock-file.ts";
 import { highestMinAgent, minAgentForKeys, minAgentForPatches } from "./min-agent.ts";
 import { readOverlays } from "./overlays.ts";
+import { withPortPatches } from "./port-patches.ts";
 import { checkCiphertext } from "./secrets/ciphertext.ts";
 import { plaintextWarnings, readableParts, readEncryptedFiles } from "./secrets/encrypted-files.ts";
 import { type SeparatedObjects, separateEncrypted } from "./secrets/encrypted-objects.ts";
@@ -123,15 +125,18 @@ export async function tryBuild(
   const plainSecrets = checkPlainSecrets([...open, ...readableParts(encrypted)], source, ciphertext.refused);
   const marks = checkMarksOfOtherTools(open);
   errors.add([...ciphertext.faults, ...plainSecrets.faults, ...marks.faults]);
+  const phases = phasesWithHooks({ ...source.policy, overlays }, files);
   const policy = {
     name: source.name,
     ...source.policy,
     health: withPortNumbers(source.policy.health, files),
     ...(Object.keys(compiled.variables).length > 0 && { variables: compiled.variables }),
+    ...(phases !== undefined && { phases }),
     ...highestMinAgent(
       source.policy.minAgent,
       minAgentForKeys(source.policy),
       minAgentForPatches(files),
+      minAgentForPhases(phases ?? source.policy.phases),
       compiled.minAgent,
       minAgent,
     ),
@@ -140,7 +145,7 @@ export async function tryBuild(
   };
   await errors.attempt(() => checkHealthRules(policy.health, files, source.where), undefined);
   errors.add(healthCheckErrors(policy.health, files, source.where));
-  await errors.attempt(() => checkPhases(policy, files, source.where), undefined);
+  errors.add(phaseErrors({ ...source.policy, overlays }, files, source.where));
   await errors.attempt(() => refuseRequirementCycle(folder, source, readHistory), undefined);
   const found = [
     ...bundle.warnings,
@@ -156,10 +161,10 @@ export async function tryBuild(
     ...(await versionWarnings(folder, source, readHistory)),
   ];
   const warnings = [...new Set(found)];
-  if (delegation === null) return { built: null, faults: errors.sorted(), warnings };
-  const unsigned = { manifest: policy, delegation, files };
+  const unsigned = { manifest: policy, delegation: delegation ?? NO_DELEGATION, files };
   const rendered = await errors.attempt(() => checkRenderedObjects(unsigned, validator, source.where), NOT_RENDERED);
-  errors.add(rendered.faults);
+  errors.add(rendered.faults.filter(({ code }) => delegation !== null || code !== "privilege"));
+  if (delegation === null) return { built: null, faults: errors.sorted(), warnings };
   if (rendered.needed !== null) errors.add([new MissingRights(rendered.needed, root, folder.path)]);
   warnings.push(...rendered.warnings);
   const history = await readHistory(source.name);
@@ -187,7 +192,8 @@ export async function tryBuild(
 
 /** Results that stand in for a part with errors, so that the other parts can still be checked. */
 const NOT_RENDERED = { images: [], faults: [], warnings: [], needed: null };
-const NO_LOCK = { file: "lock.yaml", images: {}, where: () => "lock.yaml" };
+const NO_DELEGATION = { pattern: "*", keys: [], threshold: 1, epoch: 1, namespaces: ["*"], kinds: [] };
+const NO_LOCK = { file: "lock.yaml", images: {}, charts: {}, where: () => "lock.yaml" };
 const NO_POSITION: ReturnType<typeof positionInHistory> = { epoch: 1, seq: 1, floor: [1, 1], prev: null };
 
 /** Encrypted Secrets come from `secrets` of bundle.yaml, and from the objects themselves. */
@@ -237,7 +243,7 @@ export async function readBundle(folder: BundleFolder, root?: RootDocument): Pro
   const source = readBundleSource(text, file);
   const delegatedKinds = root === undefined ? [] : (delegationFor(root, source.name)?.kinds ?? []);
   const content = await withFilesOutsideGit(folder, source, () => readContent(folder, source, delegatedKinds));
-  const { overlays, files, faults, warnings } = await readOverlays(folder, source);
+  const { overlays, files, faults, warnings } = withPortPatches(await readOverlays(folder, source), content.files);
   return {
     ...content,
     source,

@@ -13,7 +13,7 @@ import {
 } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { readYamlWithLines } from "../../../shared/yaml/read-yaml.ts";
-import type { HelmContent } from "./content/helm.ts";
+import { chartKeys, chartsOf, type HelmContent, pathInBundle, releaseName } from "./content/chart-source.ts";
 
 const { scope, logs, requires, variables, phases, recreate, hold, checks, minAgent, health, drift, prune } =
   bundleManifest.shape;
@@ -21,12 +21,6 @@ const { scope, logs, requires, variables, phases, recreate, hold, checks, minAge
 /** `monitoring.coreos.com/v1`, or one kind of it. */
 const apiVersion = textPattern("must be an API as in monitoring.coreos.com/v1", /^[a-z0-9.-]+(?:\/[A-Za-z0-9]+){0,2}$/);
 const kubeVersion = textPattern('must be a version of Kubernetes as in "1.31"', /^v?1\.\d+(?:\.\d+)?$/);
-
-/** Helm's own rule. */
-const releaseName = textPattern(
-  "must be the name of a Helm release: at most 53 letters in lower case, digits, `-` and `.`",
-  /^[a-z0-9](?:[a-z0-9.-]{0,51}[a-z0-9])?$/,
-);
 
 const platform = textPattern("must be a platform as in linux/amd64 or linux/arm/v7", /^[a-z]+\/[a-z0-9]+(?:\/v\d+)?$/);
 
@@ -57,17 +51,11 @@ export const bundleSource = z.strictObject({
     z.strictObject({
       manifests: z.optional(z.string()),
       kustomize: z.optional(z.string()),
-      helm: z.optional(z.string()),
-      releaseName: z.optional(releaseName),
-      values: z.optional(z.union([z.string(), z.array(z.string())], "must be a file, or a list of files")),
-      namespace: z.optional(dnsLabel),
+      ...z.partial(chartKeys).shape,
+      charts: z.optional(z.array(chartKeys).check(z.minLength(1))),
       /** `.Capabilities` of the chart: custom APIs, and the oldest Kubernetes of the sites. */
       apiVersions: z.optional(z.array(apiVersion)),
       kubeVersion: z.optional(kubeVersion),
-      /** Names of hooks to leave out; `*` matches any part of a name. */
-      skipHooks: z.optional(
-        z.array(textPattern("must be the name of a hook's object as in test-*, without its namespace", /^[^/]+$/)),
-      ),
     }),
   ),
   scope,
@@ -83,7 +71,14 @@ export const bundleSource = z.strictObject({
   variables,
   secretVariables: bundleManifest.shape.secretVariables,
   overlays: z.optional(
-    z.array(z.strictObject({ sites: labelSelector, patch: z.optional(z.string()), values: z.optional(z.string()) })),
+    z.array(
+      z.strictObject({
+        sites: labelSelector,
+        patch: z.optional(z.string()),
+        values: z.optional(z.string()),
+        releaseName: z.optional(releaseName),
+      }),
+    ),
   ),
   /** Paths of files that SOPS encrypted; `*` matches any part of a name. */
   secrets: z.optional(
@@ -126,15 +121,22 @@ type BundleYaml = z.infer<typeof bundleSource>;
 
 /** Folders are relative to bundle.yaml. `nothing` is a version that removes the bundle. */
 export type ContentSource =
-  | { by: "manifests" | "kustomize"; folder: string }
-  | ({ by: "helm" } & HelmContent)
+  | FolderContent
+  | { by: "helm"; charts: readonly HelmContent[]; others: FolderContent | undefined }
   | { by: "nothing" };
+
+export interface FolderContent {
+  by: "manifests" | "kustomize";
+  folder: string;
+}
 
 interface OverlayFile {
   sites: LabelSelector;
   file: string;
   /** Where bundle.yaml names the file. */
   where: string;
+  /** The chart of a values file. */
+  releaseName?: string;
 }
 
 export interface BundleSource {
@@ -227,53 +229,39 @@ function overlayFiles(
     if (overlay.patch === undefined && overlay.values === undefined) {
       throw new AppError("schema", "needs `patch` or `values`", { where: where(`/overlays/${index}`) });
     }
-    const [file, at] = [overlay[key], where(`/overlays/${index}/${key}`)];
-    return file === undefined ? [] : [{ sites: overlay.sites, file: pathInBundle(file, at), where: at }];
+    const { sites, releaseName, [key]: file } = overlay;
+    if (releaseName !== undefined && overlay.values === undefined) {
+      throw new AppError("schema", "is allowed with `values` only", { where: where(`/overlays/${index}/releaseName`) });
+    }
+    const at = where(`/overlays/${index}/${key}`);
+    if (file === undefined) return [];
+    return [{ sites, file: pathInBundle(file, at), where: at, ...(releaseName !== undefined && { releaseName }) }];
   });
 }
 
 function contentSource(yaml: BundleYaml, where: BundleSource["where"]): ContentSource {
   const { content = {}, remove = false } = yaml;
-  const { manifests, kustomize, helm, ...helmKeys } = content;
-  const { values = [], namespace, apiVersions, kubeVersion, skipHooks = [] } = helmKeys;
-  const folders = Object.entries({ manifests, kustomize, helm }).filter(([, folder]) => folder !== undefined);
+  const { manifests, kustomize, ...helmKeys } = content;
+  const hasChart = content.helm !== undefined || content.charts !== undefined;
   const refuse = (message: string, pointer: string) => new AppError("schema", message, { where: where(pointer) });
   const groupValues = overlayFiles(yaml, "values", where);
-  if (helm === undefined && groupValues[0] !== undefined) {
+  if (!hasChart && groupValues[0] !== undefined) {
     throw new AppError("schema", "is allowed with helm only", { where: groupValues[0].where });
   }
   if (remove) {
     if (Object.keys(content).length === 0) return { by: "nothing" };
     throw refuse("must be left out: a version with `remove: true` has no content", "/content");
   }
-  if (folders.length !== 1) throw refuse("must be one of manifests, kustomize and helm, with its folder", "/content");
-  if (helm !== undefined) {
-    if (namespace === undefined) throw refuse("needs `namespace`: the chart is rendered for it", "/content/helm");
-    const files = [values].flat().map((file, index) => {
-      const at = where(Array.isArray(values) ? `/content/values/${index}` : "/content/values");
-      return { file: pathInBundle(file, at), where: at };
-    });
-    return {
-      by: "helm",
-      chart: pathInBundle(helm, where("/content/helm")),
-      releaseName: content.releaseName ?? yaml.name,
-      values: files,
-      groupValues,
-      namespace,
-      apiVersions,
-      kubeVersion,
-      skipHooks,
-    };
-  }
-  const misplaced = Object.entries(helmKeys).find(([, value]) => value !== undefined);
-  if (misplaced !== undefined) throw refuse("is allowed with helm only", `/content/${misplaced[0]}`);
   const by = manifests === undefined ? "kustomize" : "manifests";
-  return { by, folder: pathInBundle(manifests ?? kustomize ?? "", where(`/content/${by}`)) };
-}
-
-/** `.` is the folder of bundle.yaml itself. */
-function pathInBundle(text: string, where: string): string {
-  const path = text.replace(/^\.\//, "").replace(/\/$/, "");
-  if (path === "." || path.split("/").every((part) => /^[A-Za-z0-9_][A-Za-z0-9_.-]*$/.test(part))) return path;
-  throw new AppError("schema", "must be a path inside the folder of bundle.yaml, such as `manifests`", { where });
+  const folder = manifests ?? kustomize;
+  if (manifests !== undefined && kustomize !== undefined) {
+    throw refuse("must have manifests or kustomize, not both: list the manifests in the kustomization", "/content");
+  }
+  const others: FolderContent | undefined =
+    folder === undefined ? undefined : { by, folder: pathInBundle(folder, where(`/content/${by}`)) };
+  if (hasChart) return { by: "helm", charts: chartsOf(helmKeys, yaml.name, groupValues, where), others };
+  if (others === undefined) throw refuse("must be one of manifests, kustomize and helm, with its folder", "/content");
+  const [misplaced] = Object.keys(helmKeys);
+  if (misplaced !== undefined) throw refuse("is allowed with helm only", `/content/${misplaced}`);
+  return others;
 }

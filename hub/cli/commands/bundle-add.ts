@@ -15,6 +15,7 @@ import {
   requireNoDraftEdits,
   shellLine,
 } from "../release/change-records.ts";
+import { saveDraft } from "../release/draft.ts";
 import {
   delegationToAdd,
   namespacesOf,
@@ -25,6 +26,7 @@ import {
 } from "../release/extend-root.ts";
 import { openBundle } from "../release/plan-release.ts";
 import { printCommit } from "../release/print-commit.ts";
+import { lockCharts } from "../release/update-charts.ts";
 import { openWorkplace, type WorkplaceOptions } from "../release/workplace.ts";
 import { withCurrentValues } from "../secrets/seal-records.ts";
 import { readRootChain } from "../sign/root-chain.ts";
@@ -48,7 +50,8 @@ export function bundleAddCommand(context: CliContext): Command {
     const { checkout, keys } = place;
     const roots = await readRootChain(checkout.repository.folder);
     const current = roots.newest.document;
-    const draft = await openBundle(checkout.repository, folder);
+    const opened = await openBundle(checkout.repository, folder);
+    const { draft } = await lockCharts(opened, "none", context.env);
     const { source, files, faults } = await readBundle(draft, current);
     // The manifests are pushed before a build has checked them.
     const open = files.filter(({ object }) => object["sops"] === undefined);
@@ -72,7 +75,7 @@ export function bundleAddCommand(context: CliContext): Command {
     if (delegation !== null) await printNextRoot(place, roots, root, delegation);
     if (changes.length > 0) context.print(`sign ${nameSites(changes)}: may run ${name}`);
     if (keepsSites) context.print(`the sites of ${name} stay the same; --selector adds others, and --selector '' all`);
-    await printCommit(place, [draft.path, ...ROOT_PATHS]);
+    await printCommit(place, [draft.path, ...ROOT_PATHS], draft === opened ? [] : draft.edits.keys());
     await requireNoDraftEdits(place, changes);
     if (place.dryRun) return context.print("dry run: nothing was changed");
     if (delegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
@@ -83,6 +86,7 @@ export function bundleAddCommand(context: CliContext): Command {
     ];
     const again = shellLine(["skerry", "bundle", "add", folder, ...flags]);
     // Other signers need the manifests to come to the same root.
+    if (draft !== opened) await saveDraft(draft, context.journal);
     await checkout.commit([draft.path], `Add ${name}`);
     if (delegation !== null) await signNextRoot(place, root, delegation, again);
     // An interrupted call may have left its root.

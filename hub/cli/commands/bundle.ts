@@ -72,13 +72,12 @@ export function bundleCommand(context: CliContext): Command {
     });
   command
     .command("lock <folder>")
-    .description("resolve image tags to digests at their registries, and write them to lock.yaml")
+    .description("download charts, resolve image tags to digests, and write the digests to lock.yaml")
     .action(async (folder: string) => {
       const repository = await openRepository(context.repo());
       const path = await pathInRepository(repository.folder, context.path(folder));
       const update = () => updateLock(repository, path, context.env, context.journal);
-      const changes = await context.progress.during("asking the registries", update);
-      const lines = changes.map(({ image, from, to }) => `${image}: ${from ?? "(none)"} -> ${to ?? "(none)"}`);
+      const lines = await context.progress.during("asking the registries", update);
       context.print(lines.length === 0 ? ["no digest changed"] : lines);
     });
   withSigningOptions(command.command("sign <name@version>").description("sign a built version")).action(

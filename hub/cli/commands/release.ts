@@ -24,6 +24,7 @@ interface WatchOptions extends HubOptions {
 interface ReleaseOptions extends WorkplaceOptions, WatchOptions {
   all?: true;
   image?: string[];
+  chart?: string[];
   version?: string;
   delegate?: true;
   to?: string;
@@ -52,8 +53,11 @@ export function releaseCommand(context: CliContext): Command {
   const command = new Command("release")
     .description("commit, build, sign, publish and roll out bundles/<name>; does nothing if nothing is new")
     .argument("[name]", "folder in bundles/")
-    .addOption(new Option("--all", "all bundles that have a rollout file").conflicts(["image", "version", "delegate"]))
+    .addOption(
+      new Option("--all", "all bundles that have a rollout file").conflicts(["image", "chart", "version", "delegate"]),
+    )
     .option("--image <name:tag>", "use this tag of an image; repeat it for several images", collect)
+    .option("--chart <name:version>", "use this version or range of a chart of a repository", collect)
     .option("--version <version>", "version of the release (default: its last number is raised)")
     .option(
       "--delegate",
@@ -70,7 +74,7 @@ export function releaseCommand(context: CliContext): Command {
       const plans: ReleasePlan[] = [];
       // One broken bundle must not hold back the others.
       for (const folder of name === undefined ? await releasedFolders(place, errors) : [name]) {
-        const request = { folder, images, version, delegate, secondKey };
+        const request = { folder, images, charts: options.chart, version, delegate, secondKey };
         const plan = await errors.attempt(() => release(place, request, options), null);
         if (plan !== null) plans.push(plan);
       }

@@ -51,9 +51,9 @@ export async function writeEditedTree(
   folder: string,
   tree: string,
   path: string,
-  text: string | null,
+  content: string | Uint8Array | null,
 ): Promise<string> {
-  const [blob] = text === null ? [] : await writeBlobs(folder, [{ path, bytes: Buffer.from(text) }]);
+  const [blob] = content === null ? [] : await writeBlobs(folder, [{ path, bytes: Buffer.from(content) }]);
   const input = `${blob === undefined ? `0 ${"0".repeat(40)}` : `100644 ${blob.oid}`}\t${path}\0`;
   return treeOfNewIndex(folder, async (env) => {
     await runGit(folder, ["read-tree", tree], { env });

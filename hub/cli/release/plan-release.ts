@@ -6,7 +6,8 @@ import { listFolder } from "../../../shared/files/list-folder.ts";
 import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { MissingRights } from "../build/checks/missing-rights.ts";
-import { combineErrors } from "../build/error-list.ts";
+import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { MissingDigest } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory } from "../git/bundle-history.ts";
 import { filesAt, type Repository, readCommittedText } from "../git/repository.ts";
@@ -20,12 +21,15 @@ import { delegationToAdd, namespacesOf, withDelegation } from "./extend-root.ts"
 import { firstBundleYaml } from "./first-files.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
 import { readSecondKey, withSecondKey } from "./second-key.ts";
+import { lockCharts, setChartVersions } from "./update-charts.ts";
 import { updateImages } from "./update-images.ts";
 
 export interface ReleaseRequest {
   /** The name of the folder in `bundles/`. */
   folder: string;
   images: readonly string[];
+  /** `NAME:VERSION` for charts of repositories. */
+  charts?: readonly string[] | undefined;
   version?: string | undefined;
   /** Release a version that removes the bundle from its sites. */
   remove?: boolean;
@@ -65,13 +69,12 @@ export async function planRelease(
   roots: RootChain,
   request: ReleaseRequest,
 ): Promise<ReleasePlan> {
-  const { env, printNotes } = context;
+  const { printNotes } = context;
   const { repository } = checkout;
   const opened = await openBundle(repository, request.folder);
   const file = `${opened.path}/bundle.yaml`;
-  const draft = request.remove
-    ? await asRemoval(opened)
-    : await updateImages(opened, request.images, { env, printNotes });
+  const errors = new ErrorList();
+  const draft = request.remove ? await asRemoval(opened) : await updateSources(context, opened, request, errors);
   const text = (await readCommittedText(draft, file)) ?? "";
   const source = readBundleSource(text, file);
   const { name } = source;
@@ -86,9 +89,11 @@ export async function planRelease(
   const wider = request.delegate ? await widerRights(context, first.faults, current, repository, request) : null;
   const { root, newDelegation, built, faults, warnings } =
     wider === null ? first : await buildUnder(wider.root, wider.delegation);
-  if (built === null) {
+  const isLocked = errors.sorted().length === 0;
+  if (built === null || !isLocked) {
     printNotes("warning", warnings);
-    throw combineErrors(faults);
+    errors.add(faults.filter((fault) => isLocked || !(fault instanceof MissingDigest)));
+    throw combineErrors(errors.sorted());
   }
   const { signed, all } = await readSignedHistory(repository, name, roots.chain);
   const published = signed.versions.map(({ manifest }) => manifest.version);
@@ -128,6 +133,18 @@ export async function planRelease(
     outdated: behind.filter((rollout) => !wentBack.includes(rollout)),
     wentBack,
   };
+}
+
+/** Errors of images go to `errors`, because the build can still find all others. */
+async function updateSources(
+  context: CliContext,
+  opened: Draft,
+  { charts = [], images }: ReleaseRequest,
+  errors: ErrorList,
+): Promise<Draft> {
+  const { draft, changes } = await lockCharts(await setChartVersions(opened, charts), "ranges", context.env);
+  context.print(changes);
+  return await errors.attempt(() => updateImages(draft, images, context), draft);
 }
 
 /** The folder as it is in the work tree, with a bundle.yaml if it has none. */

@@ -1,7 +1,6 @@
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type ParsedBundle, readBundle } from "../build/build-bundle.ts";
-import { combineErrors } from "../build/error-list.ts";
 import { isSameRepository, splitImage } from "../build/images/image-name.ts";
 import { formatLock, imagesInFiles, readLock, unpinnedImages } from "../build/images/lock-file.ts";
 import { RegistryClient } from "../build/images/registry-client.ts";
@@ -29,7 +28,7 @@ export async function updateImages(
   { env, printNotes }: Pick<CliContext, "env" | "printNotes">,
 ): Promise<Draft> {
   let draft = start;
-  let bundle = await readValid(draft);
+  let bundle = await readBundle(draft);
   const changes = [
     ...named.map((image) => ({ name: image, ...movesToImage(requireUses(bundle, image, draft.path), image) })),
     ...(await movesOfPolicies(bundle, named, env)),
@@ -39,16 +38,10 @@ export async function updateImages(
     for (const replace of [replaceInManifests, replaceInBundleYaml]) {
       if (usesOf(bundle, name).every((used) => nextTag(used, moves) === withoutName(used))) break;
       draft = await replace(draft, bundle, name, moves);
-      bundle = await readValid(draft);
+      bundle = await readBundle(draft);
     }
   }
   return withLock(draft, bundle, named, env);
-}
-
-async function readValid(draft: Draft): Promise<ParsedBundle> {
-  const bundle = await readBundle(draft);
-  if (bundle.faults.length > 0) throw combineErrors(bundle.faults);
-  return bundle;
 }
 
 function usesOf({ files }: ParsedBundle, image: string): string[] {
@@ -155,5 +148,5 @@ async function withLock(draft: Draft, { files }: ParsedBundle, named: readonly s
   if (missing.length === 0) return draft;
   const kept = Object.entries(lock.images).filter(([image]) => unpinned.some((used) => used.image === image));
   const resolved = await resolveAll(new Map(missing.map(({ image, where }) => [image, where])), env);
-  return withFile(draft, lock.file, formatLock({ ...Object.fromEntries(kept), ...resolved }));
+  return withFile(draft, lock.file, formatLock({ ...lock, images: { ...Object.fromEntries(kept), ...resolved } }));
 }

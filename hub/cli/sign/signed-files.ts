@@ -68,7 +68,7 @@ export async function writeInGroups<T>(items: readonly T[], write: (item: T) => 
   }
 }
 
-export async function writeJournaled(file: string, content: string, journal: Journal): Promise<void> {
+export async function writeJournaled(file: string, content: string | Uint8Array, journal: Journal): Promise<void> {
   journal("build.write", "before");
   await writeWhole(file, content);
   journal("build.write", "after");

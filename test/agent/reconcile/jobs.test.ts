@@ -54,6 +54,20 @@ async function site(journal?: Journal) {
 }
 
 describe("a Job of a bundle", () => {
+  it("waits for all other objects if its phase follows one without `objects`", async () => {
+    const { assign, rests, ran, data, until, run } = await site();
+    const last: Partial<BundleManifest> = { phases: [{ name: "rest" }, { name: "warm", objects: { kind: "Job" } }] };
+    assign(2, [migration("ready"), deployment("till", "stuck"), b], last);
+    await until(
+      "waits",
+      async () => (await run())?.waitingOn?.includes("phase rest is not complete: apps/v1") === true,
+    );
+    expect([ran(), await data("one")]).toEqual([0, { text: "b" }]);
+    assign(3, [migration("ready"), deployment("till", "ready"), b], last);
+    await rests("committed 1.2.0");
+    expect(ran()).toBe(1);
+  });
+
   it("runs once, before the next phase, and is deleted after its result is stored", async () => {
     const { assign, rests, hold, jobs, data, ran, restart, remove, until, names, run, events } = await site();
     assign(2, [migration("ready"), b], FIRST);

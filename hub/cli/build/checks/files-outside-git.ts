@@ -58,7 +58,9 @@ export async function withFilesOutsideGit(
 
 /** Folders of which every file counts. Kustomize names its files, and fails if one is missing. */
 function wholeFolders({ content }: BundleSource): string[] {
-  return content.by === "manifests" ? [content.folder] : content.by === "helm" ? [content.chart] : [];
+  if (content.by !== "helm") return content.by === "manifests" ? [content.folder] : [];
+  const charts = content.charts.flatMap(({ chart }) => (typeof chart === "string" ? [chart] : []));
+  return content.others?.by === "manifests" ? [...charts, content.others.folder] : charts;
 }
 
 /** Throws `unsupported` if the folder of the bundle is a submodule itself. */

@@ -148,7 +148,7 @@ function differsInTypeOnly({ before = null, after = null }: Difference): boolean
 }
 
 /** Charts write a checksum of their configuration into the Pods, so that a change restarts them. */
-function isChecksum({ path, before, after }: Difference): boolean {
+export function isChecksum({ path, before, after }: Difference): boolean {
   const isHash = [before, after].every((value) => typeof value === "string" && /^[0-9a-f]{8,}$/.test(value));
   return isHash && path.at(-2) === "annotations";
 }

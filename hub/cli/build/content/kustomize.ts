@@ -4,7 +4,9 @@ import { AppError } from "../../../../shared/errors.ts";
 import { isJsonObject, objectAt, objectsAt } from "../../../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../../../shared/yaml/yaml-reader.ts";
-import { type BundleFolder, filesAt, readTexts } from "../../git/repository.ts";
+import { withDetails } from "../../error-details.ts";
+import { type BundleFolder, type CommittedFile, filesAt, readTexts } from "../../git/repository.ts";
+import { copyFilesAbove, type Kustomization } from "./files-above.ts";
 import type { ObjectFile } from "./manifests.ts";
 import { findTool, runTool, versionOf } from "./run-tool.ts";
 import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-output.ts";
@@ -32,8 +34,9 @@ export async function renderKustomize(
   bundle: BundleFolder,
   folder: string,
   where: string,
-): Promise<{ files: ObjectFile[]; warnings: string[]; inputs: Record<string, string> }> {
-  await requireLocalReferences(bundle, folder);
+): Promise<{ files: ObjectFile[]; faults: AppError[]; warnings: string[]; inputs: Record<string, string> }> {
+  const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`);
+  const kustomizations = await readKustomizations(bundle, committed, folder);
   const file = await findTool(["kustomize", "kubectl"]);
   if (file === null) {
     throw new AppError("config", "neither kustomize nor kubectl is on the PATH", {
@@ -47,9 +50,11 @@ export async function renderKustomize(
     const version = isKubectl
       ? await versionOf({ file, home, args: ["version", "--client"] }, /^Kustomize Version: (v\S+)$/m)
       : await versionOf({ file, home, args: ["version"] }, /(v\d+\.\d+\.\d+[^\s}]*)/);
+    const paths = new Set(committed.map((each) => posix.relative(bundle.path, each.path)));
+    for (const kustomization of kustomizations) await copyFilesAbove(content, kustomization, paths);
     const args = [isKubectl ? "kustomize" : "build", join(content, folder)];
     const { stdout, stderr } = await runTool({ file, args, home }).catch((error: unknown) => {
-      throw toolError(error, content, bundle.path, where);
+      throw suggestFix(toolError(error, content, bundle.path, where), bundle.path);
     });
     const documents = splitDocuments(stdout).map((text) => ({ path: `kustomize build ${path}`, text }));
     const warnings = stderrLines(stderr, content, bundle.path).map((line) => `${path}: kustomize: ${line}`);
@@ -57,21 +62,37 @@ export async function renderKustomize(
   });
 }
 
+function suggestFix(error: unknown, bundle: string): unknown {
+  if (!(error instanceof Error) || !error.message.includes("is not in or below")) return error;
+  return withDetails(error, {
+    fix: `move the file into the folder of its kustomization; only a kustomization itself can name a file above it, and only inside ${bundle}/`,
+  });
+}
+
 /**
- * Refuses references to files outside the bundle's folder or on other machines, because they are
- * not part of the signed commit. Checks only the kustomizations that `folder` leads to.
+ * The kustomizations that `folder` leads to. Refuses references to files outside the bundle's
+ * folder or on other machines, because they are not part of the signed commit.
  */
-async function requireLocalReferences(bundle: BundleFolder, folder: string): Promise<void> {
-  const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`);
+async function readKustomizations(
+  bundle: BundleFolder,
+  committed: readonly CommittedFile[],
+  folder: string,
+): Promise<Kustomization[]> {
   const kustomizations = committed.filter(({ path }) => /\/(?:kustomization\.ya?ml|Kustomization)$/.test(path));
   const unvisited = new Map(kustomizations.map((file) => [dirname(file.path), file]));
+  const found: Kustomization[] = [];
   let next = [posix.join(bundle.path, folder)];
   while (next.length > 0) {
     const files = [...new Set(next)].flatMap((path) => unvisited.get(path) ?? []);
     for (const { path } of files) unvisited.delete(dirname(path));
     const texts = await readTexts(bundle.folder, files);
     next = texts.flatMap(({ path, text }) => referencedPaths(text, path, bundle.path));
+    for (const { path, text } of texts) {
+      const references = fileReferences(readYamlAsKubectl(text, path).documents[0]?.value, []);
+      found.push({ path: posix.relative(bundle.path, path), text, references });
+    }
   }
+  return found;
 }
 
 /** The paths that a kustomization refers to, from the top of the repository. */

@@ -23,12 +23,21 @@ interface SourceLocation {
   quotingOf?(pointer: string): Quoting | undefined;
 }
 
+/** A Helm hook that runs at each installation and upgrade, before or after the other objects. */
+export interface Hook {
+  when: "pre" | "post";
+  weight: number;
+}
+
 /** One object of a bundle: a JSON file, and the place in the source. */
 export interface ObjectFile extends SourceLocation {
   /** Inside the bundle's `files/`. */
   path: string;
   bytes: Uint8Array;
   object: KubeObject;
+  /** The name of the Helm release, if a chart made the object. */
+  release?: string;
+  hook?: Hook;
 }
 
 /** `file:line`, the object, and the pointer. */

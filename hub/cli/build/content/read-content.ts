@@ -1,6 +1,7 @@
 import { AppError } from "../../../../shared/errors.ts";
 import { type BundleFolder, filesAt, missingPath, readTexts } from "../../git/repository.ts";
-import type { BundleSource } from "../bundle-source.ts";
+import type { BundleSource, ContentSource, FolderContent } from "../bundle-source.ts";
+import { combineErrors, ErrorList } from "../error-list.ts";
 import { renderHelm } from "./helm.ts";
 import { renderKustomize } from "./kustomize.ts";
 import { formatYamlWarning, type ObjectFile, readManifests } from "./manifests.ts";
@@ -17,6 +18,8 @@ export interface BundleContent {
   /** Set for a chart whose values differ by group of sites. */
   variants?: readonly Variant[];
 }
+
+type Part = BundleContent & { folder: string };
 
 /** `delegatedKinds`: the kinds that the root allows for the bundle. */
 export async function readContent(
@@ -38,12 +41,86 @@ async function readObjects(
     case "nothing":
       return { files: [], faults: [], inputs: {}, warnings: [] };
     case "manifests":
-      return await readManifestFolder(bundle, content.folder, source);
     case "kustomize":
-      return { ...(await renderKustomize(bundle, content.folder, source.where("/content/kustomize"))), faults: [] };
+      return await readFolder(bundle, content, source);
     case "helm":
-      return await renderHelm(bundle, content, source.policy.variables ?? {}, source.where, delegatedKinds);
+      return await readCharts(bundle, content, source, delegatedKinds);
   }
+}
+
+async function readFolder(
+  bundle: BundleFolder,
+  { by, folder }: FolderContent,
+  source: BundleSource,
+): Promise<BundleContent> {
+  if (by === "manifests") return await readManifestFolder(bundle, folder, source);
+  return await renderKustomize(bundle, folder, source.where("/content/kustomize"));
+}
+
+async function readCharts(
+  bundle: BundleFolder,
+  { charts, others }: Extract<ContentSource, { by: "helm" }>,
+  source: BundleSource,
+  delegatedKinds: readonly string[],
+): Promise<BundleContent> {
+  const errors = new ErrorList();
+  const parts: Part[] = [];
+  const add = async (folder: string, read: () => Promise<BundleContent>): Promise<void> => {
+    const part = await errors.attempt(read, null);
+    if (part !== null) parts.push({ ...part, folder });
+  };
+  for (const chart of charts) {
+    const render = () => renderHelm(bundle, chart, source.policy.variables ?? {}, source.where, delegatedKinds);
+    await add(chart.at === "/content" ? "" : `charts/${chart.releaseName}`, render);
+  }
+  if (others !== undefined) await add(others.by, () => readFolder(bundle, others, source));
+  const content = mergeParts(parts);
+  // Without the objects of a part, later checks would report errors that do not exist.
+  if (errors.sorted().length > 0) throw combineErrors([...errors.sorted(), ...content.faults]);
+  return content;
+}
+
+/**
+ * One content of several charts and manifests. The files of each part go below its `folder`, so
+ * that their paths are unique.
+ */
+function mergeParts(parts: readonly Part[]): BundleContent {
+  const all = parts.map(inFolder);
+  const variants = all.flatMap((part) => part.variants ?? []);
+  const differsBySite = new Set(variants.flatMap(({ of, path }) => [of, path]));
+  const seen = new Set<string>();
+  // Two charts may bring the same definition, and Helm accepts that.
+  const files = all
+    .flatMap((part) => part.files)
+    .filter(({ path, bytes, release, hook }) => {
+      if (release === undefined || hook !== undefined || differsBySite.has(path)) return true;
+      const text = Buffer.from(bytes).toString();
+      return !seen.has(text) && seen.add(text);
+    });
+  return {
+    files,
+    variants,
+    faults: all.flatMap(({ faults }) => faults),
+    inputs: Object.fromEntries(all.flatMap(({ inputs }) => Object.entries(inputs))),
+    warnings: all.flatMap(({ warnings }) => warnings),
+  };
+}
+
+function inFolder({ folder, ...part }: Part): BundleContent {
+  const below = (path: string): string => (folder === "" ? path : `${folder}/${path}`);
+  return {
+    ...part,
+    files: part.files.map((file) => ({ ...file, path: below(file.path) })),
+    variants: (part.variants ?? []).map(({ sites, of, path }) => ({ sites, of: below(of), path: path && below(path) })),
+  };
+}
+
+/** Charts and their values may be in the folder of the manifests. Paths are from bundle.yaml. */
+function filesOfCharts({ content }: BundleSource): string[] {
+  return (content.by === "helm" ? content.charts : []).flatMap(({ chart, values, groupValues }) => [
+    ...(typeof chart === "string" ? [chart] : []),
+    ...[...values, ...groupValues].map(({ file }) => file),
+  ]);
 }
 
 /** kubectl ignores all other files of a folder, too. */
@@ -53,9 +130,9 @@ async function readManifestFolder(bundle: BundleFolder, folder: string, source: 
   const where = source.where("/content/manifests");
   const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/${folder}/`);
   if (committed.length === 0) throw missingPath(`${bundle.path}/${folder}`, where);
-  const others = ["bundle.yaml", "lock.yaml", ...source.overlays.map(({ file }) => file)];
-  const otherPaths = new Set(others.map((name) => `${bundle.path}/${name}`));
-  const manifests = committed.filter(({ path }) => MANIFEST.test(path) && !otherPaths.has(path));
+  const others = ["bundle.yaml", "lock.yaml", ...source.overlays.map(({ file }) => file), ...filesOfCharts(source)];
+  const isOther = (path: string): boolean => others.some((name) => `${path}/`.startsWith(`${bundle.path}/${name}/`));
+  const manifests = committed.filter(({ path }) => MANIFEST.test(path) && !isOther(path));
   const links = manifests.filter(({ mode }) => !mode.startsWith("100"));
   const texts = await readTexts(
     bundle.folder,

@@ -56,15 +56,17 @@ export interface ToolRun {
   args: readonly string[];
   /** A temporary folder: the working directory, HOME and all folders for settings. */
   home: string;
+  /** The user's environment, for a tool that downloads. Without it, the tool is isolated. */
+  env?: Readonly<Record<string, string | undefined>>;
   timeoutMs?: number;
   maxBytes?: number;
 }
 
 /** Throws `config` if the tool fails, takes too long or prints too much. */
 export async function runTool(run: ToolRun): Promise<{ stdout: string; stderr: string }> {
-  const { file, args, home, timeoutMs = 120_000, maxBytes = 64 * 1024 * 1024 } = run;
+  const { file, args, home, env = toolEnvironment(home), timeoutMs = 120_000, maxBytes = 64 * 1024 * 1024 } = run;
   const limits = { timeout: timeoutMs, maxBuffer: maxBytes, killSignal: "SIGKILL" } as const;
-  const options = { cwd: home, env: toolEnvironment(home), ...limits };
+  const options = { cwd: home, env, ...limits };
   const { error, stdout, stderr } = await runProcess(file, args, options);
   if (error === null) return { stdout: stdout.toString(), stderr };
   const reason = failureReason(error, { timeoutMs, maxBytes }, stderr);

@@ -21,9 +21,9 @@ export function splitDocuments(text: string): string[] {
 export function parseToolOutput(
   { documents, warnings }: ToolOutput,
   where: string,
-): { files: ObjectFile[]; warnings: string[] } {
+): { files: ObjectFile[]; faults: AppError[]; warnings: string[] } {
   const manifests = readManifests(documents);
-  if (manifests.faults.length > 0) throw combineErrors(manifests.faults);
+  const { faults } = manifests;
   const files = manifests.files.map((file) => {
     const title = `${withoutLine(file.where(""))} ${formatRef(refOf(file.object))}`;
     return { ...file, where: (pointer: string) => `${title} ${pointer}`.trimEnd() };
@@ -31,7 +31,8 @@ export function parseToolOutput(
   const yamlWarnings = manifests.warnings.map((warning) =>
     formatYamlWarning({ ...warning, where: withoutLine(warning.where) }),
   );
-  if (files.length > 0) return { files, warnings: [...warnings, ...yamlWarnings] };
+  if (files.length > 0) return { files, faults, warnings: [...warnings, ...yamlWarnings] };
+  if (faults.length > 0) throw combineErrors(faults);
   throw new AppError("config", "the rendered output has no Kubernetes object", { where });
 }
 

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import { canonicalJson } from "../../../../shared/documents/canonical-json.ts";
-import { imageDigest } from "../../../../shared/documents/schema-types.ts";
+import { imageDigest, textPattern } from "../../../../shared/documents/schema-types.ts";
 import { jsonPointer } from "../../../../shared/documents/validate.ts";
 import { AppError } from "../../../../shared/errors.ts";
 import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../../../shared/kubernetes/kube-object.ts";
@@ -12,17 +12,26 @@ import { locationIn, type ObjectFile } from "../content/manifests.ts";
 import { pinnableImages } from "./custom-images.ts";
 import { isSameRepository } from "./image-name.ts";
 
+/** It becomes part of the name of a file. */
+export const lockedVersion = textPattern("must be a version as in 6.7.1", /^\w[\w.+-]*$/);
+const lockedChart = z.strictObject({ version: lockedVersion, digest: imageDigest });
+
+export type LockedChart = z.infer<typeof lockedChart>;
+
 const lockFile = z.strictObject({
   kind: z.literal("BundleLock/v1"),
   images: z.record(z.string(), imageDigest),
+  charts: z.optional(z.record(z.string(), lockedChart)),
 });
 
-/** `bundles/<name>/lock.yaml`: the digests of image tags. */
+/** `bundles/<name>/lock.yaml`: the digests of image tags and of charts. */
 export interface ImageLock {
   /** Path from the top of the repository. */
   file: string;
   /** Digests by image, as the manifests write it. */
   images: Readonly<Record<string, string>>;
+  /** By the repository, name and version that bundle.yaml writes. */
+  charts: Readonly<Record<string, LockedChart>>;
   /** `file:line` of an image. */
   where(image: string): string;
 }
@@ -30,18 +39,29 @@ export interface ImageLock {
 export async function readLock(bundle: BundleFolder): Promise<ImageLock> {
   const file = `${bundle.path}/lock.yaml`;
   const text = await readCommittedText(bundle, file);
-  if (text === null) return { file, images: {}, where: () => file };
+  if (text === null) return { file, images: {}, charts: {}, where: () => file };
   const { value, where } = readYamlWithLines(text, file, lockFile);
-  return { file, images: value.images, where: (image) => where(jsonPointer(["images", image])).split(" ")[0] ?? file };
+  return {
+    file,
+    images: value.images,
+    charts: value.charts ?? {},
+    where: (image) => where(jsonPointer(["images", image])).split(" ")[0] ?? file,
+  };
 }
 
 /** Sorted, so that the same images give the same bytes. */
-export function formatLock(images: Readonly<Record<string, string>>): string {
+export function formatLock({ images, charts }: Pick<ImageLock, "images" | "charts">): string {
   const lines = Object.keys(images)
     .toSorted()
     .map((image) => `  ${JSON.stringify(image)}: ${images[image]}\n`);
   const head = "# Written by `skerry bundle lock`: the digests that a build puts in place of tags. Commit it.\n";
-  return `${head}kind: BundleLock/v1\nimages:${lines.length === 0 ? " {}\n" : `\n${lines.join("")}`}`;
+  const chartLines = Object.entries(charts)
+    .map(
+      ([chart, { version, digest }]) => `  ${JSON.stringify(chart)}: { version: "${version}", digest: "${digest}" }\n`,
+    )
+    .toSorted();
+  const tail = chartLines.length === 0 ? "" : `charts:\n${chartLines.join("")}`;
+  return `${head}kind: BundleLock/v1\nimages:${lines.length === 0 ? " {}\n" : `\n${lines.join("")}`}${tail}`;
 }
 
 export interface UnpinnedImage {
@@ -61,6 +81,9 @@ export function unpinnedImages(files: readonly ObjectFile[], imagesIn = allImage
 /** Replaces a missing digest, so that the later checks can run. */
 const PLACEHOLDER_DIGEST = `sha256:${"0".repeat(64)}`;
 
+/** A release that could not write the lock reports its own reason instead. */
+export class MissingDigest extends AppError {}
+
 /** Adds the digests of the lock. Reports images without a digest, and unused lines. */
 export function pinImages(
   files: readonly ObjectFile[],
@@ -71,7 +94,7 @@ export function pinImages(
   const fix = "run `skerry bundle lock`, or write repository:tag@sha256:...";
   const faults = missing.map(
     ({ image, where }) =>
-      new AppError("image", `image ${image} has no digest, and ${lock.file} does not have it`, { where, fix }),
+      new MissingDigest("image", `image ${image} has no digest, and ${lock.file} does not have it`, { where, fix }),
   );
   const used = new Set(unpinned.map(({ image }) => image));
   const warnings = Object.keys(lock.images)

@@ -2,39 +2,35 @@ import { join } from "node:path";
 import type { Journal } from "../../../../shared/ports.ts";
 import { withDetails } from "../../error-details.ts";
 import type { Repository } from "../../git/repository.ts";
-import { writeWorkTree } from "../../git/write-commit.ts";
+import { openDraft, saveDraft } from "../../release/draft.ts";
+import { lockCharts } from "../../release/update-charts.ts";
 import { writeWhole } from "../../sign/signed-files.ts";
 import { readBundle } from "../build-bundle.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
 import { formatLock, readLock, unpinnedImages } from "./lock-file.ts";
 import { RegistryClient } from "./registry-client.ts";
 
-/** The old and the new digest of an image. */
-export interface LockChange {
-  image: string;
-  from: string | null;
-  to: string | null;
-}
-
 /**
- * Resolves every image without a digest, and writes `lock.yaml`. If one image fails, nothing is
- * written. Reads uncommitted manifests too, so that one commit can contain manifests and lock.
+ * Downloads the charts, resolves every image without a digest, and writes `lock.yaml`. If one of
+ * them fails, nothing is written. Reads uncommitted manifests too, so that one commit can contain
+ * manifests and lock. Returns a line for each change.
  */
 export async function updateLock(
   repository: Repository,
   path: string,
   env: Readonly<Record<string, string | undefined>>,
   journal: Journal,
-): Promise<LockChange[]> {
-  const folder = { folder: repository.folder, treeish: await writeWorkTree(repository, path), path };
+): Promise<string[]> {
+  const { draft: folder, changes } = await lockCharts(await openDraft(repository, path), "all", env);
   const { files, faults } = await readBundle(folder);
   if (faults.length > 0) throw combineErrors(faults);
   const before = await readLock(folder);
   const images = await resolveAll(new Map(unpinnedImages(files).map(({ image, where }) => [image, where])), env);
+  await saveDraft(folder, journal);
   journal("lock.write", "before");
-  await writeWhole(join(repository.folder, before.file), formatLock(images));
+  await writeWhole(join(repository.folder, before.file), formatLock({ ...before, images }));
   journal("lock.write", "after");
-  return changesBetween(before.images, images);
+  return [...changes, ...changesBetween(before.images, images)];
 }
 
 /** Digests by image. Throws the errors of all images at once. */
@@ -60,12 +56,9 @@ export async function resolveAll(
   return Object.fromEntries(entries);
 }
 
-function changesBetween(
-  before: Readonly<Record<string, string>>,
-  after: Readonly<Record<string, string>>,
-): LockChange[] {
+function changesBetween(before: Readonly<Record<string, string>>, after: Readonly<Record<string, string>>): string[] {
   return [...new Set([...Object.keys(before), ...Object.keys(after)])]
     .toSorted()
-    .map((image) => ({ image, from: before[image] ?? null, to: after[image] ?? null }))
-    .filter(({ from, to }) => from !== to);
+    .filter((image) => before[image] !== after[image])
+    .map((image) => `${image}: ${before[image] ?? "(none)"} -> ${after[image] ?? "(none)"}`);
 }

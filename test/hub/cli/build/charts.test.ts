@@ -1,20 +1,18 @@
 /** Charts, kustomizations and encrypted files as people have them, with real helm and kustomize. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { decryptSops } from "../../../../agent/secrets/sops.ts";
-import { findTool } from "../../../../hub/cli/build/content/run-tool.ts";
 import { parseAgeIdentity } from "../../../../shared/crypto/age-key.ts";
-import type { BundleManifest } from "../../../../shared/documents/bundle-manifest.ts";
-import { type KubeObject, objectAt } from "../../../../shared/kubernetes/kube-object.ts";
-import { pathWithBuiltTools } from "../../../k8s/build-tools.ts";
+import { objectAt } from "../../../../shared/kubernetes/kube-object.ts";
 import { Undo } from "../../../lab/demo/undo.ts";
 import { examplesOf } from "../../../support/doc-examples.ts";
 import { releasedPrograms } from "../../../support/released-programs.ts";
-import { type FleetFixture, fleetFixture, ROOT_YAML, SITE_YAML } from "../fleet-fixture.ts";
+import { ROOT_YAML } from "../fleet-fixture.ts";
+import { bundleYaml, chart, configMap, DIGEST, useChartFleet } from "./chart-fleet.ts";
 
 const SITES = {
   plain: "{}",
@@ -22,62 +20,11 @@ const SITES = {
   north: "{ region: north }",
   both: "{ size: large, region: north }",
 };
-const DIGEST = `sha256:${"a1".repeat(32)}`;
 const golden = (name: string) => readFileSync(new URL(`../../../golden/sops/${name}`, import.meta.url), "utf8");
 
+const { fleet, build, renderFor } = useChartFleet(SITES, ROOT_YAML.replace("[shop]", "[shop, office]"));
 const undo = new Undo();
-let fleet: FleetFixture;
-beforeAll(async () => {
-  vi.stubEnv("PATH", pathWithBuiltTools());
-  fleet = await fleetFixture(ROOT_YAML.replace("[shop]", "[shop, office]"));
-  undo.add(() => fleet.remove());
-  for (const [id, labels] of Object.entries(SITES)) {
-    const site = SITE_YAML.replace("s-0017", id).replace(/labels: .*/, `labels: ${labels}`);
-    await writeFile(join(fleet.base, "site.yaml"), site);
-    await fleet.skerry("site", "sign", "../site.yaml", "--key", "../ada");
-  }
-});
-beforeEach(async ({ skip }) => {
-  for (const tool of ["helm", "kustomize"]) if ((await findTool([tool])) === null) skip(`${tool} is not on the PATH`);
-});
-afterAll(async () => {
-  vi.unstubAllEnvs();
-  await undo.all();
-});
-
-const built = (path: string) => JSON.parse(readFileSync(join(fleet.folder, ".skerry/pos/1.4.2", path), "utf8"));
-
-/** Builds a bundle of only these files. */
-async function build(files: Record<string, string>) {
-  for (const folder of ["bundles", ".skerry"]) await rm(join(fleet.folder, folder), { recursive: true, force: true });
-  for (const [path, text] of Object.entries(files)) await fleet.write(join("bundles/pos", path), text);
-  fleet.commit("content");
-  const { code, err } = await fleet.skerry("bundle", "build", "bundles/pos");
-  const manifest: BundleManifest | null = code === 0 ? built("bundle.json") : null;
-  const objects: KubeObject[] = manifest?.files.map(({ path }) => built(`files/${path}`)) ?? [];
-  return { code, err, manifest, objects };
-}
-
-function bundleYaml(content: string, more = ""): string {
-  return `kind: BundleSource/v1\nname: pos\nversion: 1.4.2\ncontent: { ${content} }\nscope: [{ sites: {} }]\n${more}\n`;
-}
-
-function chart(template: string, values: string, more = "", content = "values: values.yaml"): Record<string, string> {
-  return {
-    "bundle.yaml": bundleYaml(`helm: chart, namespace: shop, ${content}`, more),
-    "chart/Chart.yaml": "apiVersion: v2\nname: till\nversion: 1.0.0\n",
-    "chart/templates/all.yaml": template,
-    "values.yaml": values,
-  };
-}
-
-const configMap = (data: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: till }\ndata:\n  ${data}\n`;
-
-async function renderFor(site: string): Promise<KubeObject[]> {
-  const { out, err } = await fleet.skerry("bundle", "render", "pos@1.4.2", "--site", site);
-  expect(err).toEqual([]);
-  return out.map((line) => JSON.parse(line));
-}
+afterAll(() => undo.all());
 
 describe("a variable in the values of a chart", () => {
   const variables = `variables:
@@ -146,10 +93,11 @@ describe("a variable in the values of a chart", () => {
       const text = footer.replace("${STORE}", "none");
       const expected = { footer: text, quoted: `Note: ${text}`, escaped: `\t${text}` };
       expect(parse(String(objectAt(rendered ?? {}, "data")["config"]))).toEqual(expected);
-      await rm(join(fleet.folder, ".skerry"), { recursive: true });
+      await rm(join(fleet().folder, ".skerry"), { recursive: true });
       const args = [join(releasedPrograms("0.2.0", undo), "skerry.js"), "bundle", "build", "bundles/pos"];
-      execFileSync(process.execPath, args, { cwd: fleet.folder });
-      expect(built("bundle.json").files).toEqual(manifest?.files);
+      execFileSync(process.execPath, args, { cwd: fleet().folder });
+      const old = JSON.parse(readFileSync(join(fleet().folder, ".skerry/pos/1.4.2/bundle.json"), "utf8"));
+      expect(old.files).toEqual(manifest?.files);
     });
 
     test("builds inside a script", async () => {
@@ -227,7 +175,7 @@ overlays:
       "--site",
       "both",
     ];
-    const lines = execFileSync(process.execPath, args, { cwd: fleet.folder }).toString().trim().split("\n");
+    const lines = execFileSync(process.execPath, args, { cwd: fleet().folder }).toString().trim().split("\n");
     expect(lines.map((line) => JSON.parse(line))).toEqual(both);
   });
 

@@ -102,7 +102,12 @@ describe("bundle.yaml", () => {
 
   test.each([
     ["no content", "content: {}", "schema: must be one of", ":4"],
-    ["two contents", "content: { manifests: a, kustomize: b }", "schema: must be one of", ":4"],
+    [
+      "two contents",
+      "content: { manifests: a, kustomize: b }",
+      "schema: must have manifests or kustomize, not both",
+      ":4",
+    ],
     ["a chart without namespace", "content: { helm: chart }", "schema: needs `namespace`", ":4 /content/helm)"],
     [
       "values without a chart",

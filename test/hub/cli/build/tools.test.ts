@@ -195,7 +195,7 @@ describe("helm", () => {
     );
   });
 
-  test("hooks are refused, and tests are left out", async () => {
+  test("hooks for only one event are refused, and tests are left out", async () => {
     const hook = (name: string, on: string) =>
       `${noNamespace.replace("name: a", `name: ${name}, annotations: { helm.sh/hook: "${on}" }`)}---\n# Source: till/templates/${name}.yaml\n`;
     await tools.put("helm", HELM);
@@ -204,13 +204,11 @@ describe("helm", () => {
       "warning: bundles/pos/chart/templates/a.yaml v1 ConfigMap t: the Helm test is left out",
     ]);
     expect(tested.manifest.files).toHaveLength(1);
-    const { err } = await build(
-      content,
-      files(hook("mm", "pre-install,pre-upgrade") + hook("nn", "post-install") + noNamespace),
-    );
-    expect(err[0]).toMatch(
-      /^unsupported: Helm hooks are not supported: pre-install,pre-upgrade \(\S+a\.yaml v1 ConfigMap mm\), post-install \(\S+mm\.yaml v1 ConfigMap nn\)/,
-    );
+    const { err } = await build(content, files(hook("mm", "pre-upgrade") + hook("nn", "post-install") + noNamespace));
+    expect(err).toEqual([
+      expect.stringMatching(/^unsupported: the Helm hook pre-upgrade .* \(\S+a\.yaml v1 ConfigMap mm\)/),
+      expect.stringMatching(/^unsupported: the Helm hook post-install .* \(\S+mm\.yaml v1 ConfigMap nn\)/),
+    ]);
   });
 
   test("the hooks of skipHooks are left out, even with a random name", async () => {
@@ -283,7 +281,7 @@ describe("helm", () => {
     expect((await build(content, others)).err[0]).toMatch(
       /^config: there is no bundles\/pos\/values\.yaml in the commit \(.*:4 \/content\/values\)/,
     );
-    expect((await build("{ helm: redis, namespace: shop }")).err[0]).toMatch(/helm pull --untar/);
+    expect((await build("{ helm: redis, namespace: shop }")).err[0]).toMatch(/repository, name, version/);
   });
 
   test("a missing helm is named, with the place to get it", async () => {
