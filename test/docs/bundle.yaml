@@ -92,6 +92,12 @@ examples:
         - { name: registry.example.com/till, semver: ">=1.4.0 <2" }
         - { name: registry.example.com/scale, pattern: '^main-[0-9a-f]+-(\d+)$' }
         - { name: postgres, tag: "17.6" }
+      cosign:
+        - { images: "registry.example.com/*", key: cosign.pub, transparencyLog: false }
+        - { images: ghcr.io/shops/screen, identity: builds@example.com, issuer: "https://accounts.google.com" }
+        - images: "ghcr.io/shops/*"
+          identityPattern: '^https://github\.com/shops/.+$'
+          issuer: https://token.actions.githubusercontent.com
       rollouts: [pos-staging, pos]
       imageMirror: { platforms: [linux/amd64, linux/arm64], hub: true }
   - title: Kustomize
@@ -122,6 +128,12 @@ keys:
   images[].pattern: >-
     `skerry release` takes the highest tag that matches. If the pattern has a group in brackets, only this part is
     compared.
+  cosign[].images: The images of this rule, without a tag; `*` matches any text. By default all images.
+  cosign[].key: The file of a public key, in the folder of `bundle.yaml`.
+  cosign[].identity: The signer in the certificate of a signature without a key.
+  cosign[].identityPattern: A regular expression for the signer, in place of `identity`.
+  cosign[].issuer: The OIDC issuer of the identity.
+  cosign[].transparencyLog: With `false`, a signature need not be in the transparency log of Sigstore.
   imageMirror.platforms: >-
     The platforms of the sites. With this key, [the images travel with each version](../image-mirror.md).
   imageMirror.hub: With `false`, images go only to the folders of `--to`, and not to the hub's mirror.
@@ -239,6 +251,7 @@ defaults:
 sections:
   overlays: Patches and Helm values for some sites.
   images: Which tags of its images the bundle uses.
+  cosign: Who must have [signed the images](../image-signatures.md). Each image gets the first rule that matches.
   content: Where the objects come from. `manifests` or `kustomize`, `helm` or `charts`, or one of each pair.
   variables: >-
     Values that differ between sites. `${NAME}` in an object stands for the value of the variable `NAME`.

@@ -11,6 +11,7 @@ export const PREBUILT = {
   "kubernetes-client": "1.34.3",
   etcd: "3.4.16",
   coredns: "1.8.4",
+  cosign: "3.0.4",
   kustomize: "5.8.1",
   "kubernetes-helm": "4.2.0",
 } as const;

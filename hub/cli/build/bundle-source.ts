@@ -14,6 +14,7 @@ import {
 import { AppError } from "../../../shared/errors.ts";
 import { readYamlWithLines } from "../../../shared/yaml/read-yaml.ts";
 import { chartKeys, chartsOf, type HelmContent, pathInBundle, releaseName } from "./content/chart-source.ts";
+import { type CosignRule, cosignRule } from "./images/cosign-rules.ts";
 
 const { scope, logs, requires, variables, phases, recreate, hold, checks, minAgent, health, drift, prune } =
   bundleManifest.shape;
@@ -60,6 +61,7 @@ export const bundleSource = z.strictObject({
   ),
   scope,
   images: z.optional(z.array(imageRule)),
+  cosign: z.optional(z.array(cosignRule)),
   /**
    * A version is published with its images. `hub`: they go to the hub with a version for origin.
    */
@@ -144,6 +146,7 @@ export interface BundleSource {
   version: string;
   content: ContentSource;
   images: readonly ImageRule[];
+  cosign: readonly CosignRule[];
   imageMirror: BundleYaml["imageMirror"];
   rollouts: readonly string[] | undefined;
   /** Patch files relative to bundle.yaml, in the order in which they are applied. */
@@ -207,6 +210,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     version: value.version,
     content: contentSource(value, where),
     images: value.images ?? [],
+    cosign: value.cosign ?? [],
     imageMirror: value.imageMirror,
     rollouts: value.rollouts,
     overlays: overlayFiles(value, "patch", where),

@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { readStagedBundle } from "../build/staged-bundle.ts";
 import type { CliContext } from "../context.ts";
+import { verifyImagesOfVersion } from "../images/verify-signatures.ts";
 import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
@@ -25,6 +26,7 @@ export async function publishAndPrint(
   const { repository, ...roots } = await openFleet(context);
   const staged = version === null ? null : await readStagedBundle(repository.folder, ...version);
   if (staged !== null) verifyStaged(staged, roots.newest);
+  if (staged !== null) await verifyImagesOfVersion(context, repository, staged.manifest);
   // First, so that no site sees the version without them.
   if (staged !== null) await publishImagesOf(context, repository.folder, staged.manifest, options);
   const publish = () =>

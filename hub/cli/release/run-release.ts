@@ -14,6 +14,7 @@ import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
 import { readSignedHistory } from "../git/bundle-history.ts";
 import { lastChange } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
+import { verifyImageSignatures } from "../images/verify-signatures.ts";
 import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
 import { DELETES, diffBundles } from "../inspect/diff-bundles.ts";
 import { findVersion } from "../inspect/versions.ts";
@@ -47,6 +48,7 @@ export async function release(place: Workplace, request: ReleaseRequest, mirror:
   const planning = () => planRelease(context, checkout, roots, request);
   const plan = await context.progress.during(`building bundles/${request.folder}`, planning);
   const { name, version, root, draft, newDelegation } = plan;
+  await verifyImageSignatures(context, draft, plan.built.manifest);
   const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
   for (const { file, deployed } of plan.wentBack) {
     context.print(`${file} went back from ${version} to ${deployed}; add --version ${version} to roll it out again`);
