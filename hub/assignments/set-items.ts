@@ -249,8 +249,7 @@ function updateEnded(before: SetContent, member: FleetMember, { runs, ...context
     const item = items.find((reported) => reported.bundle === bundle);
     if (since === undefined || compareVersionOrder(acknowledged, since) < 0) continue;
     // A restored hub does not know what a machine that runs nothing should run.
-    const hasLostDisk = ended?.[0] === assigned.introduced[0] && commitsOf(member.site, bundle).length > 0;
-    if (item === undefined ? !hasLostDisk : !isSettled(item)) continue;
+    if (item === undefined ? ended?.[0] !== assigned.introduced[0] : !isSettled(item)) continue;
     if (item === undefined || !isReportOf(item, assigned)) {
       content = withdraw(content, { bundle, run: assigned.run }, member, { runs, ...context });
     } else if (ended !== undefined) {

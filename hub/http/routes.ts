@@ -111,8 +111,8 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     const found = await findRun(seenBy(context).hub, name, id);
     if (found === undefined) return problemResponse("not-found", `rollout ${name} has no run ${id}`);
     const members = new Map(found.snapshot.members.map((member) => [member.id, member]));
-    const { sites, left, jobs } = seenBy(context).hub.previewRollback(id) ?? rollbackPreview(found.run, members);
-    const view: ReturnView = { sites, left: left.map(({ site, why }) => ({ site, why })), jobs: [...jobs] };
+    const { left, jobs, ...counts } = seenBy(context).hub.previewRollback(id) ?? rollbackPreview(found.run, members);
+    const view: ReturnView = { ...counts, left: left.map(({ site, why }) => ({ site, why })), jobs: [...jobs] };
     return json(context, view);
   });
   addSiteRoutes(app);

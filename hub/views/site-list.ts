@@ -73,7 +73,7 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
     connections,
   };
   const readsLabels = digestsWith("readsLabels", snapshot);
-  const reasonOf = siteReasons(context.runs);
+  const reasonOf = siteReasons(context.runs, context.rollbacks);
   const leftBehind = leftBehindReasons(snapshot);
   return (member) => {
     const view = siteView(member, context);

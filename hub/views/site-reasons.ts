@@ -2,8 +2,10 @@ import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { describeBlocked } from "../../shared/messages/blocked.ts";
 import type { BundleView, SiteView } from "../contract/fleet.ts";
+import type { Run } from "../rollout/run.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import { isHealthy } from "../rollout/sites/evidence.ts";
+import { targetFor } from "../rollout/sites/outcome.ts";
 import { CODE_TEXT } from "../texts/code-text.ts";
 import { hasWantedFailed } from "../texts/labels.ts";
 import type { RunSnapshot } from "./snapshot.ts";
@@ -29,7 +31,7 @@ interface Facts {
 }
 
 /** `runs`: those that may still assign something, oldest first. */
-export function siteReasons(runs: readonly RunSnapshot[]): ReasonOf {
+export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Run[] = []): ReasonOf {
   const newestFirst = runs.toReversed().map(({ run, status, openWave }) => ({
     run,
     openWave,
@@ -42,6 +44,8 @@ export function siteReasons(runs: readonly RunSnapshot[]): ReasonOf {
     if (site.condition === "retired") return null;
     const { blocked } = reported;
     const bundle = { ...reported, waitingOn: blocked === undefined ? reported.waitingOn : describeBlocked(blocked) };
+    const returning = rollbacks.map((run) => reasonInRollback(run, bundle, site)).findLast((reason) => reason !== null);
+    if (returning !== undefined) return returning;
     const found = newestFirst.find(
       ({ run, excluded }) => run.target.bundle === bundle.bundle && (run.sites.has(site.id) || excluded.has(site.id)),
     );
@@ -87,11 +91,24 @@ const REASONS: Readonly<Record<SiteOutcome, (facts: Facts) => string | null>> = 
   timedOut: ({ version, cause }) => `was not healthy with ${version} in time${detail(cause)}`,
   offline: ({ version, site }) => `${describeAbsence(site)}; gets ${version} when it connects`,
   held: isHeld,
-  deferred: ({ version, run }) => `waits for the next window of ${run}, which brings ${version}`,
+  deferred: ({ version, run, bundle: { blocked, waitingOn } }) =>
+    blocked === undefined
+      ? `waits for the next window of ${run}, which brings ${version}`
+      : `has not started ${version}${detail(waitingOn)}`,
   ahead: ({ version, run }) => `runs a newer version than ${version} of ${run}`,
   skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
 };
+
+/** Null unless the site is on its way back. One that cannot go back has that as its cause. */
+function reasonInRollback(run: Run, bundle: BundleView, site: SiteView): string | null {
+  const progress = run.target.bundle === bundle.bundle ? run.sites.get(site.id) : undefined;
+  if (progress?.returnTo == null || progress.outcome === "reverted" || progress.outcome === "ahead") return null;
+  const { version } = targetFor(run, progress);
+  if (progress.outcome === "held") return `is held, and gets ${version} after that${detail(site.held)}`;
+  if (progress.outcome === "pending") return `waits for its turn to go back to ${version}`;
+  return reasonByAssignment(bundle, site);
+}
 
 /** Compares what runs with the assignment alone. */
 function reasonByAssignment(bundle: BundleView, site: SiteView): string | null {

@@ -84,7 +84,9 @@ export function reassignOnRequest(
   const refused = new Set<string>();
   for (const [bundle, assignment] of concerned) {
     const blocker = reassignBlocker(member, bundle, runs, verb) ?? pauseOf(member, assignment, runs, pauses);
-    if (blocker === null) effects.push({ kind: "again", run: assignment.run, site, bundle, retry: true });
+    // An agent before 0.4.0 would use a retry from before a failure to start the version again.
+    const retry = hasFailed(member, bundle, assignment) || hasFailed(member, bundle, { ...assignment, record });
+    if (blocker === null) effects.push({ kind: "again", run: assignment.run, site, bundle, ...(retry && { retry }) });
     else refused.add(blocker);
   }
   return { effects, refused: [...refused] };

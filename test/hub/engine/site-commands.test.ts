@@ -39,7 +39,7 @@ test("redeploy assigns the same version to one site again, with its current reco
     "s-1: pos is assigned again with site record 2",
   );
   await lab.pass(5);
-  expect(lab.site("s-1").set?.items).toMatchObject([{ version: "1.0.0", record: 2, retry: true }]);
+  expect(lab.site("s-1").set?.items).toMatchObject([{ version: "1.0.0", record: 2 }]);
   expect(lab.site("s-2").set).toEqual(other);
   expect(lab.run("pos-1").run.sites.get("s-1")?.outcome).toBe("succeeded");
   expect(await lab.notices()).toContain(

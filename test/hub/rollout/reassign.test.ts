@@ -98,7 +98,13 @@ describe("a person's verb", () => {
     ["retry", { item: { record: 1, state: "failed" }, assigned: { isReturn: true, record: 2 } }, PAUSED],
     ["retry", { item: { record: 1, failed } }, COMPLETED],
   ])("%s assigns the version again: %j", (verb, state, phase) => {
-    const effect = { kind: "again", run: "pos-1", site: "s-1", bundle: "pos", retry: true };
+    const effect = {
+      kind: "again",
+      run: "pos-1",
+      site: "s-1",
+      bundle: "pos",
+      ...(verb === "retry" && { retry: true }),
+    };
     expect(onRequest(siteWith(state), verb, phase)).toEqual({
       effects: [effect],
       refused: [],

@@ -1,0 +1,60 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { type DailyFleet, dailyFleet, deploy } from "./daily-fleet.ts";
+
+let fleet: DailyFleet;
+beforeEach(async () => {
+  fleet = await dailyFleet();
+});
+afterEach(() => fleet.end());
+
+const revert = () => fleet.skerry("rollout", "revert", "pos", "--reason", "bad", "--who", "bob");
+const text = async (...args: string[]) => (await fleet.skerry(...args)).out.join("\n");
+const row = async (site: string) => (await text("site", "ls")).split("\n").find((line) => line.startsWith(site));
+
+test("status and revert warn of data that a phase with noReturn has migrated", async () => {
+  const { lab } = fleet;
+  lab.publish(3, undefined, { phases: [{ name: "migrate", noReturn: true }], floor: [1, 1] });
+  deploy(lab, "1.2.0", "3a9b1c2");
+  await lab.pass(8);
+  expect(lab.site("s-1").version("pos")).toBe("1.2.0");
+  const warning = "1 site completed a phase with noReturn: after a revert, old programs run on migrated data";
+  expect(await text("rollout", "status", "pos")).toContain(`warning: ${warning}`);
+  expect(await revert()).toMatchObject({ code: 0, err: [`warning: ${warning}`] });
+  await lab.pass(8);
+  expect(lab.site("s-1").version("pos")).toBe("1.1.0");
+});
+
+test("a held site shows its way back, and takes it while the fix waits in its first wave", async () => {
+  const { lab } = fleet;
+  await fleet.skerry("site", "hold", "s-3", "--reason", "stock-taking", "--who", "bob");
+  await revert();
+  lab.publish(3);
+  deploy(lab, "1.2.0", "3a9b1c2", "  - { name: lab, sites: { ring: lab }, soak: 1h }");
+  await lab.pass(8);
+  expect(await row("s-3")).toContain("is held, and gets 1.0.0 after that");
+  await fleet.skerry("site", "release", "s-3", "--reason", "done", "--who", "bob");
+  await lab.pass(8);
+  expect([lab.site("s-1").version("pos"), lab.site("s-3").version("pos")]).toEqual(["1.2.0", "1.0.0"]);
+  expect(await row("s-3")).toContain("waits for wave rest of pos-3");
+});
+
+test("a site that may not go back needs a person, until a fix has reached it", async () => {
+  const { lab } = fleet;
+  lab.addSite("s-6", { ring: "lab", region: "north" });
+  lab.publish(3);
+  deploy(lab, "1.2.0", "3a9b1c2", "  - { name: lab, sites: { ring: lab }, soak: 1h }");
+  await lab.pass(8);
+  await revert();
+  await lab.pass(8);
+  const needsYou = /1 site with a reverted version, and no way back +s-6/;
+  expect(await text("fleet", "status")).toMatch(needsYou);
+  expect(await row("s-6")).toMatch(/failed .* cannot go back in the rollback of pos-3: it did not run pos before$/);
+  lab.publish(4);
+  deploy(lab, "1.3.0", "4b8c2d3", "  - { name: south, sites: { region: south }, soak: 1h }");
+  await lab.pass(8);
+  expect(await text("fleet", "status")).toMatch(needsYou);
+  await fleet.skerry("rollout", "promote", "pos", "--wave", "south", "--reason", "now", "--who", "bob");
+  await lab.pass(8);
+  expect(lab.site("s-6").version("pos")).toBe("1.3.0");
+  expect(await text("fleet", "status")).not.toMatch(needsYou);
+});
