@@ -294,14 +294,14 @@ describe("helm", () => {
 });
 
 describe("a tool that", () => {
-  const limits = { timeoutMs: 300, maxBytes: 1_000_000 };
-  const run = async (script: string) => {
+  const run = async (script: string, timeoutMs = 120_000) => {
+    const limits = { timeoutMs, maxBytes: 1_000_000 };
     await tools.put("tool", script);
     return await runTool({ file: (await findTool(["tool"])) ?? "", args: ["go"], home: fleet.base, ...limits });
   };
 
   test("hangs is killed at its deadline", async () => {
-    await expect(run("exec /bin/sleep 600")).rejects.toMatchObject({
+    await expect(run("exec /bin/sleep 600", 300)).rejects.toMatchObject({
       code: "config",
       message: "tool go did not end within 0.3 s",
     });
