@@ -40,6 +40,7 @@ examples:
         mode: correct
         ignore: [{ apiVersion: apps/v1, kind: Deployment, namespace: shop, name: till, paths: [/spec/replicas] }]
       requires: [{ bundle: base, atLeast: 2.1.0 }]
+      restartOnChange: true
       recreate: [{ kind: Deployment, namespace: shop }]
       prune: { share: 30%, allow: [{ kind: PersistentVolumeClaim, name: old }] }
       hold: { atMost: 12h }
@@ -155,6 +156,7 @@ keys:
   phases[].noReturn: If `true`, a site that has completed this phase does not roll back automatically.
   requires[].bundle: Another bundle that a site must run before it starts this version.
   requires[].atLeast: The lowest version of that bundle.
+  restartOnChange: "If `true`, Pods [restart](../health.md#a-changed-configuration) when an update changes a ConfigMap or Secret that they read. Default: `true` with `secretVariables`, else `false`."
   recreate: Objects that a site may delete and create again if the API server refuses to change a field.
   prune.share: The largest share of the bundle's objects that one version may delete.
   prune.allow: Namespaces, volumes, volume claims and CRDs that may be deleted. All others of these kinds stay.

@@ -79,6 +79,24 @@ test.concurrent("a volume outlives `recreate`, the rollback from it, and the rem
   expect(await claim()).toBe(before);
 });
 
+test.concurrent("a bad value in a ConfigMap stops at the canary, and goes back", async () => {
+  const script = '[ "$MODE" != bad ] && echo -n $MODE > /www/index.html && exec httpd -f -p 8080 -h /www';
+  const image = await registry.pushApp("till:1.0.0", { script });
+  // With `Recreate`, only a restart in the rollback can bring a Pod that works.
+  const spec = { strategy: { type: "Recreate" } };
+  const till = (MODE: string) =>
+    webApp("till", image, { spec, container: { envFrom: [{ configMapRef: { name: "till" } }] } }) +
+    yaml({ ...configMap("till"), data: { MODE } });
+  const rollout = { waves: [{ name: "canary", take: 1 }] };
+  await shop.deploy("app-till", "1.0.0", till("good"), { bundle: { restartOnChange: true } });
+  await fleet.release("app-till", "2.0.0", till("bad"), { bundle: { ...SOON, restartOnChange: true }, rollout });
+  await shop.untilBundle("app-till", { version: "1.0.0", state: "reverted" });
+  await shop.untilAnswers("till", "good");
+  await eventually(async () =>
+    expect(await fleet.skerry("rollout", "ls")).toMatch(/^app-till +2\.0\.0 +\S+ +paused .*canary/m),
+  );
+});
+
 function injector(timeoutSeconds: number): object {
   const clientConfig = { caBundle: "", service: { name: "injector", namespace: "shop" } };
   return {

@@ -29,6 +29,7 @@ import { compileVariables } from "./compile-variables.ts";
 import { addPruneAnnotation } from "./content/keep-annotation.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { readContent } from "./content/read-content.ts";
+import { addRestartAnnotations } from "./content/restart-annotation.ts";
 import { type Variant, variantsToPatches } from "./content/variants.ts";
 import { combineErrors, ErrorList } from "./error-list.ts";
 import { positionInHistory, requireDelegation } from "./history-position.ts";
@@ -109,8 +110,9 @@ export async function tryBuild(
   // The schemas of Kubernetes are large, and only a build needs them.
   const { Validator } = await import("./schema/validator.ts");
   const validator = new Validator(open.map(({ object }) => object));
+  const annotated = source.restartOnChange ? addRestartAnnotations(open, bundle.overlays) : open;
   const compiled = compileVariables(
-    open.map(addPruneAnnotation),
+    annotated.map(addPruneAnnotation),
     source.policy.variables,
     bundle.overlays,
     (...field) => validator.typeAt(...field),

@@ -91,6 +91,7 @@ export const bundleSource = z.strictObject({
       ),
     ),
   ),
+  restartOnChange: z.optional(z.boolean()),
   phases,
   health: z.optional(
     z.strictObject({
@@ -154,6 +155,7 @@ export interface BundleSource {
   /** Files relative to bundle.yaml; `*` matches any part of a name. */
   secrets: readonly string[];
   plainSecrets: readonly string[];
+  restartOnChange: boolean;
   floor: string;
   from: string | undefined;
   /** Default: the epoch of the delegation. */
@@ -216,6 +218,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     overlays: overlayFiles(value, "patch", where),
     secrets: value.secrets ?? [],
     plainSecrets: value.plainSecrets ?? [],
+    restartOnChange: value.restartOnChange ?? value.secretVariables !== undefined,
     floor: value.floor ?? "previous",
     from: value.from,
     epoch: value.epoch,

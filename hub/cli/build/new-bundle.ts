@@ -65,6 +65,9 @@ scope: [{ sites: {} }]
 # A crash later than holdFor is not rolled back, so keep it longer than your application warms up.
 health: { holdFor: 2m, deadline: 10m }
 
+# Pods restart when a ConfigMap or Secret of theirs changes, so that the waves test the change.
+restartOnChange: true
+
 # Differences between sites. Write \${REPLICAS} in a value of an object. Other \${...} stay as they are.
 # variables:
 #   REPLICAS: { type: integer, min: 1, max: 5, default: 1, settable: hub }

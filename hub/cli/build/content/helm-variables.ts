@@ -112,8 +112,8 @@ async function tryValues(trial: ChartTrial, values: Values): Promise<Finding | n
     return { error: new AppError("variable", message, { where: wrong.where, fix: FIX }), isWarning: false };
   }
   if (all[0] === undefined) return null;
-  const message = `this checksum does not change with ${names}, so a new value alone restarts no Pod`;
-  const fix = "to restart them, put the variable into an annotation of the Pods, too";
+  const message = `this checksum does not change with ${names}, so it restarts no Pod for a new value`;
+  const fix = "with `restartOnChange: true` in bundle.yaml, they restart without it";
   return { error: new AppError("variable", message, { where: all[0].where, fix }), isWarning: true };
 }
 

@@ -37,6 +37,9 @@ test("a release names the sites whose agent is too old, or says that it cannot",
   await fleet.write("bundles/pos/manifests/till.yaml", `${reading}---\n${config}`);
   const start = "warning: these sites have an agent before 0.4.0, so they";
   expect(await warnings("")).toEqual([]);
+  expect(await warnings("restartOnChange: true\n")).toEqual([
+    `${start} restart no Pod for a changed ConfigMap or Secret: old (0.3.0); upgrade their agents`,
+  ]);
   expect(await warnings("minAgent: 0.4.0\n")).toEqual([
     `${start} refuse this version and keep what they run: old (0.3.0); upgrade their agents`,
   ]);
