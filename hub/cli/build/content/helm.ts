@@ -6,6 +6,7 @@ import { formatRef, refOf } from "../../../../shared/kubernetes/kube-object.ts";
 import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
+import { checkChartSecrets } from "../secrets/chart-secrets.ts";
 import { type ChartFiles, readChartFiles, sourceOf } from "./chart-files.ts";
 import type { HelmContent } from "./chart-source.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
@@ -48,6 +49,7 @@ export async function renderHelm(
   variables: Readonly<Record<string, VariableDeclaration>>,
   where: (pointer: string) => string,
   delegatedKinds: readonly string[],
+  secretVariables: readonly string[] = [],
 ): Promise<{
   files: ObjectFile[];
   variants: Variant[];
@@ -71,7 +73,7 @@ export async function renderHelm(
     const chart = { helm, kubernetes, bundle, workspace, content, path, templates, texts, location };
     const [renderings, trials, outputs]: [Rendering[], ChartTrial[], ConvertedHooks[]] = [[], [], []];
     const faults: AppError[] = [];
-    const names = Object.keys(variables);
+    const names = [...Object.keys(variables), ...secretVariables];
     for (const { folder, selectors, values } of valuesByGroup(content, where("/overlays"))) {
       const output = await template(chart, values);
       const generated = findGenerated(output.files, (await template(chart, values)).files, templates, location);
@@ -95,17 +97,24 @@ export async function renderHelm(
       });
     }
     const checked = await checkChartVariables(trials, variables, where);
+    const secrets = await checkChartSecrets(trials, secretVariables, where);
     const usedSkipHooks = outputs.flatMap((output) => output.usedSkipHooks);
     return {
       ...findVariants(renderings),
       inputs: { helm: version, kubernetes, ...inputs },
-      faults: [...faults, ...hookOrderErrors(renderings.flatMap(({ files }) => files)), ...checked.faults],
+      faults: [
+        ...faults,
+        ...hookOrderErrors(renderings.flatMap(({ files }) => files)),
+        ...checked.faults,
+        ...secrets.faults,
+      ],
       warnings: [
         ...outputs.flatMap((output) => output.warnings),
         ...unusedSkipHookWarnings(content.skipHooks, usedSkipHooks, (pointer) => where(content.at + pointer)),
         ...templateWarnings(templates),
         ...warnings,
         ...checked.warnings,
+        ...secrets.warnings,
       ],
     };
   });

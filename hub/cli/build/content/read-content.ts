@@ -70,7 +70,15 @@ async function readCharts(
     if (part !== null) parts.push({ ...part, folder });
   };
   for (const chart of charts) {
-    const render = () => renderHelm(bundle, chart, source.policy.variables ?? {}, source.where, delegatedKinds);
+    const render = () =>
+      renderHelm(
+        bundle,
+        chart,
+        source.policy.variables ?? {},
+        source.where,
+        delegatedKinds,
+        source.policy.secretVariables,
+      );
     await add(chart.at === "/content" ? "" : `charts/${chart.releaseName}`, render);
   }
   if (others !== undefined) await add(others.by, () => readFolder(bundle, others, source));

@@ -13,7 +13,8 @@ export function decodeSecretVariables(files: readonly ObjectFile[], names: reado
   return files.map((file) => decodeValues(file, (text) => variablesIn(text, names).length > 0));
 }
 
-function decodeValues(file: ObjectFile, isWanted: (text: string) => boolean): ObjectFile {
+/** Moves the values of a Secret that are wanted as text to `stringData`. */
+export function decodeValues(file: ObjectFile, isWanted: (text: string) => boolean): ObjectFile {
   if (!isSecret(file.object) || file.object["sops"] !== undefined) return file;
   const { data: _, ...rest } = file.object;
   const encoded = Object.entries(objectAt(file.object, "data"));

@@ -1,0 +1,71 @@
+import { expect, test } from "vitest";
+import { bundleYaml, chart, configMap, deployment, useChartFleet } from "./chart-fleet.ts";
+
+const { build, fleet } = useChartFleet({ "s-1": "{}" });
+
+const DECLARED = "secretVariables: [DB_PASSWORD]";
+const VALUES = "password: ${DB_PASSWORD}\n";
+const secret = (body: string) => `apiVersion: v1\nkind: Secret\nmetadata: { name: db, namespace: shop }\n${body}\n`;
+const manifests = (text: string, more = "") => ({
+  "bundle.yaml": bundleYaml("manifests: manifests", `${DECLARED}\n${more}`),
+  "manifests/all.yaml": text,
+});
+
+test("a chart may encode the variable for a Secret, and take a checksum of it", async () => {
+  const template = [
+    secret(
+      'data:\n  password: {{ .Values.password | b64enc }}\n  url: {{ printf "db://a:%s@db" .Values.password | b64enc }}',
+    ),
+    deployment("till", "annotations: { checksum: {{ .Values.password | sha256sum | quote }} }"),
+  ].join("---\n");
+  const { err, objects, manifest } = await build(chart(template, VALUES, DECLARED));
+  expect([err, manifest?.minAgent]).toEqual([[], "0.4.0"]);
+  const built = objects.find(({ kind }) => kind === "Secret");
+  expect([built?.["data"], built?.["stringData"]]).toEqual([
+    undefined,
+    { password: "${DB_PASSWORD}", url: "db://a:${DB_PASSWORD}@db" },
+  ]);
+  const { err: missing } = await fleet().skerry("bundle", "render", "pos@1.4.2", "--site", "s-1");
+  expect(missing).toEqual([expect.stringContaining("run `skerry secret set pos DB_PASSWORD`")]);
+});
+
+test.each(["sha256sum | b64enc", "urlquery | b64enc", "b64enc | b64enc"])("a chart may not use %s", async (pipe) => {
+  const template = secret(`data: { password: {{ .Values.password | ${pipe} | quote }} }`);
+  const { err } = await build(chart(template, VALUES, `${DECLARED}\nplainSecrets: [db]`));
+  expect(err.join("\n")).toMatch(/^variable: the chart computes with \$\{DB_PASSWORD\}.*existingSecret$/m);
+});
+
+test("a secretGenerator may have the variable", async () => {
+  const { err, objects } = await build({
+    "bundle.yaml": bundleYaml("kustomize: app", DECLARED),
+    "app/kustomization.yaml":
+      'namespace: shop\nsecretGenerator: [{ name: db, literals: ["password=${DB_PASSWORD}"] }]\n',
+  });
+  expect([err, objects[0]?.["stringData"]]).toEqual([[], { password: "${DB_PASSWORD}" }]);
+});
+
+test.each([
+  ["a ConfigMap", chart(configMap("password: {{ .Values.password | quote }}"), VALUES, DECLARED)],
+  ["the metadata of a Secret", manifests(secret("").replace("shop", 'shop, annotations: { a: "${DB_PASSWORD}" }'))],
+  [
+    "a patch",
+    {
+      ...manifests(configMap("a: b", "till, namespace: shop"), "overlays: [{ sites: { a: b }, patch: patch.yaml }]"),
+      "patch.yaml": configMap('a: "${DB_PASSWORD}"', "till, namespace: shop"),
+    },
+  ],
+])("the variable is refused in %s", async (_, files) => {
+  expect((await build(files)).err).toEqual([
+    expect.stringContaining("DB_PASSWORD may stand only in stringData of a Secret"),
+  ]);
+});
+
+test("other values of the Secret need plainSecrets, and a name is a secret or is not", async () => {
+  const mixed = secret('stringData: { user: till, password: "${DB_PASSWORD}" }');
+  expect((await build(manifests(mixed))).err).toEqual([
+    expect.stringMatching(/Secret: user .*plainSecrets: \[shop\/db\]/),
+  ]);
+  expect((await build(manifests(mixed, "plainSecrets: [shop/db]"))).err).toEqual([]);
+  const twice = manifests(mixed, "plainSecrets: [db]\nvariables: { DB_PASSWORD: { default: known } }");
+  expect((await build(twice)).err.join("\n")).toContain("DB_PASSWORD is also under variables");
+});
