@@ -19,6 +19,7 @@ import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
 import { planWaves } from "./plan-waves.ts";
 import { rolloutStep } from "./rollout-step.ts";
+import { secretSet } from "./secret-set.ts";
 import { startup } from "./startup.ts";
 import { storeBench } from "./store.ts";
 import { verify } from "./verify.ts";
@@ -38,6 +39,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "first-sync": firstSync,
   verify,
   join: joinBench,
+  "secret-set": secretSet,
   store: storeBench,
   page: pageBench,
   fleet,
