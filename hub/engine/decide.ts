@@ -203,10 +203,8 @@ class DecisionTurn {
     const siteOverlap = new SiteOverlaps(since?.cache.siteOverlap);
     let nextCheckAt = now + MAX_IDLE_MS;
     for (const before of this.runs.values()) {
+      if (isOver(before) && fleet.runStatuses.has(before.id)) continue;
       const own = this.inputs.get(before.id) ?? [];
-      // After a restore, the rollback of a superseded run waits for a person, too.
-      const standsStill = isOver(before) || (isFinal(before) && fleet.restored !== null && own.length === 0);
-      if (standsStill && fleet.runStatuses.has(before.id)) continue;
       const run = fleet.restored === null ? before : suspendSettled(before, fleet.restored, now);
       const commands = this.commands.get(run.id) ?? [];
       // The order of rollouts comes first, because it decides which commands are allowed.
@@ -223,7 +221,8 @@ class DecisionTurn {
       const result = step(run, fleet.members, inputs, now, previous, fleet.returning);
       this.runs.set(run.id, withoutFinishedRollback(result.run, result.counts, this.runs.values()));
       runStatuses.set(run.id, result.status);
-      effects.push(...result.effects);
+      // After a restore, the rollback of a superseded run waits for a person, too.
+      effects.push(...result.effects.filter(({ kind }) => fleet.restored === null || kind !== "assign"));
       if (result.counts === null) continue;
       tallies.set(run.id, result.counts);
       nextCheckAt = Math.min(nextCheckAt, nextRunCheck(result.run, result.counts, now));
