@@ -112,7 +112,9 @@ async function readVersion(
       removes: manifest.remove === true,
       noReturn: (manifest.phases ?? []).some(({ noReturn }) => noReturn === true),
       readsLabels:
-        (manifest.overlays ?? []).length > 0 || Object.values(variables).some(({ label }) => label !== undefined),
+        manifest.secretVariables !== undefined ||
+        (manifest.overlays ?? []).length > 0 ||
+        Object.values(variables).some(({ label }) => label !== undefined),
       filesChecked: false,
       publication: { createdAt, signedBy, source: { repo, commit, path } },
     };

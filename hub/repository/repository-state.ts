@@ -85,7 +85,7 @@ export type BundleVersion =
       removes?: boolean;
       /** It has a phase with `noReturn`. */
       noReturn?: boolean;
-      /** Its objects depend on the labels of a site. */
+      /** Its objects depend on the labels of a site, or on its secret values. */
       readsLabels?: boolean;
       filesChecked: boolean;
       publication: Publication;

@@ -3,6 +3,7 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { isAtLeast } from "../../../shared/semver.ts";
 import type { SiteView } from "../../contract/fleet.ts";
+import { missingValueWarnings } from "../secrets/missing-values.ts";
 import { readSiteRecord } from "../sign/write-site-records.ts";
 import { warnOfOldAgents } from "./old-agents.ts";
 import type { ReleasePlan } from "./plan-release.ts";
@@ -17,6 +18,7 @@ export async function warnOfLostEffects({ context, checkout }: Workplace, plan: 
   const { name, built, before } = plan;
   const { minAgent, scope } = built.manifest;
   if (before !== null) context.printNotes("warning", unseenChanges(before, built));
+  context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
   const isConcerned = async ({ id }: SiteView): Promise<boolean> => {
     const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`));
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;

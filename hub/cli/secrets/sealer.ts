@@ -67,8 +67,7 @@ export class Sealer {
       const sealed = sealValue(valueAt(entry, content, id), { site: id, bundle, name }, box, seed);
       part.values[name] = { entry: entry.id, sealed };
       // A site that comes to this entry by new labels has no leaked value to leave.
-      const isRotation = present !== undefined && isNew && before !== null && selects(entry, before);
-      if (isRotation && entry.noReturn) part.floor = before.number + 1;
+      if (entry.noReturn && isNew && before?.box === box && selects(entry, before)) part.floor = before.number + 1;
     }
     const next = Object.fromEntries(bundles);
     if (equalJson(next, had.bundles)) return had;

@@ -25,13 +25,13 @@ export function boxOf(site: string): AgeIdentity {
 }
 
 /** A person with a home folder of their own, in the checkout of the fleet. */
-export function operator(fleet: ReleaseFleet, name: string) {
+export function operator(fleet: ReleaseFleet, name: string, env: Record<string, string> = {}) {
   const run = async (args: readonly string[], input = "") => {
     const [out, err]: [string[], string[]] = [[], []];
     const code = await runSkerry(args, {
       folder: fleet.folder,
       now: Date.parse("2026-11-21T08:00:00Z"),
-      env: { HOME: join(fleet.base, `home-${name}`) },
+      env: { HOME: join(fleet.base, `home-${name}`), ...env },
       print: (line) => void out.push(line),
       printError: (line) => void err.push(line),
       readHidden: () => Promise.resolve(Buffer.from(input)),

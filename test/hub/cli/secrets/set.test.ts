@@ -2,7 +2,13 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { apiServer } from "../../../../hub/http/server.ts";
 import { recordFloor } from "../../../../shared/documents/site-secrets.ts";
+import { systemClock } from "../../../../shared/process/system-clock.ts";
+import { quiet } from "../../../support/quiet-log.ts";
+import { rollingHub } from "../../http/hub.ts";
+import { siteJoins } from "../../http/joins.ts";
+import { memberOf } from "../../rollout/samples.ts";
 import { ROOT_YAML } from "../fleet-fixture.ts";
 import { ADA, BOB } from "../release/release-fleet.ts";
 import { boxOf, operator, SET, secretFleet } from "./secret-fleet.ts";
@@ -93,6 +99,23 @@ test("mistakes are refused before anything is signed", async () => {
   expect(readdirSync(fleet.base)).not.toContain("home-ada");
 });
 
+test("selected sites whose agent is too old are named before anything is signed", async () => {
+  const { fleet } = await secretFleet();
+  const hub = rollingHub();
+  const members = Object.entries({ "s-1": "0.3.0", "s-2": "0.4.0", "s-3": "0.3.0" }).map(([id, agent]) =>
+    memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
+  );
+  hub.show({ members, runs: [] });
+  for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
+  const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
+  const connections = () => new Map();
+  const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
+  onTestFinished(() => api.stop());
+  const ada = operator(fleet, "ada", { SKERRY_HUB: api.url });
+  const { err } = await ada.run([...SET, "--random", "-l", "region=south", "--dry-run"]);
+  expect(err).toMatch(/an agent before 0\.4\.0, .*: s-1 \(0\.3\.0\); upgrade/);
+});
+
 test("values follow the labels, and stay through other changes of a record", async () => {
   const { fleet, ada, values, recordOf } = await secretFleet();
   const pem = `${"-----A KEY-----\n".repeat(300)}`;
@@ -105,6 +128,7 @@ test("values follow the labels, and stay through other changes of a record", asy
   await ada.ok(["site", "label", "s-1", "region=north", ...ADA]);
   await ada.ok(["site", "label", "s-2", "region=west", ...ADA]);
   expect(values()).toEqual([pem, null, pem]);
+  expect(await ada.ok(["release", "pos", "--dry-run"])).toContain("warning: DB_PASSWORD has no value at s-2, so");
 
   await fleet.write("sites/s-3.yaml", `${fleet.read("sites/s-3.yaml")}displayName: Harbour\n`);
   await bob.ok(["site", "sign", "sites/s-3.yaml", ...ADA]);
