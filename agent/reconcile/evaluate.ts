@@ -103,7 +103,7 @@ export function evaluate(
   };
 }
 
-/** An object that the agent cannot put back is not that of the version, whatever its status says. */
+/** An object that the agent cannot put back is not healthy, whatever its status says. */
 function withUnapplied(health: Evaluation["health"], { waiting }: ApplyPlan): Evaluation["health"] {
   if (waiting.length === 0) return health;
   const messages = new Map(waiting.map(({ object, message }) => [object, message]));

@@ -26,7 +26,7 @@ export function leftBehindReasons(
   };
 }
 
-/** Whether the scope of a version, by short digest, includes a site. True for an unknown version. */
+/** Whether the scope of a version, by short digest, includes a site. True if it is unknown. */
 export function scopeCheck({ bundles }: Pick<Snapshot, "bundles">): (member: FleetMember, digest: string) => boolean {
   const scopes = new Map<string, BundleManifest["scope"]>();
   for (const versions of bundles.values()) {

@@ -55,11 +55,9 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const progress = run.sites.get(site.id);
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
     const codeText = progress?.code == null ? null : CODE_TEXT[progress.code];
-    const cause =
-      refusal?.words ??
-      excluded.get(site.id) ??
-      site.barred ??
-      (blocked === undefined ? (codeText ?? bundle.waitingOn) : bundle.waitingOn);
+    // The words of the site say more than a code, if they are about this version.
+    const ownWords = blocked !== undefined || bundle.digest === digest ? bundle.waitingOn : null;
+    const cause = refusal?.words ?? excluded.get(site.id) ?? site.barred ?? ownWords ?? codeText ?? bundle.waitingOn;
     const wave = run.plan.waves[progress?.wave ?? -1]?.name ?? "";
     const isOpen = progress !== undefined && progress.wave === openWave;
     const facts = { bundle, site, version: run.target.version, run: run.id, wave, isOpen, status, cause };

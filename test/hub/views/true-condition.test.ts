@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
+import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
 import { reasonsOf } from "../../../hub/texts/site-reason.ts";
 import { lastFailure } from "../../../hub/views/site-history.ts";
 import { siteRows } from "../../../hub/views/site-list.ts";
@@ -93,6 +94,16 @@ describe("a site that does not start its assignment", () => {
     const member = blocked("failed-before", { state: "reverted", failed: { digest: short(3), code: "kube" } });
     expect(shown(member)).toMatchObject({ condition: "failed", cause: expect.stringContaining("failed here before") });
   });
+});
+
+test("a site that has timed out is shown with its own reason", () => {
+  const waitingOn = "v1 ConfigMap shop/till: field is immutable";
+  const objects = { total: 1, healthy: 0, drifted: 1 };
+  const member = siteOf("s-1", { digest: short(2), healthyFor: 0, objects, waitingOn }, { assigned: 2 });
+  const run = runOf({ "s-1": [0, "timedOut"] });
+  const sites = [...run.sites].map(([id, progress]) => [id, { ...progress, code: "unhealthy" as const }] as const);
+  const runs = [seen({ ...run, sites: ProgressMap.of(sites) })];
+  expect(shown(member, { runs }).why).toEqual([`was not healthy with 1.2.0 in time: ${waitingOn}`]);
 });
 
 describe("a site outside the scope of a version", () => {
