@@ -1,7 +1,7 @@
-/** A commit has only a reference to a submodule, and only a pointer to a file in Git LFS. */
+/** Submodules, files in Git LFS and links to folders: a commit has only a reference to them. */
 import { AppError, allErrorsIn } from "../../../../shared/errors.ts";
 import { type BundleFolder, readFiles } from "../../git/repository.ts";
-import { runGit } from "../../git/run-git.ts";
+import { gitText, runGit } from "../../git/run-git.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import type { BundleContent } from "../content/read-content.ts";
 
@@ -18,16 +18,16 @@ interface Pointer {
 }
 
 /**
- * Runs `read`, and adds an error for each submodule and pointer that makes its result wrong. Other
- * ones do no harm, such as the picture of a README.
+ * Runs `read`, and adds an error for each reference that makes its result wrong. Other ones do no
+ * harm, such as the picture of a README.
  */
 export async function withFilesOutsideGit(
   bundle: BundleFolder,
   source: BundleSource,
   read: () => Promise<BundleContent>,
 ): Promise<BundleContent> {
-  const { submodules, pointers } = await findReferences(bundle);
-  if (submodules.length + pointers.length === 0) return await read();
+  const { submodules, pointers, links } = await findReferences(bundle);
+  if (submodules.length + pointers.length + links.length === 0) return await read();
   const causes = [
     ...submodules.map(submoduleError),
     ...pointers.filter(({ path }) => PARSED_FILE.test(path)).map(pointerError),
@@ -38,7 +38,11 @@ export async function withFilesOutsideGit(
   const folders = wholeFolders(source).map((folder) =>
     folder === "." ? `${bundle.path}/` : `${bundle.path}/${folder}/`,
   );
-  const missing = submodules.filter((path) => folders.some((folder) => `${path}/`.startsWith(folder)));
+  const counts = (path: string): boolean => folders.some((folder) => `${path}/`.startsWith(folder));
+  const missing = [
+    ...submodules.filter(counts).map(submoduleError),
+    ...(await linksToFolders(bundle, links.filter(counts))).map(linkError),
+  ];
   const texts = content.files.map(({ bytes }) => Buffer.from(bytes).toString());
   const isCopied = ({ bytes, hash }: Pointer): boolean =>
     // Kustomize breaks long base64 into lines.
@@ -51,7 +55,7 @@ export async function withFilesOutsideGit(
     .map(({ path }) => `${path}: the file is in Git LFS, so a build sees only a pointer to it`);
   return {
     ...content,
-    faults: [...missing.map(submoduleError), ...used.map(pointerError), ...others],
+    faults: [...missing, ...used.map(pointerError), ...others],
     warnings: [...content.warnings, ...warnings],
   };
 }
@@ -68,22 +72,39 @@ export async function refuseSubmodule(bundle: BundleFolder): Promise<void> {
   if ((await findReferences(bundle)).submodules.includes(bundle.path)) throw submoduleError(bundle.path);
 }
 
-async function findReferences(bundle: BundleFolder): Promise<{ submodules: string[]; pointers: Pointer[] }> {
+async function findReferences(
+  bundle: BundleFolder,
+): Promise<{ submodules: string[]; pointers: Pointer[]; links: string[] }> {
   const { folder, treeish } = bundle;
   const listing = await runGit(folder, ["ls-tree", "-r", "-z", "--long", "--full-tree", treeish, "--", bundle.path]);
   const entries = listing
     .toString()
     .split("\0")
     .map((line) => {
-      const [, mode = "", type, oid = "", size, path = ""] = /^(\d+) (\w+) (\w+) +(\S+)\t(.+)$/s.exec(line) ?? [];
-      return { mode, type, oid, size: Number(size), path };
+      const [, mode = "", oid = "", size, path = ""] = /^(\d+) \w+ (\w+) +(\S+)\t(.+)$/s.exec(line) ?? [];
+      return { mode, oid, size: Number(size), path };
     });
   const small = entries.filter(({ size }) => size >= POINTER_BYTES.min && size <= POINTER_BYTES.max);
   const pointers = (await readFiles(folder, small)).flatMap(({ path, bytes }) => {
     const hash = POINTER.exec(bytes.toString())?.[1];
     return hash === undefined ? [] : [{ path, bytes, hash }];
   });
-  return { submodules: entries.filter(({ type }) => type === "commit").map(({ path }) => path), pointers };
+  const pathsOf = (mode: string): string[] => entries.filter((entry) => entry.mode === mode).map(({ path }) => path);
+  return { submodules: pathsOf("160000"), pointers, links: pathsOf("120000") };
+}
+
+async function linksToFolders({ folder, treeish }: BundleFolder, links: readonly string[]): Promise<string[]> {
+  const found: string[] = [];
+  for (const link of links) {
+    const args = ["cat-file", "--batch-check=%(objecttype)", "--follow-symlinks"];
+    if ((await gitText(folder, args, { input: `${treeish}:${link}\n` })) === "tree") found.push(link);
+  }
+  return found;
+}
+
+function linkError(where: string): AppError {
+  const fix = "replace the link by a copy of the folder";
+  return new AppError("unsupported", "symbolic links are not supported", { where, fix });
 }
 
 function submoduleError(where: string): AppError {

@@ -1,3 +1,4 @@
+import { symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { findTool } from "../../../../hub/cli/build/content/run-tool.ts";
@@ -74,6 +75,13 @@ test.each([
     1,
     expect.arrayContaining([expect.stringMatching(`^unsupported: .*Git LFS.*\\(bundles/pos/${path}\\)`)]),
   ]);
+});
+
+test("a link to a folder of manifests is refused by name", async () => {
+  await fleet.write("common/shared.yaml", SHARED);
+  await symlink("../../../common", join(fleet.folder, "bundles/pos/manifests/common"));
+  await symlink("../../../common/shared.yaml", join(fleet.folder, "bundles/pos/manifests/README"));
+  expect((await build({})).err).toEqual([expect.stringMatching(/symbolic links.*\(bundles\/pos\/manifests\/common\)/)]);
 });
 
 test("a submodule and a pointer that the objects do not need stop no build", async () => {
