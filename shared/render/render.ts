@@ -215,7 +215,10 @@ export function renderObjects(
     const duplicateOf = seen.get(name);
     if (duplicateOf !== undefined)
       refuse(
-        new AppError("schema", `this is the same object as files/${duplicateOf}`, { where: `files/${path} ${name}` }),
+        new AppError("schema", `this is the same object as files/${duplicateOf}`, {
+          where: `files/${path} ${name}`,
+          fix: "remove or rename one of them",
+        }),
       );
     seen.set(name, path);
     return [{ path, file, object }];

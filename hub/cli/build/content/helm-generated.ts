@@ -42,9 +42,9 @@ function templateOf({ where, object }: ObjectFile): string {
   return where("").split(` ${formatRef(refOf(object))}`)[0] ?? "";
 }
 
-/** A password in the values would be refused next, because its Secret is not encrypted. */
+/** A plain password in the values would be refused next, because its Secret is not encrypted. */
 function secretsFix(templates: readonly string[]): string {
   const keys = templates.flatMap((text) => [...text.matchAll(/\.Values\.([\w.]*existing\w*)/gi)].map(([, key]) => key));
   const key = keys.length === 0 ? "often as existingSecret" : `as ${[...new Set(keys)].join(", ")}`;
-  return `write each Secret yourself, encrypt it with \`sops\`, list its file under secrets, and give the chart its name in the values (${key})`;
+  return `write each Secret yourself, encrypt it with \`sops\`, list its file under secrets, and give the chart its name in the values (${key}); or set each password in the values to \`\${NAME}\`, and list NAME under secretVariables`;
 }

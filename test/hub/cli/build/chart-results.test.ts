@@ -164,7 +164,7 @@ describe("all faults of a chart", () => {
   const secret = (name: string, value: string) =>
     `apiVersion: v1\nkind: Secret\nmetadata: { name: ${name} }\nstringData: { key: ${value} }\n`;
   const generated = (name: string) =>
-    `{{- if not .Values.auth.existingSecret }}\n${secret(name, "a{{ randAlphaNum 16 }}")}{{- end }}\n`;
+    `{{- if not .Values.auth.existingSecret }}\n${secret(name, "{{ .Values.password | default (randAlphaNum 16) | quote }}")}{{- end }}\n`;
   const checksum = `annotations: { checksum/secret: "{{ include "till/templates/admin.yaml" . | sha256sum }}" }`;
   const files = {
     ...chart(deployment("till", checksum), "auth: {}"),
@@ -182,6 +182,12 @@ describe("all faults of a chart", () => {
       code: 0,
       err: [],
     });
+    expect(err[0]).toContain("list NAME under secretVariables");
+    const withVariable = {
+      ...files,
+      ...chart(deployment("till"), "auth: {}\npassword: ${PASSWORD}", "secretVariables: [PASSWORD]"),
+    };
+    expect(await build(withVariable)).toMatchObject({ code: 0, err: [] });
   });
 
   const broken = {
