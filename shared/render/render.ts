@@ -86,7 +86,7 @@ export interface RenderedObject {
   readonly recreate: boolean;
   /** Of a workload that restarts for its configuration, and of that configuration. */
   readonly restart?: RestartRole;
-  /** SHA-256 of the canonical object, its ignored fields, and the configuration that restarts it. */
+  /** SHA-256 of the canonical object, its ignored fields, and what it restarts for. */
   readonly hash: string;
 }
 
