@@ -44,3 +44,39 @@ test("garbage collection deletes an image that no container uses, and Services h
   await node.collectImages();
   expect(await node.hasImage(image)).toBe(false);
 });
+
+test("a password is rotated with the link cut half way, and only the cluster has it", async () => {
+  const script = "echo -n $PASSWORD > /www/index.html && exec httpd -f -p 8080 -h /www";
+  const image = await registry.pushApp("db:1.0.0", { script });
+  const manifests = `${webApp("db", image, { container: { envFrom: [{ secretRef: { name: "db" } }] } })}---
+{ apiVersion: v1, kind: Secret, metadata: { name: db, namespace: shop }, stringData: { PASSWORD: "\${PASSWORD}" } }
+`;
+  const rotate = async () => {
+    await fleet.skerry("secret", "set", "app-db", "PASSWORD", "--random", "--key", fleet.key("site"));
+    return (await fleet.skerry("secret", "get", "app-db", "PASSWORD", "--site", "s-1")).trim();
+  };
+  const untilCompleted = () => fleet.skerry("rollout", "watch", "app-db", "--for", "5m");
+  const first = await rotate();
+  const bundle = { secretVariables: ["PASSWORD"], health: { holdFor: "6s", deadline: "5m" } };
+  await shop.deploy("app-db", "1.0.0", manifests, { bundle });
+  await shop.untilAnswers("db", first);
+  await untilCompleted();
+
+  const second = await rotate();
+  await fleet.skerry("rollout", "start", "app-db", "--reason", "a new password");
+  await shop.untilBundle("app-db", { state: "verifying" });
+  await node.cut();
+  await shop.untilBundle("app-db", { state: "committed" });
+  await shop.untilAnswers("db", second);
+  await node.restore();
+  expect(await untilCompleted()).toContain("completed");
+  await fleet.skerry("rollout", "revert", "app-db", "--reason", "the server is not ready");
+  await shop.untilAnswers("db", first);
+
+  const texts = [first, second].flatMap((text) => ["-e", text, "-e", Buffer.from(text).toString("base64")]);
+  const search =
+    'grep -rlF "$@" hub log/hub.log fleet; git -C git/fleet.git cat-file --batch-all-objects --batch | grep -cF "$@"; :';
+  expect(await node.inWan("sh", "-c", search, "sh", ...texts)).toBe("0\n");
+  const log = await node.kubectl("logs", "--namespace=skerry-system", "--selector=app=skerry-agent", "--tail=-1");
+  expect([log.includes("app-db"), texts.some((text) => text !== "-e" && log.includes(text))]).toEqual([true, false]);
+});

@@ -3,6 +3,7 @@ import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { migrationWarning } from "../../texts/verb-effect.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
+import { waitForRecords } from "../inspect/wait-for-records.ts";
 import { type VerbOptions, withVerbOptions } from "./options.ts";
 import { runLine } from "./rollout-output.ts";
 import { findRun } from "./rollout-status.ts";
@@ -38,6 +39,7 @@ export function rolloutVerbCommands(context: CliContext): Command[] {
     return withVerbOptions(command).action(async (name: string, options: RunVerbOptions) => {
       const { reason, wave, site, who, output } = options;
       const client = new HubClient(context, options);
+      if (verb === "start") await waitForRecords(context, client);
       const run = await findRun(client, name, options.run);
       const { migrated } = verb === "revert" && run.verbs.includes(verb) ? await client.revertPreview(run) : {};
       if (migrated !== undefined) context.printNotes("warning", [migrationWarning(migrated)]);
