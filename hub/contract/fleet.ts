@@ -240,7 +240,10 @@ export const runView = z.object({
 export const returnView = z.object({
   /** How many sites would return to what they ran before. */
   sites: count,
-  /** Of these: sites where a phase with `noReturn` has migrated the data. Left out where there is none. */
+  /**
+   * Of these: sites where a phase with `noReturn` has migrated the data. Left out where there is
+   * none.
+   */
   migrated: z.optional(count),
   /** Sites that have the version and cannot go back. */
   left: z.array(z.object({ site: siteId, why: z.string() })),

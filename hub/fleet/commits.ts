@@ -30,7 +30,9 @@ export function isUpToDate(commits: readonly Commit[], item: ReportItem): boolea
   return isSameVersion(commits.at(-2), previous);
 }
 
-/** Call it before `next` replaces the last report. It keeps the commits that `next` no longer has. */
+/**
+ * Call it before `next` replaces the last report. It keeps the commits that `next` no longer has.
+ */
 export function rememberCommits(site: Site, next: Report): Site {
   const replaced = (site.report?.body.items ?? []).filter((item) => {
     const after = next.items.find(({ bundle }) => bundle === item.bundle);

@@ -15,7 +15,9 @@ export interface Site {
   presence: "online" | "offline" | "unknown";
   /** The newest report, and when it was stored. */
   report: { body: Report; at: number } | null;
-  /** By bundle, oldest first: what it committed before the newest report. Read it with `commitsOf`. */
+  /**
+   * By bundle, oldest first: what it committed before the newest report. Read it with `commitsOf`.
+   */
   commits?: Readonly<Record<string, readonly Commit[]>>;
   /** Highest stored event number. */
   event: number;
@@ -54,6 +56,9 @@ export interface Refusal {
   digest: string;
   words: string;
 }
+
+/** By id. */
+export type Fleet = ReadonlyMap<string, FleetMember>;
 
 /** A site with a signed record, what it reported, and what is assigned to it. */
 export interface FleetMember {

@@ -1,5 +1,5 @@
+import type { Fleet } from "../fleet/site.ts";
 import type { PauseReason, Run, RunInput, SettledPhase } from "./run.ts";
-import type { Fleet } from "./site-evaluator.ts";
 import { currentAssignment, isTakenOver } from "./sites/outcome.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 

@@ -1,8 +1,8 @@
 import { allowedVerbs, type Verb } from "../../shared/run-verbs.ts";
+import type { Fleet } from "../fleet/site.ts";
 import { openWave } from "./phase.ts";
 import { type RollbackPlan, rollbackPlan } from "./rollback.ts";
 import type { Run } from "./run.ts";
-import type { Fleet } from "./site-evaluator.ts";
 import { approvalsFor, verbBlocker } from "./verb-rules.ts";
 
 /** What people may ask of a run now. */

@@ -1,4 +1,5 @@
 import { SITE_OUTCOMES } from "../../shared/documents/rollout.ts";
+import type { Fleet } from "../fleet/site.ts";
 import { isPausedWithFleet } from "./fleet-pause.ts";
 import { readyGate } from "./gates/ready-gate.ts";
 import { missingApproval, startBlocker } from "./gates/start-gate.ts";
@@ -15,7 +16,7 @@ import { enterWave, pauseRun } from "./phase.ts";
 import { mostCommonTarget, startRollback } from "./rollback.ts";
 import type { PauseReason, Phase, Run } from "./run.ts";
 import type { RunStatus } from "./run-status.ts";
-import type { Fleet, SiteEvaluator } from "./site-evaluator.ts";
+import type { SiteEvaluator } from "./site-evaluator.ts";
 import { UPDATING } from "./sites/outcome.ts";
 import { preparesFirst } from "./sites/readiness.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";

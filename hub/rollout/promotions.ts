@@ -5,7 +5,9 @@ import { completionOf, versionHistory } from "./version-history.ts";
 
 const FOLLOWS_STAGING: ReadonlySet<Run["phase"]["kind"]> = new Set(["planned", "preparing", "rolling", "paused"]);
 
-/** The rollouts of `after` that have completed with the version of the run, or have taken it back. */
+/**
+ * The rollouts of `after` that have completed with the version of the run, or have taken it back.
+ */
 export function promotionInputs({ phase, spec, target, promoted }: Run, allRuns: () => AnyRun[]): RunInput[] {
   if (!FOLLOWS_STAGING.has(phase.kind)) return [];
   return (spec.after ?? []).flatMap(({ rollout }): RunInput[] => {

@@ -1,10 +1,9 @@
 import { versionKey } from "../fleet/commits.ts";
-import type { FleetMember } from "../fleet/site.ts";
+import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { finishedJobsAt } from "./finished-jobs.ts";
 import { isAutomatic, rollbackOf } from "./phase.ts";
 import type { ExcludedSite, FinishedJob, Phase, Rollback, Run } from "./run.ts";
 import { runNumber } from "./run-id.ts";
-import type { Fleet } from "./site-evaluator.ts";
 import { itemOf } from "./sites/evidence.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 import { type RollbackScope, returnOf, returnTargets, revertedKeys, runsRevertedVersion } from "./sites/site-return.ts";

@@ -31,9 +31,13 @@ export interface Run {
   back: boolean;
   /** Of the earlier runs of this rollout. The run takes sites down from versions up to this one. */
   highest?: VersionOrder;
-  /** Versions that the rollout took back before this run, as `versionKey`. No site returns to them. */
+  /**
+   * Versions that the rollout took back before this run, as `versionKey`. No site returns to them.
+   */
   takenBack?: readonly string[];
-  /** Set by its rollback. False: the version stays at some sites by intent, as with `revertWave`. */
+  /**
+   * Set by its rollback. False: the version stays at some sites by intent, as with `revertWave`.
+   */
   takesBack?: boolean;
   /**
    * The rollout has completed with this target before. `records`: a person started the run to bring
@@ -150,7 +154,9 @@ export type Phase =
   | { kind: "rolling"; wave: number; step: "opening" | "soaking" | "gating"; since: number }
   | { kind: "paused"; because: PauseReason; resume: ResumePoint; since: number }
   | ({ kind: "reverting"; since: number } & Rollback)
-  /** `forNewSites`: index into `returnTargets` of what most sites run since; null if there is none. */
+  /**
+   * `forNewSites`: index into `returnTargets` of what most sites run since; null if there is none.
+   */
   | ({ kind: "reverted"; at: number; forNewSites?: number | null } & Rollback)
   | { kind: "completed"; at: number }
   | { kind: "aborted"; who: string; reason: string; at: number }

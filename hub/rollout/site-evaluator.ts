@@ -1,7 +1,7 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import type { FleetMember } from "../fleet/site.ts";
+import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { isPausedWithFleet } from "./fleet-pause.ts";
 import { soakOf } from "./gates/wave-gate.ts";
 import { freeSlots, recordAssignments } from "./pace.ts";
@@ -18,8 +18,6 @@ import { nextSiteCheck } from "./sites/site-next-check.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 import { returnTargets, withReturn } from "./sites/site-return.ts";
 import { type WindowStates, windowsAt } from "./windows.ts";
-
-export type Fleet = ReadonlyMap<string, FleetMember>;
 
 /** Lets a step evaluate only the sites that changed. */
 export interface PreviousStep {

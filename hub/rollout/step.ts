@@ -1,3 +1,4 @@
+import type { Fleet } from "../fleet/site.ts";
 import { type SuspendedRun, suspendedRun } from "./after-restore.ts";
 import { applyInput } from "./apply-input.ts";
 import { effectsAt, noticesOf } from "./effects.ts";
@@ -6,7 +7,7 @@ import { isRollback } from "./phase.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
 import type { Effect, Milestones, PauseReason, Phase, Run, RunInput } from "./run.ts";
 import type { RunStatus } from "./run-status.ts";
-import { type Fleet, type PreviousStep, SiteEvaluator } from "./site-evaluator.ts";
+import { type PreviousStep, SiteEvaluator } from "./site-evaluator.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 
 export interface Step {

@@ -137,7 +137,8 @@ function returnToVersion(
   // It returns with the site record that it had then, which was in the scope.
   const { scope: _, ...anywhere } = target;
   const refusal = ineligibleReason(member, anywhere);
-  // A site may always return to what it has committed, unless it has completed an irreversible phase.
+  // A site may always return to what it has committed, unless it has completed an irreversible
+  // phase.
   const isCommitted = index === commits.length - 1 && item.flags?.includes("no-return") !== true;
   if (refusal !== null && !(refusal.code === "floor" && isCommitted)) return { kind: "stays", ...refusal };
   const migration = migrationSince(commit, commits.slice(index + 1), targets);
