@@ -20,6 +20,27 @@ const yaml = (...objects: object[]) =>
   objects.map((object) => `---\n${stringify(object, { aliasDuplicateObjects: false })}`).join("");
 const configMap = (name: string) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace: "shop" } });
 
+test.concurrent("a rollout that is reverted half way leaves the site on what it ran before", async () => {
+  const push = (version: string) => registry.pushApp(`scale:${version}`);
+  const [first, second, third] = [await push("1.0.0"), await push("2.0.0"), await push("3.0.0")];
+  await shop.deploy("app-scale", "1.0.0", webApp("scale", first));
+  await shop.deploy("app-scale", "2.0.0", webApp("scale", second));
+  const health = { holdFor: "1h", deadline: "2h" };
+  await fleet.release("app-scale", "3.0.0", webApp("scale", third), { bundle: { health } });
+  await shop.untilAnswers("scale", "3.0.0");
+  const untilListed = (pattern: RegExp) =>
+    eventually(async () => expect(await fleet.skerry("rollout", "ls")).toMatch(pattern));
+  await untilListed(/^app-scale +3\.0\.0 +\S+ +rolling .*s-1 \(verifying\)/m);
+
+  await fleet.skerry("rollout", "revert", "app-scale", "--reason", "the weights are wrong");
+  await untilListed(/^app-scale +3\.0\.0 +\S+ +reverted /m);
+  await eventually(async () => expect(await shop.pods("app=scale")).toHaveLength(1));
+  expect(await shop.pods("app=scale")).toMatchObject([{ spec: { containers: [{ image: second }] } }]);
+  await shop.untilAnswers("scale", "2.0.0");
+  // Kubernetes counts each change of the template: three versions, one way back, and no detour.
+  expect(await field("deployment/scale", ".metadata.annotations.deployment\\.kubernetes\\.io/revision")).toBe("4");
+});
+
 test.concurrent("a StatefulSet goes back from a bad version alone, and the fix installs", async () => {
   const db = (image: string) => webApp("db", image, { kind: "StatefulSet" });
   await shop.deploy("app-db", "1.0.0", db(await registry.pushApp("db:1.0.0")));
