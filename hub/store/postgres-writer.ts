@@ -4,7 +4,7 @@ import { TurnQueue } from "../../shared/process/turn-queue.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
 import { fencedError, readLease, SERVER_TIME } from "./postgres-lease.ts";
 import { commitNumber, type Position, type PostgresWitness } from "./postgres-witness.ts";
-import { retryWhileAway } from "./retry-while-away.ts";
+import { isAway, retryWhileAway } from "./retry-while-away.ts";
 import type { Batch, Writer } from "./store.ts";
 import { writeUpdate } from "./write-postgres.ts";
 
@@ -13,6 +13,14 @@ const RETRY_MS = 10_000;
 
 /** Rolls back what was sent again. */
 const IS_STORED = new Error("this commit is stored");
+
+/** The answer to a commit can get lost with the connection, so the hub does not know its result. */
+function mayBeStored(cause: unknown): AppError {
+  return new AppError("unreachable", cause instanceof Error ? cause.message : String(cause), {
+    cause,
+    fix: "the change may be stored: when the database is back, see `skerry fleet events` before you repeat it",
+  });
+}
 
 /** A lease on a store in PostgreSQL. */
 export class PostgresWriter implements Writer {
@@ -66,7 +74,9 @@ export class PostgresWriter implements Writer {
         .catch((error: unknown) => {
           if (error !== IS_STORED) throw error;
         }),
-    );
+    ).catch((error: unknown) => {
+      throw isByPerson && isAway(error) ? mayBeStored(error) : error;
+    });
     this.#lastCommit = commit;
     this.#witness?.remember(reached);
     // Before the person gets an answer. Other commits are too many, and wait for the next renewal.

@@ -9,7 +9,7 @@ import { postgresStore } from "../../../hub/store/postgres.ts";
 import type { Store, Writer } from "../../../hub/store/store.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
 import { hasPostgres, PostgresServer, serverUser } from "../../contract/store/postgres-server.ts";
-import { event, notice, site } from "../../contract/store/samples.ts";
+import { auditEntry, event, notice, site } from "../../contract/store/samples.ts";
 import { waitFor } from "../../support/wait.ts";
 import { writerOf } from "../../support/writer.ts";
 
@@ -81,7 +81,10 @@ describe.runIf(hasPostgres)("PostgreSQL that goes away", () => {
       link.cutAtNextAnswer();
       link.refuse(true);
     });
-    await expect(writer.commit("cut", { notices: [notice("cut")] })).rejects.toMatchObject({ code: "unreachable" });
+    await expect(writer.commit("cut", { notices: [notice("cut")], audit: [auditEntry("cut")] })).rejects.toMatchObject({
+      code: "unreachable",
+      fix: expect.stringContaining("the change may be stored"),
+    });
     await expect(writer.renew(60_000)).rejects.toMatchObject({ code: "unreachable" });
     link.refuse(false);
     await expect(writer.commit("next", { notices: [notice("next")] })).rejects.toMatchObject({ code: "fenced" });
