@@ -29,8 +29,8 @@ const pauseReason = z.discriminatedUnion("kind", [
 ]);
 
 /**
- * For a role with limits: the run also counts sites of others. Sites and their numbers are those that
- * the person may see, and `needed` is the least number of these that the gate needs.
+ * For a role with limits: the run also counts sites of others. Sites and their numbers are those
+ * that the person may see, and `needed` is the least number of these that the gate needs.
  */
 const partial = z.exactOptional(z.literal(true));
 /** Sites that the gate does not count now. */

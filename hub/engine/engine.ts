@@ -270,7 +270,7 @@ export class Engine implements HubPort, BusEvents {
     for (const words of clones) this.options.log.warn({}, words);
   }
 
-  /** One commit with the pause of the runs: a hub killed between two commits would continue them. */
+  /** In one commit with the pause: a hub killed between two commits would continue the runs. */
   private async pauseAsRestored(cause: string, term: number, batch: Batch = {}): Promise<void> {
     const words = `${cause}; runs are paused, term ${term}`;
     const notices = [...(batch.notices ?? []), notice(this.options.clock.now(), "refused", words)];

@@ -23,7 +23,7 @@ export function fleetPauseInputs(
   return equalJson(run.fleetPause, next) && others.length === 0 ? [] : [{ kind: "fleetPause", pause: next }];
 }
 
-/** Those that concern this run. An emergency passes a freeze: it does not begin without approvals. */
+/** Those that hold this run. An emergency passes a freeze: it waits for its approvals anyway. */
 export function pausesOf<P extends { isFreeze?: true }>(
   { spec }: Pick<Run, "spec">,
   pauses: readonly P[],

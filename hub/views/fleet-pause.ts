@@ -19,7 +19,7 @@ export function isInEffect(freeze: Freeze, paused: FleetPause | undefined): bool
   return paused?.by.some((each) => isSameEntry(each, entry)) === true;
 }
 
-/** The pause of the fleet that stopped this run; undefined where the run has a reason of its own. */
+/** The pause of the fleet that stopped this run; undefined where the run has its own reason. */
 export function stoppedBy({ phase }: Run, paused: FleetPause | undefined): PauseEntry | undefined {
   if (paused === undefined || phase.kind !== "paused" || phase.since < paused.at) return undefined;
   const { because } = phase;

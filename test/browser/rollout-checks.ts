@@ -164,7 +164,19 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       await page.goto(new URL("/sites/s-0005", page.url()).href);
       await page.getByRole("button", { name: "Sync" }).waitFor();
       await counts(page.getByRole("button", { name: /Retry|Redeploy/ }), 0);
+      await stage.shot(page, "paused-limited-site", false);
       stage.hub.show({ paused: undefined } as object);
+    },
+  },
+  {
+    what: "a gate that also counts sites of others is shown without figures",
+    run: async (stage) => {
+      const { runs = [], ...scene } = rolling(Date.now());
+      stage.hub.show({ ...scene, runs: runs.map((run) => ({ ...run, status: { ...run.status, partial: true } })) });
+      const page = await stage.open({}, RUN);
+      await page.getByText("The gate also counts sites of others").waitFor();
+      await counts(page.getByText("more must be healthy"), 0);
+      await stage.shot(page, "gate-limited", false);
     },
   },
   {

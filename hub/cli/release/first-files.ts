@@ -39,7 +39,7 @@ export function firstRolloutYaml(bundle: string, version: string, sites: number)
   return `kind: Rollout/v1
 bundle: ${bundle}
 version: ${versionInYaml(version)}
-sites: {} # all sites that have the bundle in their record
+sites: {} # all sites in the scope of the bundle that have it in their record
 waves: # the remaining sites form the last wave; the first failure pauses the run
   - { name: canary, take: 5%, soak: ${sites < SOAK_FROM_SITES ? '"0"' : "10m"} } # soak: how long they must stay healthy
 pace: { ramp: 2 } # two sites may update for each one that is healthy on the version
