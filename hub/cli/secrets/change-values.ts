@@ -18,7 +18,7 @@ export function nextDocument(file: ValuesFile): SignedDocument {
 }
 
 /** Adds the user's signatures, and commits. Returns the error to throw if others must sign, too. */
-export async function commitValues(
+async function commitValues(
   { context, checkout, keys }: Workplace,
   { newest }: RootChain,
   { body, signatures }: SignedDocument,
@@ -57,14 +57,9 @@ export async function publishValues(
   if (place.dryRun) return context.print("dry run: nothing was changed");
   await keys.require(siteRule(roots.newest.document), VALUES_PATH);
   const waits = await commitValues(place, roots, document, subject);
+  const sites = changes.length === 1 ? nameSites(changes) : `${changes.length} sites`;
   if (changes.length === 0) await checkout.push();
-  else
-    await publishRecords(
-      place,
-      changes,
-      `Give ${changes.length === 1 ? nameSites(changes) : `${changes.length} sites`} their secret values`,
-      SIGN_COMMAND,
-    );
+  else await publishRecords(place, changes, `Change the secret values of ${sites}`, SIGN_COMMAND);
   if (waits !== null) throw waits;
   await printNextRuns(place, changes);
 }

@@ -16,7 +16,7 @@ export function sitesByEntry(file: ValuesFile, records: readonly SiteRecord[]): 
 }
 
 /**
- * A box key opens each record that was ever signed for it, so `history` has all records of the site.
+ * A box key opens each record that was signed for it, so `history` has all records of the site.
  * `records`: the present ones of the fleet.
  */
 export function exposureOf(

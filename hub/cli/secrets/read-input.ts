@@ -14,7 +14,7 @@ function problemOf(value: string): string | null {
   return Buffer.byteLength(value) > VALUE_MAX_BYTES ? `the value has more than ${VALUE_MAX_BYTES} bytes` : null;
 }
 
-/** `echo` and editors end a line, which is no part of a password. Several lines stay as they are. */
+/** The line end of `echo` or an editor is no part of a password. Several lines keep theirs. */
 export function parseValue(bytes: Buffer, where: string): string {
   if (!isUtf8(bytes)) throw new AppError("malformed", "the value is not text in UTF-8", { where, fix: "use base64" });
   const text = bytes.toString().replace(/^\u{feff}/u, "");

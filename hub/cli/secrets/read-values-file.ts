@@ -5,7 +5,7 @@ import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
 import { filesAt, findBlobs, readFiles } from "../git/repository.ts";
-import { gitTextOrNull } from "../git/run-git.ts";
+import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import { missingSigners, type SigningRule, signersOf, waitsForSigner } from "../release/own-keys.ts";
 import { requirePinnedRoot } from "../release/pinned-root.ts";
 import type { RootChain } from "../sign/root-chain.ts";
@@ -19,8 +19,22 @@ export function siteRule(root: RootDocument, namespace = VALUES_NAMESPACE): Sign
 }
 
 /** Whether a key has signed it that has the role `site`, or had it in an earlier root. */
-export function hasSiteSigner(document: SignedDocument, namespace: string, { chain }: RootChain): boolean {
-  return chain.toReversed().some((root) => signersOf(document, siteRule(root.document, namespace)).length > 0);
+export function hasSiteSigner(document: SignedDocument, namespace: string, roots: RootChain): boolean {
+  return lastRootOfSigners(document, namespace, roots) !== undefined;
+}
+
+function lastRootOfSigners(document: SignedDocument, namespace: string, { chain }: RootChain): number | undefined {
+  return chain.findLast((root) => signersOf(document, siteRule(root.document, namespace)).length > 0)?.document.number;
+}
+
+/** A key that has left the role may be stolen, so it counts only for what was committed before. */
+async function isSignedInRole(folder: string, document: SignedDocument, roots: RootChain): Promise<boolean> {
+  const last = lastRootOfSigners(document, VALUES_NAMESPACE, roots);
+  if (last === undefined || last === roots.newest.document.number) return last !== undefined;
+  const log = ["-c", "log.showSignature=false", "log", "--first-parent", "--format=%H", "--", `root/${last + 1}.json`];
+  const left = (await gitText(folder, log)).split("\n").at(-1) || "HEAD";
+  const [before] = await findBlobs(folder, [`${left}:${VALUES_PATH}`]);
+  return before?.equals(document.body) === true;
 }
 
 /** Null if the commit has no such file. */
@@ -61,7 +75,7 @@ export async function readValuesFile(folder: string, roots: RootChain): Promise<
   throw waitsForSigner(VALUES_PATH, missing, `git pull && ${SIGN_COMMAND}`);
 }
 
-/** Reads the last commit, so that what an interrupted command left in the work tree does not count. */
+/** Reads the last commit, because an interrupted command may have changed the work tree. */
 export async function readPartlySigned(
   folder: string,
   roots: RootChain,
@@ -74,7 +88,7 @@ export async function readPartlySigned(
   const document = await documentAt(folder, "HEAD", VALUES_PATH);
   const where = VALUES_PATH;
   const fix = `see who did this with \`git log ${VALUES_PATH}\`, and revert that commit`;
-  if (document !== null && !hasSiteSigner(document, VALUES_NAMESPACE, roots)) {
+  if (document !== null && !(await isSignedInRole(folder, document, roots))) {
     throw new AppError("signature", "no key of the role site has signed this content", { where, fix });
   }
   const file =

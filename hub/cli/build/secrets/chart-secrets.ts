@@ -4,7 +4,7 @@ import { type ChartTrial, checkChartVariables } from "../content/helm-variables.
 import type { ObjectFile } from "../content/manifests.ts";
 import { decodeValues } from "./secret-variables.ts";
 
-/** Long enough for the rules of most charts, and changed by each function that a chart may apply. */
+/** Long enough for most charts. Its characters show whether a chart escapes or converts it. */
 const SAMPLE = "Any-password/with+32_characters1";
 const FIX = "give the chart a Secret of your own that has the variable, often as existingSecret";
 

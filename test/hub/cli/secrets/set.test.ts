@@ -171,6 +171,12 @@ test("a second operator gets access, and its end names the values to rotate", as
   expect(await ada.ok(["secret", "ls"])).toContain("rotate it: known to bob");
   await ada.ok([...SET, "--random", ...ADA]);
   expect(await ada.ok(["secret", "ls"])).not.toContain("bob");
+
+  // As after the loss of all keys.
+  await bob.ok(["secret", "unset", "pos", "DB_PASSWORD", ...ADA]);
+  await bob.ok([...grant, ...ADA]);
+  await bob.ok([...SET, ...ADA], "again");
+  expect(values()).toEqual(["again", "again", "again"]);
 });
 
 test("with a threshold of 2, the second signer comes to the same records", async () => {

@@ -9,7 +9,7 @@ import { signSsh } from "../../../../shared/crypto/sshsig.ts";
 import { canonicalJson } from "../../../../shared/documents/canonical-json.ts";
 import type { SiteRecord } from "../../../../shared/documents/site-record.ts";
 import { withSecrets } from "../../../../shared/documents/site-secrets.ts";
-import { ADA, type ReleaseFleet } from "../release/release-fleet.ts";
+import { ADA, BOB, ONE_SIGNER, type ReleaseFleet } from "../release/release-fleet.ts";
 import { boxOf, operator, SET, secretFleet } from "./secret-fleet.ts";
 
 const SIGN = ["secret", "sign", ...ADA];
@@ -67,6 +67,23 @@ test("an older file does not bring back a former reader, and a deleted one remov
   fleet.commit("a new history");
   fleet.git("push", "--quiet", "--force");
   expect(await ada.refused(["site", "label", "s-1", "a=b", ...ADA])).toContain("has values of a newer file");
+});
+
+test("a key that has left the role counts only for the file that was committed before", async () => {
+  const { fleet, ada, values } = await secretFleet();
+  await ada.ok([...SET, ...ADA], "real");
+  await fleet.write("../root.yaml", ONE_SIGNER.replace("site: { keys: [ada]", "site: { keys: [bob]"));
+  await ada.ok(["root", "rotate", "--from", "../root.yaml"]);
+  await ada.ok(["root", "sign", ...BOB]);
+  await ada.ok(["site", "sign", "sites/s-1.yaml", "sites/s-2.yaml", "sites/s-3.yaml", ...BOB]);
+  fleet.commit("replace the key of the role site");
+  const file = JSON.parse(fleet.read(VALUES_PATH)) as ValuesFile;
+  await push(fleet, { ...file, number: 2, readers: { ...file.readers, eve: boxOf("eve").recipient } }, "ada");
+  expect(await ada.refused(["secret", "sign", ...BOB])).toMatch(/^signature: /);
+  fleet.git("revert", "--no-edit", "HEAD");
+  await ada.ok(["secret", "sign", ...BOB]);
+  await ada.ok([...SET, "--site", "s-2", ...BOB], "new");
+  expect(values()).toEqual(["real", "new", "real"]);
 });
 
 test("`site sign` confirms no planted ciphertext, and seals nothing for a planted box key", async () => {
