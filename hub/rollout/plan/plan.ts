@@ -39,7 +39,7 @@ export function createPlan(spec: Rollout, target: Target, fleet: readonly FleetM
     seed,
   );
   if (eligible.length === 0) throw noEligibleSite(left, target);
-  checkWavesInScope(spec, target, selected);
+  checkWavesCanTest(spec, target, selected);
   checkTimeZones(spec, eligible);
   const own = sitesWithOwnValues(spec, eligible);
   return {
@@ -52,14 +52,28 @@ export function createPlan(spec: Rollout, target: Target, fleet: readonly FleetM
 }
 
 /** Without such a wave, the later ones would get a version that it has not tested. */
-function checkWavesInScope({ waves }: Rollout, target: Target, selected: readonly FleetMember[]): void {
-  for (const [index, { name, sites }] of target.scope === undefined ? [] : waves.entries()) {
+function checkWavesCanTest({ waves }: Rollout, target: Target, selected: readonly FleetMember[]): void {
+  for (const [index, { name, sites }] of waves.entries()) {
     const members = sites === undefined ? [] : selected.filter(({ labels }) => matchesLabels(sites, labels));
-    if (members.length === 0 || !members.every((member) => isOutOfScope(member, target))) continue;
-    throw new AppError("scope", `all sites of wave ${name} are outside the signed scope of ${target.version}`, {
-      where: `/waves/${index}/sites`,
-      fix: "remove the wave, or release a version with a wider `scope`",
-    });
+    const [first] = members;
+    if (first === undefined || members.some((member) => ineligibleReason(member, target) === null)) continue;
+    const where = `/waves/${index}/sites`;
+    if (members.every((member) => isOutOfScope(member, target))) {
+      throw new AppError("scope", `all sites of wave ${name} are outside the signed scope of ${target.version}`, {
+        where,
+        fix: "remove the wave, or release a version with a wider `scope`",
+      });
+    }
+    const reason = ineligibleReason(first, target);
+    if (reason?.code !== "floor") continue;
+    throw new AppError(
+      "floor",
+      `no site of wave ${name} can go back to ${target.version}; ${first.id}: ${reason.why}`,
+      {
+        where,
+        fix: "publish the old content as a new version, or remove the wave",
+      },
+    );
   }
 }
 
