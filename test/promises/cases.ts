@@ -33,6 +33,11 @@ export const CASES: readonly Case[] = [
     ends: { mute: "v2 > v3 > v2", others: "v2" },
   },
   {
+    name: "a pause does not send a site up again that went down unreported",
+    sequence: "completed, pause: git revert, pause",
+    ends: { offline: "v3", held: "v3", last: "v3", late: "nothing", others: "v3 > v2" },
+  },
+  {
     name: "a revert after an edit takes back what the run before did",
     sequence: "half way, pause: longer soak, revert",
     ends: { others: "v2" },
@@ -65,7 +70,7 @@ export const CASES: readonly Case[] = [
   {
     name: "revertAll puts no old programs on migrated data",
     sequence: "completed, revertAll: release bad with noReturn",
-    ends: { frail: "v4 (crashed)", last: "v3", late: "nothing", others: "v4" },
+    ends: { frail: "v4 (crashed)", last: "v3", late: "v3", others: "v4" },
     shows: /needs you:[^]*canary/,
   },
   {
@@ -83,6 +88,12 @@ export const CASES: readonly Case[] = [
     name: "the file names a version below the floor, and then one that it allows",
     sequence: "completed, pause: sites return, release with floor v2, wait, wait, name v1, name v2",
     ends: { others: "v4 > v2" },
+  },
+  {
+    name: "a file that the floor of the canary forbids is refused for that reason",
+    sequence: "completed, pause: sites return, release with floor, git revert",
+    ends: { canary: "v4", others: "v3" },
+    shows: /no site of wave first can go back to v3; canary: its floor/,
   },
   {
     name: "production does not get what staging has reverted",

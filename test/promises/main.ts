@@ -1,9 +1,11 @@
 import { parseArgs } from "node:util";
+import { replace, restoreAll } from "../sim/replace-functions.ts";
 import { leaveOutSignatures } from "../sim/unsigned-frames.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { CASES } from "./cases.ts";
 import { everySequence, type Result, seededSequences } from "./explore.ts";
 import type { Facts, Held } from "./oracle/facts.ts";
+import { PLANTED_BUGS } from "./planted-bugs.ts";
 import { formatSequence, parseSequence, play } from "./play.ts";
 import { SCENES, type Scene } from "./scenes.ts";
 
@@ -19,6 +21,7 @@ export async function main(args: string[]): Promise<void> {
       depth: { type: "string", default: "2" },
       rare: { type: "string", default: "2" },
       cases: { type: "boolean", default: false },
+      planted: { type: "boolean", default: false },
       scene: { type: "string" },
       part: { type: "string", default: "1/1" },
       seeds: { type: "string" },
@@ -29,6 +32,7 @@ export async function main(args: string[]): Promise<void> {
   });
   leaveOutSignatures();
   if (values.play !== undefined) return playOne(values.play);
+  if (values.planted) return playPlanted();
   if (values.cases) return playCases();
   if (values.seeds !== undefined)
     return report([seededSequences(Number(values.seed), Number(values.seeds), Number(values.length))]);
@@ -50,13 +54,16 @@ async function playOne(text: string): Promise<void> {
   closeWith({ passed: breaches.length === 0 ? 1 : 0, failed: breaches.length === 0 ? 0 : 1, skipped: 0 });
 }
 
-/** Prints the shortest sequence of each kind of failure in full. */
+/** Prints the shortest sequence of each kind of failure in full, also after Ctrl-C. */
 async function report(sources: readonly AsyncIterable<Result>[]): Promise<void> {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   const failures: (Result & { kind: string; detail: string })[] = [];
   let merged = 0;
+  const interrupt = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => interrupt.abort());
   for (const source of sources) {
     for await (const result of source) {
+      if (interrupt.signal.aborted) break;
       const [breach] = result.played.breaches;
       if (breach !== undefined) failures.push({ ...result, ...breach });
       if (result.isMerged) merged += 1;
@@ -79,6 +86,7 @@ async function report(sources: readonly AsyncIterable<Result>[]): Promise<void> 
     `kinds of failures: ${kinds.size}; merged with an equal state: ${merged}; ${((user + system) / 1e6).toFixed(0)} s of one core`,
   );
   closeWith(counts);
+  if (interrupt.signal.aborted) process.exitCode = 1;
 }
 
 async function playCases(): Promise<void> {
@@ -96,6 +104,22 @@ async function playCases(): Promise<void> {
     print([name, ...faults, `npm run promises -- --play "${sequence}"`].join("\n  "));
     const seen = breaches.length > 0 ? facts : atRest;
     if (seen !== null) print(describe(seen));
+  }
+  closeWith(counts);
+}
+
+async function playPlanted(): Promise<void> {
+  const counts = { passed: 0, failed: 0, skipped: 0 };
+  for (const { name, promise, sequence, functions } of PLANTED_BUGS) {
+    const [without] = (await play(parseSequence(sequence))).breaches;
+    for (const [key, by] of Object.entries(functions)) replace(key, by as never);
+    const { breaches } = await play(parseSequence(sequence));
+    restoreAll();
+    const found = breaches.find(({ kind }) => kind.startsWith(`${promise}:`));
+    const instead = breaches[0] === undefined ? "" : `; instead: promise ${breaches[0].kind}: ${breaches[0].detail}`;
+    const words = found === undefined ? `not found${instead}` : `promise ${found.kind}`;
+    print(`planted: ${name}: ${without === undefined ? words : `"${sequence}" fails without it, too`}`);
+    counts[without === undefined && found !== undefined ? "passed" : "failed"] += 1;
   }
   closeWith(counts);
 }

@@ -1,7 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import type { FleetVerb, SiteVerb } from "../../shared/run-verbs.ts";
-import { CANARY, type Deed, type Release, type RunVerb, type Signed } from "./oracle/facts.ts";
-import { lastRuns } from "./terminal.ts";
+import { CANARY, type Commit, type Deed, type Release, type RunVerb, type Signed } from "./oracle/facts.ts";
+import { lastRuns, refusalOf } from "./terminal.ts";
 import { named, type World } from "./world.ts";
 
 export type Policy = "pause" | "revertAll";
@@ -69,14 +69,18 @@ export class People {
     world.hub.pollRepository();
     // The hub waits a second for more pushes.
     await world.pass(999);
+    const commits: Commit[] = [];
     for (const [rollout, file] of Object.entries(files)) {
       if (file === null) world.note({ did: "delete", rollout });
       else {
         const { version, replicas, sites, after = null } = file;
-        world.note({ did: "commit", rollout, release: { version, replicas }, sites, after });
+        commits.push(
+          world.note({ did: "commit", rollout, release: { version, replicas }, sites, after, refusal: null }),
+        );
       }
     }
     await world.pass(MOMENT_MS - 999);
+    for (const commit of commits) commit.refusal = refusalOf(world.hub.read(), commit.rollout);
   }
 
   rollout(verb: RunVerb, rollout = "pos"): Promise<void> {

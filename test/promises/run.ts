@@ -6,10 +6,17 @@
  *  npm run promises -- --seeds N [--length N]                    longer sequences, each from one seed
  *  npm run promises -- --play "SCENE, POLICY: ACTION, ACTION"    one sequence, with all that happens
  *  npm run promises -- --cases                                   sequences with a written result
+ *  npm run promises -- --planted                                 the oracle must notice each planted bug
  */
 import { makeReplaceable } from "../sim/replace-functions.ts";
 import { REPLACEABLE } from "../sim/replaceable-functions.ts";
+import { PLANTED_BUGS } from "./planted-bugs.ts";
 
-makeReplaceable(REPLACEABLE);
+const replaceable = { ...REPLACEABLE };
+for (const key of PLANTED_BUGS.flatMap(({ functions }) => Object.keys(functions))) {
+  const [module = "", name = ""] = key.split(" ");
+  replaceable[module] = [...new Set(replaceable[module]).add(name)];
+}
+makeReplaceable(replaceable);
 const { main } = await import("./main.ts");
 await main(process.argv.slice(2));

@@ -5,7 +5,7 @@ import { HubClient } from "../../hub/cli/hub-client.ts";
 import { printSites } from "../../hub/cli/output/site-table.ts";
 import { formatDetails, formatTable } from "../../hub/cli/output/table.ts";
 import type { RunView } from "../../hub/contract/fleet.ts";
-import { fleetView, rolloutList } from "../../hub/views/fleet-view.ts";
+import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet-view.ts";
 import { siteList } from "../../hub/views/site-list.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import type { Shown } from "./oracle/facts.ts";
@@ -34,6 +34,11 @@ export async function show(snapshot: Snapshot): Promise<Shown> {
 /** By rollout: the line of `skerry rollout watch`. */
 export function watch(snapshot: Snapshot): [rollout: string, line: string][] {
   return lastRuns(snapshot).map((run) => [run.rollout, runLine(run)]);
+}
+
+/** What `skerry rollout ls` says of a file that starts no run. */
+export function refusalOf(snapshot: Snapshot, rollout: string): string | null {
+  return rolloutViews(snapshot).find(({ name }) => name === rollout)?.refused ?? null;
 }
 
 export function lastRuns(snapshot: Snapshot): RunView[] {

@@ -61,6 +61,7 @@ export class World {
   private readonly context: SimContext;
   private readonly versions = new Map<string, Version>();
   private readonly disks: AgentStore[] = [];
+  private readonly unreported = new Set<Applied>();
   /** By run. */
   private readonly phases = new Map<string, string>();
   private hasNewPhase = false;
@@ -156,14 +157,17 @@ export class World {
     return version.version;
   }
 
-  note(deed: Deed): void {
-    this.deeds.push({ ...deed, at: this.now });
+  note<Noted extends Deed>(deed: Noted): Noted {
+    this.deeds.push(Object.assign<Deed, { at: number }>(deed, { at: this.now }));
+    return deed;
   }
 
   /** Throws what the hub has logged as its own fault. */
   async pass(ms: number): Promise<void> {
     const { queue } = this;
     const end = queue.now + ms;
+    const mute = [...this.sites.values()].flatMap(({ agent, cluster }) => (agent.isMute ? cluster : []));
+    const start = queue.now;
     queue.after(ms, () => {});
     await promisesSettled();
     for (let events = 0, run = queue.next(end); run !== null; events += 1, run = queue.next(end)) {
@@ -174,6 +178,8 @@ export class World {
       await setImmediate();
       if (this.hasNewPhase) this.watch();
     }
+    for (const applied of mute.flatMap(({ history }) => history))
+      if (applied.since >= start) this.unreported.add(applied);
     if (this.deeds.at(-1)?.did !== "watch" && this.host.hub !== null && ms > 1_000) this.watch();
     if (this.fault !== null) throw new Error(this.fault);
   }
@@ -191,7 +197,8 @@ export class World {
   }
 
   private held(history: readonly Applied[]): Held[] {
-    return history.map(({ version, given, record, since, at, healthyAt, nature, migrates }, index) => {
+    return history.map((applied, index) => {
+      const { version, given, record, since, at, healthyAt, nature, migrates } = applied;
       const until = history[index + 1]?.since ?? this.queue.now;
       return {
         version,
@@ -200,6 +207,7 @@ export class World {
         at: since - NOW,
         healthyAt: nature === "good" && healthyAt <= until ? healthyAt - NOW : null,
         hasFailed: nature !== "good" && healthyAt <= until,
+        isUnreported: this.unreported.has(applied),
         hasMigrated: migrates && at <= until,
       };
     });

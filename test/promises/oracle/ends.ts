@@ -1,16 +1,16 @@
 import { type Breach, isSame, name, type Release } from "./facts.ts";
 import type { Past } from "./past.ts";
-import { siteRow, statusLine } from "./texts.ts";
+import { needsYou, siteRow, statusLine } from "./texts.ts";
 
 /** All sites are back, and have had more time than they need. */
 export function* judgeRest(past: Past): Generator<Breach> {
   const { shown, signed } = past.facts;
-  for (const [site, { from, to, mayStay }] of past.returns) {
+  for (const [site, { from, to, mayStay, isUnchanged }] of past.returns) {
     const detail = `${site} stays on ${name(from)}`;
     if (to.length > 0 && !mayStay) yield { kind: "1: a site stays on a reverted version", detail };
     const wish = past.wishFor(site);
     const isWantedAgain = wish?.release.version === from.version && wish.stop?.by !== "revert";
-    if (to.length === 0 && !isWantedAgain && !shown.fleet.split("needs you:")[1]?.includes(site))
+    if (to.length === 0 && !isUnchanged && !isWantedAgain && !needsYou(shown, site))
       yield { kind: "1: a site that may not go back does not need you", detail };
   }
   for (const [rollout, wish] of past.wishes) {

@@ -29,13 +29,25 @@ export interface Held extends Release {
   healthyAt: number | null;
   hasFailed: boolean;
   hasMigrated: boolean;
+  /** The messages of the site were lost when it took this. */
+  isUnreported: boolean;
 }
 
 export type RunVerb = "pause" | "resume" | "revert" | "abort" | "start" | "retry";
 
+export interface Commit {
+  did: "commit";
+  rollout: string;
+  release: Release;
+  sites: readonly string[];
+  after: string | null;
+  /** Why the file starts no run, as `skerry rollout ls` says it. */
+  refusal: string | null;
+}
+
 /** Of commands, only those that the hub has accepted. */
 export type Deed =
-  | { did: "commit"; rollout: string; release: Release; sites: readonly string[]; after: string | null }
+  | Commit
   | { did: "delete" | RunVerb; rollout: string }
   | { did: "fleet pause" | "fleet resume" }
   | { did: "site retry" | "site redeploy" | "repair"; site: string }

@@ -2,7 +2,7 @@
 import { judgeRecovery, judgeRest } from "./ends.ts";
 import { type Breach, type Facts, name } from "./facts.ts";
 import { Past } from "./past.ts";
-import { judgeStep, judgeStop } from "./steps.ts";
+import { judgeRefusal, judgeStep, judgeStop } from "./steps.ts";
 import { judgeTexts } from "./texts.ts";
 
 export interface Verdict {
@@ -31,6 +31,10 @@ export function judge(facts: Facts): Verdict {
     if (event.did === "watch") {
       const kind = judgeStop(past, event.rollout, event.line);
       if (kind !== null) breaches.push({ kind, detail: event.line });
+    }
+    if (event.did === "commit") {
+      const kind = judgeRefusal(past, event);
+      if (kind !== null) breaches.push({ kind, detail: event.refusal ?? "" });
     }
     past.follow(event);
   }

@@ -1,4 +1,4 @@
-import { type Deed, type Facts, type Held, isOlder, isSame, name, type Release } from "./facts.ts";
+import { type Commit, type Deed, type Facts, type Held, isOlder, isSame, name, type Release } from "./facts.ts";
 
 /** What people want of one rollout. */
 export interface Wish {
@@ -9,10 +9,7 @@ export interface Wish {
   askedAt: number;
   stop: { by: "revert" | "abort"; at: number } | null;
   pause: { isByPerson: boolean; at: number } | null;
-  /**
-   * The file is deleted, or has gone down to a version that was stopped: that starts nothing,
-   * and pauses the run from `at` until a person resumes it.
-   */
+  /** The file is deleted or refused. That pauses the run from `at`, until a person resumes it. */
   badFile: { at: number | null; next: Pick<Wish, "release" | "sites" | "after"> | null } | null;
   /** A person has let this rollout pass the pause of the fleet. */
   passesFleet: boolean;
@@ -23,6 +20,8 @@ interface Return {
   from: Release;
   to: Release[];
   mayStay: boolean;
+  /** An earlier run had completed with it there, and people have asked for it again since. */
+  isUnchanged: boolean;
 }
 
 /** An assignment that a site had accepted reaches its cluster within this time. */
@@ -82,19 +81,20 @@ export class Past {
     return / paused: (?!by )/.test(line) && (pause ?? badFile) === null ? "pause" : null;
   }
 
-  private commit({ rollout, release, sites, after }: Deed & { did: "commit" }): void {
+  private commit({ rollout, release, sites, after, refusal }: Commit): void {
     const before = this.wishes.get(rollout);
-    const isDown = before !== undefined && isOlder(release.version, before.release.version);
-    if (isDown && this.stopped.has(name(release))) {
-      before.badFile = { at: this.now, next: { release, sites, after } };
+    if (before !== undefined && refusal !== null) {
+      before.badFile = { at: before.stop === null ? this.now : null, next: { release, sites, after } };
       return;
     }
     const { askedAt = this.now, stop = null, pause = null, passesFleet = false } = before ?? {};
     const wish = { release, sites, after, askedAt, stop, pause, badFile: null, passesFleet };
     this.wishes.set(rollout, wish);
-    if (isDown) this.doubted.add(name(before.release));
+    if (before !== undefined && isOlder(release.version, before.release.version))
+      this.doubted.add(name(before.release));
+    const isAsEarlier = this.asked.has(name(release)) && !this.stopped.has(name(release));
     if (before?.release.version !== release.version) this.ask(wish);
-    else if (stop === null && !isSame(before.release, release)) {
+    else if (!isSame(before.release, release) && (stop === null || isAsEarlier)) {
       this.ask(wish);
       // Other values may be the cure for failures.
       if (pause?.isByPerson) wish.pause = pause;
@@ -111,6 +111,7 @@ export class Past {
 
   private stop(wish: Wish, by: "revert" | "abort"): void {
     Object.assign(wish, { stop: { by, at: this.now }, pause: null });
+    if (wish.badFile !== null) wish.badFile.at = null;
     this.stopped.set(name(wish.release), this.now);
     this.doubted.add(name(wish.release));
   }
@@ -126,19 +127,25 @@ export class Past {
       if (own[0] === undefined) continue;
       const wasThere = this.wasThereBefore(release, own[0].at);
       if (wasThere && !isByPerson) continue;
-      const candidates: Release[] = [];
-      for (const held of history.toReversed()) {
-        if (isSame(held, release) || held.healthyAt === null || this.takenBack.has(held)) continue;
-        candidates.push({ version: held.version, replicas: held.replicas });
-        if (!this.doubted.has(name(held))) break;
-      }
+      const candidates = this.waysBack(history, release);
       for (const held of own) this.takenBack.add(held);
       const isMigrated = own.some(({ hasMigrated }) => hasMigrated);
       const to = candidates.filter(({ version }) => !this.isBelowFloor(site, version) && (isByPerson || !isMigrated));
       const isUnchanged = wasThere && own[0].at < wish.askedAt;
       const mayStay = isUnchanged || isMigrated || to.length < candidates.length;
-      if (to.length > 0 || !isUnchanged) this.returns.set(site, { from: release, to, mayStay });
+      this.returns.set(site, { from: release, to, mayStay, isUnchanged });
     }
+  }
+
+  /** What a site had committed before a release. Past one that people doubted, it may go further. */
+  waysBack(history: readonly Held[], release: Release): Release[] {
+    const found: Release[] = [];
+    for (const held of history.toReversed()) {
+      if (isSame(held, release) || held.healthyAt === null || this.takenBack.has(held)) continue;
+      found.push({ version: held.version, replicas: held.replicas });
+      if (!this.doubted.has(name(held))) break;
+    }
+    return found;
   }
 
   /** Whether a site took the release before its last run, and an earlier run has completed with it. */

@@ -1,4 +1,4 @@
-import { CANARY, type Held, isOlder, isSame, name } from "./facts.ts";
+import { CANARY, type Commit, type Held, isOlder, isSame, name } from "./facts.ts";
 import { ACCEPTED_MS, type Past, type Wish } from "./past.ts";
 
 /** Somebody must have wanted each step of a cluster. Returns the promise that it breaks. */
@@ -14,6 +14,7 @@ export function judgeStep(past: Past, site: string, held: Held): string | null {
   if (!isRedeploy && (owed?.mayStay || !isSame(owed?.from, held))) past.returns.delete(site);
   if (isOwnRollback || owed?.to.some((release) => isSame(release, held))) return null;
 
+  if (isWayBack(past, earlier, held)) return null;
   const wish = past.wishFor(site);
   if (wish === undefined) return "2: a site changes that no rollout selects";
   const isWanted = isSame(wish.release, held);
@@ -37,6 +38,19 @@ export function judgeStep(past: Past, site: string, held: Held): string | null {
     (passesPauses ? null : judgePause(past, wish, isWanted, "a version")) ??
     (isUp ? judgeGates(past, wish, site) : null)
   );
+}
+
+/**
+ * A site may leave a release that the file went down from, also if the file has changed again. And
+ * the hub may take back values of which it cannot know that the site has them.
+ */
+function isWayBack(past: Past, earlier: readonly Held[], held: Held): boolean {
+  const heard = earlier.slice(0, earlier.findLastIndex(({ isUnreported }) => !isUnreported) + 1);
+  const last = heard.at(-1);
+  if (last === undefined || past.stopped.has(name(held))) return false;
+  if (isSame(last, held)) return heard.length < earlier.length && earlier.at(-1)?.version === held.version;
+  const wasLeft = past.doubted.has(name(last)) && !past.stopped.has(name(last)) && isOlder(held.version, last.version);
+  return wasLeft && past.waysBack(heard, last).some((release) => isSame(release, held));
 }
 
 function holds({ now }: Past, since: number | null | undefined): boolean {
@@ -69,6 +83,14 @@ function judgeGates(past: Past, wish: Wish, site: string): string | null {
     return held.version === version && until >= wish.askedAt && until - (held.healthyAt ?? until) >= CANARY.soakMs;
   });
   return hasSoaked ? null : "3: a version that was stopped skips its waves";
+}
+
+/** A file starts no run only for a version that was stopped, or that a site may not run. */
+export function judgeRefusal(past: Past, { release, sites, refusal }: Commit): string | null {
+  const wasStopped = past.lines(new RegExp(` ${release.version} (revert|abort)`)).length > 0;
+  if (refusal === null || (wasStopped && /was (reverted|aborted)/.test(refusal))) return null;
+  const isTrue = /floor|irreversible|scope/.test(refusal) && sites.some((site) => past.cannotRun(site, release));
+  return isTrue ? null : "2: a file is refused without a true reason";
 }
 
 /** The hub stops a run by itself only for a site that has failed. */

@@ -46,6 +46,12 @@ function falseState(past: Past, site: string): string | null {
   return past.facts.isAtRest && isOnItsWay ? "as on its way" : null;
 }
 
+/** `skerry fleet status` names a few sites, and counts the others. */
+export function needsYou(shown: Shown, site: string): boolean {
+  const list = shown.fleet.split("needs you:")[1] ?? "";
+  return list.includes(site) || (/ and \d+ more/.test(list) && siteRow(shown, site).condition === "failed");
+}
+
 /** The first line of `skerry rollout status`. */
 export function statusLine({ rollouts }: Shown, rollout: string): string {
   return rollouts[rollout]?.split("\n")[0] ?? "";
