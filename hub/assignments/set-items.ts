@@ -75,6 +75,8 @@ function applyEffect(content: SetContent, effect: Effect, member: FleetMember, c
       return prepare(content, effect, member, context);
     case "again":
       return assignAgain(content, effect, member, context);
+    case "allow":
+      return allow(content, effect);
     case "notice":
       return content;
   }
@@ -107,7 +109,7 @@ function unprepare(content: SetContent, { bundle, run }: BundleOfRun): SetConten
 
 function assign(
   content: SetContent,
-  { run, bundle, target, back, retry, returnsWith }: EffectOf<"assign">,
+  { run, bundle, target, back, retry, returnsWith, keptFrom }: EffectOf<"assign">,
   member: FleetMember,
   context: SetContext,
 ): SetContent {
@@ -116,7 +118,10 @@ function assign(
     before?.run === run && isTarget(before, target) && before.ended === undefined && !before.repeatsReport;
   if (isAssigned && retry === undefined && returnsWith === undefined) return content;
   const item = itemFor(runOf(context.runs, run), target, member.id, returnsWith ?? member.record);
-  const marks = returnsWith === undefined ? {} : ({ isReturn: true, ...(back && { back }) } as const);
+  const marks =
+    returnsWith === undefined
+      ? {}
+      : ({ isReturn: true, ...(back && { back }), ...(keptFrom !== undefined && { keptFrom, alone: true }) } as const);
   const again = retry === undefined ? {} : retryAs(retry.toString(36));
   return introduce(
     content,
@@ -124,6 +129,13 @@ function assign(
     { run, values: target.values, ...marks },
     context,
   );
+}
+
+function allow(content: SetContent, { bundle }: EffectOf<"allow">): SetContent {
+  const assigned = ownValue(content.assigned, bundle);
+  if (assigned === undefined) return content;
+  const { keptFrom: _, ...allowed } = assigned;
+  return { ...content, assigned: { ...content.assigned, [bundle]: allowed } };
 }
 
 /** Sites retry a failed version once for each run, so each retry needs a name of its own. */
@@ -321,7 +333,7 @@ function itemFor(run: AnyRun, target: Target, site: string, record: number): Ass
 function introduce(
   content: SetContent,
   item: Assignment,
-  by: Pick<Assigned, "run" | "values" | "isReturn" | "back" | "repeatsReport">,
+  by: Pick<Assigned, "run" | "values" | "isReturn" | "back" | "keptFrom" | "alone" | "repeatsReport">,
   context: SetContext,
 ): SetContent {
   const { bundle, digest, record } = item;

@@ -111,6 +111,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "site replace": ["skerry site replace s-0017 --key ~/.ssh/id_ed25519"],
   "site retire": ["skerry site retire s-0017 --key ~/.ssh/id_ed25519"],
   "site retry": ['skerry site retry s-0017 --reason "the disk has room again"'],
+  "site revert": ['skerry site revert s-0017 pos --reason "its printer fails with this version"'],
   "site show": ["skerry site show s-0017"],
   "site sign": ["skerry site sign s-0017.yaml --key ~/.ssh/id_ed25519"],
   "site sync": ['skerry site sync s-0017 --reason "the fix was pushed"'],

@@ -171,7 +171,7 @@ export class HubClient {
     return this.#post(runView, `/api/v1/rollouts/${rollout}/runs/${id}/${verb}`, body);
   }
 
-  runSiteVerb(site: string, verb: SiteVerb, body: object): Promise<SiteVerbAnswer> {
+  runSiteVerb(site: string, verb: SiteVerb | "revert", body: object): Promise<SiteVerbAnswer> {
     return this.#post(siteVerbAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 

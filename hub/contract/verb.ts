@@ -30,6 +30,9 @@ const by = {
 /** Body of `POST /api/v1/sites/{id}/{verb}`. */
 export const siteVerbRequest = z.strictObject(by);
 
+/** Body of `POST /api/v1/sites/{id}/revert`. */
+export const siteRevertRequest = z.strictObject({ ...by, bundle: dnsLabel });
+
 export const siteVerbAnswer = z.object({ site: siteId, verb: z.string(), words: z.string() });
 
 /** Body of `POST /api/v1/rollouts/{name}/runs/{id}/{verb}`. */

@@ -1,7 +1,7 @@
 import { parseWireKey } from "../../shared/crypto/signed-message.ts";
 import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { DETAILS_KEY, descriptionOf } from "../../shared/documents/site-details.ts";
-import { SECRETS_KEY } from "../../shared/documents/site-secrets.ts";
+import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { preparationsOf } from "../assignments/set-items.ts";
 import { currentStatuses } from "../commit-status/commit-status.ts";
@@ -274,6 +274,7 @@ export class EngineState {
       bundles,
       floors,
       ...(sets && { sets }),
+      ...recordFloorsOf(accepted),
       site: this.site(id),
       assigned: assignment?.assigned ?? {},
       ...(prepares && { prepares }),
@@ -288,6 +289,19 @@ function variableNames(values: AcceptedRecord["record"]["values"]): FleetMember[
   const ofBundles = Object.entries(values).filter(([bundle]) => bundle !== DETAILS_KEY && bundle !== SECRETS_KEY);
   const names = ofBundles.map(([bundle, variables]) => [bundle, Object.keys(variables)] as const);
   return names.length === 0 ? undefined : Object.fromEntries(names);
+}
+
+/** Parsed once for each record, because each message of a site makes its member again. */
+const RECORD_FLOORS = new WeakMap<AcceptedRecord, Pick<FleetMember, "recordFloors">>();
+
+function recordFloorsOf(accepted: AcceptedRecord): Pick<FleetMember, "recordFloors"> {
+  if (!(SECRETS_KEY in accepted.record.values)) return {};
+  const known = RECORD_FLOORS.get(accepted);
+  if (known !== undefined) return known;
+  const floors = Object.entries(secretsOf(accepted.record).bundles).map(([bundle, { floor = 0 }]) => [bundle, floor]);
+  const found = { recordFloors: Object.fromEntries(floors) };
+  RECORD_FLOORS.set(accepted, found);
+  return found;
 }
 
 function whyBarred({ record, rejected }: AcceptedRecord): string | null {

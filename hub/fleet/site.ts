@@ -70,6 +70,10 @@ export interface FleetMember {
   /** Patterns of the bundles that the record allows. */
   bundles: readonly string[];
   floors: Readonly<Record<string, VersionOrder>>;
+  /**
+   * By bundle: once the site runs a record from this number on, it may not return to a lower one.
+   */
+  recordFloors?: Readonly<Record<string, number>>;
   /** By bundle: the variables that the record sets. They take precedence over values of the hub. */
   sets?: Readonly<Record<string, readonly string[]>>;
   /** Why it gets no new assignments: it is retired, or its record is no longer valid. */
@@ -108,6 +112,10 @@ export interface Assigned {
   isReturn?: true;
   /** Of such a return: the site takes it also if it has committed a higher version meanwhile. */
   back?: true;
+  /**
+   * A person has sent this site alone back from this version, as `versionKey`. No run assigns it.
+   */
+  keptFrom?: string;
   /** It replaces a withdrawn assignment, and only names what the site had settled on. */
   repeatsReport?: true;
   /** The assignment set since which the site may not start it any more. */

@@ -12,6 +12,7 @@ import {
   fleetVerbAnswer,
   fleetVerbRequest,
   meView,
+  siteRevertRequest,
   siteVerbAnswer,
   siteVerbRequest,
   verbRequest,
@@ -147,6 +148,15 @@ export const API_ROUTES: readonly ApiRoute[] = [
     body: logRequest,
     answer: logList,
     verbs: ["logs"],
+  },
+  {
+    name: "revertSite",
+    method: "post",
+    path: "/api/v1/sites/{id}/revert",
+    summary: "Send one site back to its previous version of a bundle",
+    body: siteRevertRequest,
+    answer: siteVerbAnswer,
+    verbs: ["revert"],
   },
   {
     name: "changeSite",

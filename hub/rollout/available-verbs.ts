@@ -3,6 +3,7 @@ import type { Fleet } from "../fleet/site.ts";
 import { openWave } from "./phase.ts";
 import { type RollbackPlan, rollbackPlan } from "./rollback.ts";
 import type { Run } from "./run.ts";
+import { BY_PERSON } from "./sites/site-return.ts";
 import { approvalsFor, verbBlocker } from "./verb-rules.ts";
 
 /** What people may ask of a run now. */
@@ -28,5 +29,5 @@ export type RollbackPreview = RollbackPlan;
 
 export function rollbackPreview(run: Run, fleet: Fleet): RollbackPreview {
   if (run.back) return { sites: run.sites.size, left: run.plan.left, jobs: run.ran ?? [] };
-  return rollbackPlan(run, fleet, { wave: null, because: { kind: "person", who: "", reason: "" } });
+  return rollbackPlan(run, fleet, BY_PERSON);
 }

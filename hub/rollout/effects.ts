@@ -52,6 +52,8 @@ function prepareEffects(run: Run, member: FleetMember, progress: SiteProgress): 
 }
 
 function withdrawEffects(run: Run, member: FleetMember, progress: SiteProgress): Effect[] {
+  // The return of a single site is no part of the run that it names.
+  if (ownValue(member.assigned, run.target.bundle)?.keptFrom !== undefined) return [];
   const isRunning = isAssigning(run, progress);
   const isWithdrawn = !isRunning || shouldPrepare(run, progress) || WITHDRAWN.has(progress.outcome);
   if (isWithdrawn && isUnused(run, member)) return [{ kind: "withdraw", ...subject(run, member) }];

@@ -1,7 +1,9 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { Run, RunInput } from "./run.ts";
 
-/** The pause of the fleet holds for each run, whatever else happens to it, until a person lifts it. */
+/**
+ * The pause of the fleet holds for each run, whatever else happens to it, until a person lifts it.
+ */
 
 const CONTINUES: ReadonlySet<RunInput["kind"]> = new Set(["resume", "promote", "retry"]);
 

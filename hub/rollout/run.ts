@@ -3,6 +3,7 @@ import type { Rollout, SiteOutcome } from "../../shared/documents/rollout.ts";
 import type { VariableValues, VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { RunVerb } from "../../shared/run-verbs.ts";
+import type { Assigned } from "../fleet/site.ts";
 import type { ProgressMap } from "./sites/progress-map.ts";
 
 /**
@@ -252,7 +253,10 @@ export type Effect =
       retry?: number;
       /** In a rollback: the site record with which the site returns. */
       returnsWith?: number;
+      keptFrom?: Assigned["keptFrom"];
     }
+  /** Let runs assign the version again from which a person has sent the site back. */
+  | { kind: "allow"; run: string; site: string; bundle: string }
   /** Remove an assignment that the site has not acknowledged. */
   | { kind: "withdraw"; run: string; site: string; bundle: string }
   /** The site acknowledged the assignment: an update in progress continues, and no other begins. */

@@ -6,6 +6,7 @@ import type { Run } from "../rollout/run.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import { isHealthy } from "../rollout/sites/evidence.ts";
 import { targetFor } from "../rollout/sites/outcome.ts";
+import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 import { CODE_TEXT } from "../texts/code-text.ts";
 import { hasWantedFailed } from "../texts/labels.ts";
 import type { RunSnapshot } from "./snapshot.ts";
@@ -51,6 +52,10 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     );
     if (found === undefined || found.isRollback) return reasonByAssignment(bundle, site);
     const { run, openWave, status, excluded } = found;
+    if (wasSentBack(run.sites.get(site.id))) {
+      const way = `\`skerry site retry ${site.id}\` gives it that version again`;
+      return reasonByAssignment(bundle, site) ?? `was sent back from ${run.target.version} by a person; ${way}`;
+    }
     const digest = shortenDigest(run.target.digest);
     const progress = run.sites.get(site.id);
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
@@ -97,6 +102,10 @@ const REASONS: Readonly<Record<SiteOutcome, (facts: Facts) => string | null>> = 
   skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
 };
+
+function wasSentBack(progress: SiteProgress | undefined): boolean {
+  return progress?.outcome === "ineligible" && progress.code === "rollback" && progress.notReady !== true;
+}
 
 /** Null unless the site is on its way back. One that cannot go back has that as its cause. */
 function reasonInRollback(run: Run, bundle: BundleView, site: SiteView): string | null {

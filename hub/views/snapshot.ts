@@ -77,10 +77,10 @@ export interface RunCommand {
 
 export interface SiteCommand {
   site: string;
-  verb: SiteVerb;
+  verb: SiteVerb | "revert";
   who: string;
   reason: string;
-  /** Only for these bundles; left out: all. */
+  /** Only for these bundles; left out: all. `revert` needs exactly one. */
   bundles?: readonly string[];
   /** The person has no role without limits for this verb. */
   isLimited?: boolean;

@@ -71,15 +71,26 @@ export function siteCommand(context: CliContext): Command {
   addAcceptCommands(command, context);
   addRetireCommand(command, context);
   command.addCommand(siteLabelCommand(context));
+  const act = async (site: string, verb: SiteVerb | "revert", options: VerbOptions, more: object = {}) => {
+    const { reason, who, output } = options;
+    const answer = await new HubClient(context, options).runSiteVerb(site, verb, {
+      reason,
+      ...(who && { who }),
+      ...more,
+    });
+    if (output === "json") context.printJson(answer);
+    else context.print(answer.words);
+  };
   for (const verb of Object.keys(SITE_VERBS) as SiteVerb[]) {
     withVerbOptions(command.command(`${verb} <id>`).description(VERB_DESCRIPTIONS[verb])).action(
-      async (site: string, options: VerbOptions) => {
-        const { reason, who, output } = options;
-        const answer = await new HubClient(context, options).runSiteVerb(site, verb, { reason, ...(who && { who }) });
-        if (output === "json") context.printJson(answer);
-        else context.print(answer.words);
-      },
+      (site: string, options: VerbOptions) => act(site, verb, options),
     );
   }
+  const revert = command
+    .command("revert <id> <bundle>")
+    .description("send one site back to its previous version; it stays there until a newer version or `retry`");
+  withVerbOptions(revert).action((site: string, bundle: string, options: VerbOptions) =>
+    act(site, "revert", options, { bundle }),
+  );
   return command;
 }

@@ -2,7 +2,7 @@ import type { Context } from "hono";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
-import { type SiteVerbAnswer, siteVerbRequest } from "../../contract/verb.ts";
+import { type SiteVerbAnswer, siteRevertRequest, siteVerbRequest } from "../../contract/verb.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { originOf } from "../origin.ts";
@@ -15,21 +15,26 @@ export async function handleSiteVerb(context: Context, { log }: Pick<ApiOptions,
   const caller = signedInCaller(context);
   if (caller instanceof Response) return caller;
   const { id: site, verb } = context.req.param() as { id: string; verb: string };
-  if (!isSiteVerb(verb)) {
+  if (verb !== "revert" && !isSiteVerb(verb)) {
     const verbs = Object.keys(SITE_VERBS).join(", ");
     return problemResponse("not-found", `there is no verb ${verb} for a site`, { fix: `use ${verbs}` });
   }
-  const { reason, who: claimed } = validate(
-    siteVerbRequest,
-    parseJsonBody(await context.req.text(), SEND_VERB),
-    "request",
-  );
+  const body = parseJsonBody(await context.req.text(), SEND_VERB);
+  const revert = verb === "revert" ? validate(siteRevertRequest, body, "request") : null;
+  const { reason, who: claimed } = revert ?? validate(siteVerbRequest, body, "request");
   const who = authorize(caller, verb, claimed);
   if (who instanceof Response) return who;
   try {
     // The site may be asked to fetch a commit that the hub has not polled yet either.
     if (verb === "sync") hub.pollRepository();
-    const words = await hub.actOnSite({ site, verb, who, reason, origin: originOf(context) });
+    const words = await hub.actOnSite({
+      site,
+      verb,
+      who,
+      reason,
+      origin: originOf(context),
+      ...(revert && { bundles: [revert.bundle] }),
+    });
     log.info({ site, verb, who, reason }, `${verb} of ${site} by ${who}: ${reason}`);
     return context.json({ site, verb, words } satisfies SiteVerbAnswer, 200, { "cache-control": "no-store" });
   } catch (error) {

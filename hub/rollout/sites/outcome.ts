@@ -24,6 +24,7 @@ import { canPrepareOrPaused, preparesFirst, readiness } from "./readiness.ts";
 import type { SiteContext, SiteVerdict } from "./site-context.ts";
 import { pendingProgress, type SiteProgress } from "./site-progress.ts";
 import { runsRevertedVersion } from "./site-return.ts";
+import { isKeptFrom } from "./site-revert.ts";
 
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying", "verifying"]);
@@ -153,6 +154,7 @@ function evaluate(before: SiteProgress, member: FleetMember | undefined, context
   }
   if (before.returnTo === undefined && hasLeftScope(member, run.target))
     return { outcome: "ineligible", code: "scope" };
+  if (!isRollback(run) && isKeptFrom(run, member)) return { outcome: "ineligible", code: "rollback" };
   const isFirstTry = before.returnTo === undefined && before.retriedAt === undefined;
   const prepares = isFirstTry && preparesFirst(run) && canPrepareOrPaused(run.phase);
   if (waveState === "closed" && !prepares) return PENDING;

@@ -58,12 +58,15 @@ export interface Pauses {
 }
 
 export interface Reassignment {
-  effects: Extract<Effect, { kind: "again" }>[];
+  effects: Extract<Effect, { kind: "again" | "allow" }>[];
   /** Why bundles are not assigned again. */
   refused: string[];
 }
 
-/** `redeploy`: what the site does not run as it is assigned. `retry`: what failed there. */
+/**
+ * `redeploy`: what the site does not run as it is assigned. `retry`: what failed there, or was sent
+ * back by a person.
+ */
 export function reassignOnRequest(
   member: FleetMember,
   verb: ReassignVerb,
@@ -74,7 +77,8 @@ export function reassignOnRequest(
   const assigned = Object.entries(member.assigned);
   if (assigned.length === 0) return { effects: [], refused: [`nothing is assigned to ${site}`] };
   const isConcerned = verb === "retry" ? hasFailed : isNotDeployed;
-  const concerned = assigned.filter(([bundle, assignment]) => isConcerned(member, bundle, assignment));
+  const isKept = ({ keptFrom }: Assigned) => verb === "retry" && keptFrom !== undefined;
+  const concerned = assigned.filter(([bundle, each]) => isKept(each) || isConcerned(member, bundle, each));
   if (concerned.length === 0) {
     const reason =
       verb === "retry" ? "no assigned version failed" : `all bundles run as assigned, with site record ${record}`;
@@ -83,6 +87,11 @@ export function reassignOnRequest(
   const effects: Reassignment["effects"] = [];
   const refused = new Set<string>();
   for (const [bundle, assignment] of concerned) {
+    // Its run then assigns the version, as far as waves and pauses allow that.
+    if (isKept(assignment)) {
+      effects.push({ kind: "allow", run: assignment.run, site, bundle });
+      continue;
+    }
     const blocker = reassignBlocker(member, bundle, runs, verb) ?? pauseOf(member, assignment, runs, pauses);
     // An agent before 0.4.0 would use a retry from before a failure to start the version again.
     const retry = hasFailed(member, bundle, assignment) || hasFailed(member, bundle, { ...assignment, record });

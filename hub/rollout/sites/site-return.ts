@@ -16,6 +16,9 @@ import { pendingProgress, type SiteProgress } from "./site-progress.ts";
 
 export type RollbackScope = Pick<Rollback, "wave" | "because">;
 
+/** For what a person's revert would do. */
+export const BY_PERSON: RollbackScope = { wave: null, because: { kind: "person", who: "", reason: "" } };
+
 export type SiteReturn =
   /** `returnTo`: index into `returnTargets`. */
   | { kind: "back"; returnTo: number; record: number; isMigrated: boolean }
@@ -102,6 +105,9 @@ function returnToRecord(
   if (assigned === undefined || assigned.alone === true || !runsRevertedVersion(run, member)) return null;
   const mayChange = assigned.run === run.id && assigned.record !== record && hasAcknowledged(member.site, assigned);
   if (item.record === record && !mayChange) return null;
+  if (isBelowRecordFloor(member, item, record)) {
+    return { kind: "stays", code: "floor", why: "a rotation of secrets forbids the return to its older values" };
+  }
   // The refusal is gone with the assignment that the site refused.
   if (before.why !== undefined || refusesRecord(run, member)) {
     return { kind: "stays", code: "floor", why: `it does not accept its older site record ${record} any more` };
@@ -148,13 +154,19 @@ function returnToVersion(
   }
   // A site keeps the records of its last two commits.
   const { record = member.record } = commits.slice(-2).some((kept) => kept.record === commit.record) ? commit : {};
-  const needsNewest = before.record === member.record || refusesRecord(run, member);
+  const needsNewest =
+    before.record === member.record || refusesRecord(run, member) || isBelowRecordFloor(member, item, record);
   return { kind: "back", returnTo, record: needsNewest ? member.record : record, isMigrated: migration !== undefined };
 }
 
 function migrationSince(commit: Commit, later: readonly Commit[], targets: readonly Target[]): Target | undefined {
   const digests = new Set(later.map(({ digest }) => digest).filter((digest) => digest !== commit.digest));
   return targets.find(({ digest, noReturn }) => noReturn === true && digests.has(shortenDigest(digest)));
+}
+
+function isBelowRecordFloor({ recordFloors }: FleetMember, item: ReportItem, record: number): boolean {
+  const floor = ownValue(recordFloors, item.bundle) ?? 0;
+  return item.record >= floor && record < floor;
 }
 
 const RECORD_REFUSALS: ReadonlySet<BlockReason> = new Set(["record", "below-floor"]);

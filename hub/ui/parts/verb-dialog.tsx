@@ -12,6 +12,7 @@ import { clearResult, VerbForm } from "./verb-form.tsx";
 type VerbRequest =
   | { run: RunView; verb: Verb }
   | { site: string; siteVerb: SiteVerb }
+  | { revertAt: string; bundle: string }
   | { fleetVerb: FleetVerb }
   | { freeze: FreezeView | null };
 
@@ -23,6 +24,10 @@ export function openRunVerb(run: RunView, verb: Verb): void {
   open({ run, verb });
   revertPreview.value = null;
   if (verb === "revert") void loadRevertPreview(run);
+}
+
+export function openSiteRevert(site: string, bundle: string): void {
+  open({ revertAt: site, bundle });
 }
 
 export function openSiteVerb(site: string, siteVerb: SiteVerb): void {
@@ -111,6 +116,7 @@ function Form({ request }: { request: VerbRequest }) {
   if ("run" in request) return <RunForm {...request} />;
   if ("freeze" in request)
     return request.freeze === null ? <FreezeForm /> : <CancelFreezeForm freeze={request.freeze} />;
+  if ("revertAt" in request) return <SiteRevertForm {...request} />;
   return "site" in request ? <SiteForm {...request} /> : <FleetForm {...request} />;
 }
 
@@ -141,6 +147,24 @@ function SiteForm({ site, siteVerb }: Extract<VerbRequest, { site: string }>) {
   return (
     <VerbForm showsResult {...{ close, request }} submitLabel={title} verb="site" title={`${title} ${site}`}>
       <p>{effect}</p>
+    </VerbForm>
+  );
+}
+
+function SiteRevertForm({ revertAt: site, bundle }: Extract<VerbRequest, { revertAt: string }>) {
+  const request = () => ({ path: `/api/v1/sites/${site}/revert`, body: { bundle } });
+  return (
+    <VerbForm
+      showsResult
+      {...{ close, request }}
+      submitLabel="Revert"
+      verb="revert"
+      title={`Revert ${bundle} at ${site}`}
+    >
+      <p>
+        This site goes back to its previous version, and stays there until a newer version or a retry. Data does not go
+        back, also after a phase with <code>noReturn</code>.
+      </p>
     </VerbForm>
   );
 }

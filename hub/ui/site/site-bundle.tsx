@@ -6,6 +6,7 @@ import { bundleHref } from "../../texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
+import { openSiteRevert } from "../parts/verb-dialog.tsx";
 import { LastFailure, VersionHistory } from "./site-history.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 import { SiteObjects } from "./site-objects.tsx";
@@ -57,6 +58,13 @@ export function SiteBundle({ site, bundle, details, now }: Props) {
           </div>
         )}
       </dl>
+      {isSame && (
+        <div class="verbs site-verbs">
+          <button type="button" class="verb" onClick={() => openSiteRevert(site, name)}>
+            Revert {name} here
+          </button>
+        </div>
+      )}
       {details !== null && (
         <>
           {details.why !== null && (

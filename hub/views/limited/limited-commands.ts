@@ -41,7 +41,9 @@ export function limitSiteCommand(command: SiteCommand, snapshot: Snapshot, grant
   if (here.some(({ bundles }) => bundles === undefined)) return command;
   if (verb === "hold" || verb === "release") throw forbidden(`${verb} needs a role for all bundles of ${site}`);
   const bundles = Object.keys(assigned).filter((bundle) => here.some((grant) => covers(grant, { bundle, labels })));
-  return { ...command, bundles };
+  if (verb !== "revert") return { ...command, bundles };
+  if (command.bundles?.every((bundle) => bundles.includes(bundle)) === true) return command;
+  throw forbidden(`revert needs a role for this bundle at ${site}`);
 }
 
 /** The request for those bundles whose logs the person may read. */

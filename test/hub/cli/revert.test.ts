@@ -58,3 +58,50 @@ test("a site that may not go back needs a person, until a fix has reached it", a
   expect(lab.site("s-6").version("pos")).toBe("1.3.0");
   expect(await text("fleet", "status")).not.toMatch(needsYou);
 });
+
+const onSite = (...args: string[]) => fleet.skerry("site", ...args, "--reason", "its printer", "--who", "bob");
+const versions = () => ["s-1", "s-3"].map((site) => fleet.lab.site(site).version("pos"));
+
+test("one site goes back, and stays there through an edit, until a retry", async () => {
+  const { lab } = fleet;
+  const out = ["s-3: pos goes back from 1.1.0 to 1.0.0 with site record 1"];
+  expect(await onSite("revert", "s-3", "pos")).toEqual({ code: 0, out, err: [] });
+  await lab.pass(5);
+  expect(versions()).toEqual(["1.1.0", "1.0.0"]);
+  expect(await row("s-3")).toContain("was sent back from 1.1.0 by a person");
+  expect((await onSite("revert", "s-3", "pos")).err.join()).toContain("it was sent back already");
+  expect(await lab.store.audit({ limit: 1 })).toMatchObject([{ action: "revert", target: "site s-3" }]);
+  deploy(lab, "1.1.0", "3a9b1c2", "  - { name: all, success: 50% }");
+  await lab.pass(8);
+  // The version has failed at s-2, which pauses the new run.
+  expect((await fleet.skerry("rollout", "promote", "pos", "--wave", "all", "--reason", "x", "--who", "bob")).code).toBe(
+    0,
+  );
+  await lab.pass(3);
+  expect(versions()).toEqual(["1.1.0", "1.0.0"]);
+  expect((await onSite("retry", "s-3")).out).toEqual(["s-3: pos follows its rollout again"]);
+  await lab.pass(5);
+  expect(versions()).toEqual(["1.1.0", "1.1.0"]);
+});
+
+test("one site goes back while the fleet is paused, and takes the next version", async () => {
+  const { lab } = fleet;
+  await fleet.skerry("fleet", "pause", "--reason", "tills", "--who", "bob");
+  await onSite("revert", "s-1", "pos");
+  await lab.pass(5);
+  expect(versions()).toEqual(["1.0.0", "1.1.0"]);
+  await fleet.skerry("fleet", "resume", "--reason", "tills", "--who", "bob");
+  lab.publish(3);
+  deploy(lab, "1.2.0", "3a9b1c2");
+  await lab.pass(8);
+  expect(lab.site("s-1").version("pos")).toBe("1.2.0");
+});
+
+test.each([
+  ["s-5", "pos", "it did not run pos before"],
+  ["s-2", "pos", "it does not run the version that it is assigned"],
+  ["s-1", "web", "it does not run this bundle"],
+])("%s does not go back with %s: %s", async (site, bundle, why) => {
+  const { code, err } = await onSite("revert", site, bundle);
+  expect([code, err.join()]).toEqual([1, expect.stringContaining(why)]);
+});

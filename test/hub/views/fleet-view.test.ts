@@ -22,9 +22,10 @@ function viewOf(member: FleetMember, runs: readonly Run[] = []) {
 const run2 = runOf({ "s-1": [0, "succeeded"] });
 const failedOn2 = { digest: digestOf(2).slice(0, 32), code: "unhealthy" } as const;
 
-/** No wave needs an approval, and no site failed. */
+/** No wave needs an approval, no site failed, and a rollback has left no site. */
 function offered(phase: RunPhase) {
-  return allowedVerbs(phase).filter((verb) => verb !== "approve" && verb !== "retry");
+  const idle = new Set(["approve", "retry", ...(phase.startsWith("revert") ? ["revert"] : [])]);
+  return allowedVerbs(phase).filter((verb) => !idle.has(verb));
 }
 
 describe("connection", () => {
@@ -175,7 +176,7 @@ describe("a run", () => {
       verbs: offered("rolling"),
       notNow: [
         { verb: "approve", why: "no approval is required now" },
-        { verb: "retry", why: "no site to retry: a site that failed is retried once in a run" },
+        { verb: "retry", why: "no site to retry: none has failed" },
       ],
     });
     expect(run?.waves.map(({ name, state, counts }) => ({ name, state, counts }))).toEqual([
@@ -196,14 +197,8 @@ describe("a run", () => {
     [{ kind: "planned" }, [null, null]],
     [{ kind: "rolling", wave: 1, step: "soaking", since: NOW }, ["rest", "soaking"]],
     [{ kind: "paused", because: { kind: "file", words: "gone" }, resume: { wave: 1 }, since: NOW }, ["rest", null]],
-    [
-      { kind: "reverting", wave: null, because: { kind: "file", words: "x" }, left: [], jobs: [], since: NOW },
-      [null, null],
-    ],
-    [
-      { kind: "reverted", wave: null, because: { kind: "file", words: "x" }, left: [], jobs: [], at: NOW },
-      [null, null],
-    ],
+    [{ kind: "reverting", wave: null, because: { kind: "file", words: "x" }, jobs: [], since: NOW }, [null, null]],
+    [{ kind: "reverted", wave: null, because: { kind: "file", words: "x" }, jobs: [], at: NOW }, [null, null]],
     [{ kind: "completed", at: NOW }, [null, null]],
     [{ kind: "aborted", who: "ann", reason: "no", at: NOW }, [null, null]],
     [{ kind: "superseded", by: "pos-3", at: NOW }, [null, null]],
