@@ -1,6 +1,6 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import type { VersionOrder } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp, type VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { Random } from "./random.ts";
 
@@ -34,23 +34,34 @@ export interface Version extends Pick<BundleManifest, "createdAt" | "scope" | "r
 
 const BAD: readonly Behaviour[] = ["unwell", "broken", "refused", "mayfly", "deaf", "unfetched", "forged"];
 
-export function randomVersion(random: Random, bundle: string, seq: number): Version {
+export function randomVersion(random: Random, bundle: string, seq: number, now: number): Version {
   const floor = random.chance(0.1) ? seq : Math.max(1, seq - random.integer(1, 3));
+  const hasJob = random.chance(0.3);
   return {
     bundle,
     version: `1.${seq}.0`,
     digest: sha256Hex(new TextEncoder().encode(`${bundle} ${seq}`)),
     pair: [1, seq],
     floor: [1, floor],
-    createdAt: "2026-01-01T00:00:00Z",
-    scope: [{ sites: {} }],
-    hasJob: false,
+    createdAt: formatTimestamp(now),
+    scope: randomScope(random),
+    ...(bundle === "web" &&
+      random.chance(0.3) && { requires: [{ bundle: "pos", atLeast: `1.${random.integer(1, 3)}.0` }] }),
+    hasJob,
+    ...(hasJob && random.chance(0.5) && { phases: [{ name: "migrate", noReturn: random.chance(0.5) }] }),
     holdForMs: 1000 * random.integer(1, 20),
     deadlineMs: 1000 * random.integer(30, 200),
     holdAtMostMs: 1000 * random.integer(60, 600),
     badAt: seq === 1 ? 0 : random.pick([0, 0, 3, 10, 30, 100]),
     bad: [random.pick(BAD), random.pick(BAD)],
   };
+}
+
+/** Mostly all sites at once. Else the south is left out, or must wait. */
+function randomScope(random: Random): Version["scope"] {
+  if (random.chance(0.8)) return [{ sites: {} }];
+  const north = { sites: { region: "north" } };
+  return random.chance(0.4) ? [north] : [north, { sites: {}, after: `${random.integer(1, 10)}m` }];
 }
 
 /**

@@ -24,6 +24,8 @@ export interface Facts {
   readonly starts: ReadonlyMap<string, readonly number[]>;
   /** By run: when it started. */
   readonly begun: ReadonlyMap<string, number>;
+  /** `site digest`, where an event has said that the version must wait. Old agents send no more. */
+  readonly waited: ReadonlySet<string>;
   /** Retired sites. */
   readonly barred: ReadonlySet<string>;
   readonly asks: OperatorRequests;
@@ -83,8 +85,10 @@ export function mayBeAhead(report: Report | undefined, { target: { bundle, diges
 }
 
 /** The site waits for its signed delay, or for another bundle. */
-export function isWaiting(report: Report | undefined, { target }: ObservedRun): boolean {
-  const { items = [], blocked = [] } = report ?? {};
+export function isWaiting({ heard, waited }: Facts, site: string, { target }: ObservedRun): boolean {
+  const { items = [], blocked = [] } = heard.get(site)?.report?.body ?? {};
+  const isFirst = !items.some(({ bundle }) => bundle === target.bundle);
+  if (isFirst && waited.has(`${site} ${shortenDigest(target.digest)}`)) return true;
   const texts = [
     ...blocked.filter(({ bundle }) => bundle === target.bundle).map(({ reason }) => reason),
     items.find(({ bundle }) => bundle === target.bundle)?.waitingOn ?? "",

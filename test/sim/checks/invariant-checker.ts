@@ -30,6 +30,7 @@ export class InvariantChecker implements Facts {
   readonly given = new Map<string, Map<string, ObservedAssignment>>();
   readonly starts = new Map<string, number[]>();
   readonly begun = new Map<string, number>();
+  readonly waited = new Set<string>();
   readonly barred = new Set<string>();
   /** The hub was restored, and nobody has resumed a run. */
   private isRestored = false;
@@ -94,12 +95,18 @@ export class InvariantChecker implements Facts {
     if (kind === "presence") return () => {};
     this.missing.delete(site);
     const message = { arrivedAt: this.now(), kind, body: bodyOf(frame) };
+    if (kind === "up/event") this.noteWaits(site, message.body as { events: SiteEvent[] });
     const waiting = this.pending.get(site) ?? [];
     this.pending.set(site, [...waiting, message]);
     return () => {
       this.pending.set(site, this.pending.get(site)?.filter((other) => other !== message) ?? []);
       if (this.recorded.has(site)) this.hear(site, message);
     };
+  }
+
+  private noteWaits(site: string, { events }: { events: readonly SiteEvent[] }): void {
+    for (const { code, digest } of events)
+      if (code === "rushed" || code === "requires") this.waited.add(`${site} ${digest}`);
   }
 
   private hear(site: string, { arrivedAt, kind, body }: { arrivedAt: number; kind: TopicKind; body: unknown }): void {

@@ -34,7 +34,7 @@ function isOnItsWay(checker: Facts, run: ObservedRun, given: ObservedAssignment,
   if (!isCurrent(checker, given)) return false;
   const report = checker.heard.get(site)?.report?.body;
   // A held or waiting site, or one with a newer version, has freed its slot too.
-  if (report?.held !== undefined || mayBeAhead(report, run) || isWaiting(report, run)) return false;
+  if (report?.held !== undefined || mayBeAhead(report, run) || isWaiting(checker, site, run)) return false;
   const offlineAfter = durationMs(run.spec.site.offlineAfter);
   if (ackedAt === null) return now - at < offlineAfter;
   return ackedAt - at < offlineAfter && now - ackedAt < durationMs(run.spec.site.deadline);

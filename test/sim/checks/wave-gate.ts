@@ -88,7 +88,7 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     const heard = checker.heard.get(site);
     const report = heard?.report ?? null;
     const item = report?.body.items.find((reported) => reported.bundle === bundle);
-    if (mayBeAhead(report?.body, run) || isWaiting(report?.body, run)) {
+    if (mayBeAhead(report?.body, run) || isWaiting(checker, site, run)) {
       found.countedAtMost += 1;
       continue;
     }

@@ -63,7 +63,7 @@ export class Authors {
 
   private publish(bundle: string): void {
     const { context, versions, repository } = this.story;
-    const version = randomVersion(context.random, bundle, this.versionsOf(bundle).length + 1);
+    const version = randomVersion(context.random, bundle, this.versionsOf(bundle).length + 1, context.queue.now);
     versions.set(version.digest, version);
     repository.publish(version);
   }
