@@ -294,6 +294,8 @@ export const fleetView = z.object({
   runs: z.array(runView),
   /** By name. */
   rollouts: z.array(rolloutView),
+  /** By digest: the images of the versions that sites run, as `name:tag@digest`. From 0.4.0 on. */
+  images: z.optional(z.record(shortDigest, z.array(z.string()))),
   /** Of the hub itself; empty where it is well. Hubs before 0.3.0 leave it out. */
   problems: z.optional(z.array(cause)),
   ...fleetPauseView.shape,

@@ -109,6 +109,7 @@ async function readVersion(
       floor,
       variables,
       scope: manifest.scope,
+      images: manifest.images.map((image) => `${image.ref}@${image.digest}`),
       removes: manifest.remove === true,
       noReturn: (manifest.phases ?? []).some(({ noReturn }) => noReturn === true),
       readsLabels:

@@ -81,6 +81,8 @@ export type BundleVersion =
       floor: VersionOrder;
       variables: Readonly<Record<string, VariableDeclaration>>;
       scope?: BundleManifest["scope"];
+      /** As `name:tag@digest`. */
+      images?: readonly string[];
       /** It deletes the bundle. */
       removes?: boolean;
       /** It has a phase with `noReturn`. */

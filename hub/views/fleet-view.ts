@@ -8,6 +8,7 @@ import { fleetPauseView } from "./fleet-pause.ts";
 import type { JoinPort } from "./join-port.ts";
 import { knownVersions } from "./known-versions.ts";
 import { archivedRunView, runView } from "./run-view.ts";
+import { runningImages } from "./running-images.ts";
 import { conditionContext } from "./site-condition.ts";
 import { type SiteContext, siteView } from "./site-view.ts";
 import type { HubPort } from "./snapshot.ts";
@@ -47,6 +48,7 @@ export function fleetView(
   };
   const rollouts = rolloutViews(snapshot);
   const removed = new Set(rollouts.flatMap((rollout) => (rollout.removed ? rollout.name : [])));
+  const images = runningImages(snapshot);
   return {
     fleet,
     now: formatTimestamp(now),
@@ -57,6 +59,7 @@ export function fleetView(
       snapshot,
     ),
     rollouts: rollouts.filter(({ name }) => !removed.has(name)),
+    ...(Object.keys(images).length > 0 && { images }),
     problems: [...problems],
     ...fleetPauseView(snapshot),
   };

@@ -1,11 +1,13 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import { versionsWithImage } from "../../shared/image-search.ts";
 import type { SiteConnection } from "../broker/bus.ts";
 import type { Condition } from "../contract/fleet.ts";
 import type { SiteList, SiteRow } from "../contract/site.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { knownVersions } from "./known-versions.ts";
 import { leftBehindReasons } from "./left-behind.ts";
+import { runningImages } from "./running-images.ts";
 import { conditionContext, type SiteCondition, siteCondition } from "./site-condition.ts";
 import { siteReasons } from "./site-reasons.ts";
 import { siteView } from "./site-view.ts";
@@ -19,6 +21,8 @@ export interface SiteQuery {
   /** Only sites that run this bundle, or should. With `version`: that run it now. */
   bundle?: string | undefined;
   version?: string | undefined;
+  /** Only sites that run a version with this image. */
+  image?: string | undefined;
   /** Only sites where a bundle is not where it should be. */
   waiting: boolean;
   /** Label that groups the counts. */
@@ -40,8 +44,9 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   const context = conditionContext(snapshot);
   const rowOf = siteRows(snapshot, connections);
   const hasBundle = bundleFilter(snapshot, query);
+  const hasImage = imageFilter(snapshot, query);
   const found = snapshot.members
-    .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member))
+    .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member) && hasImage(member))
     .map((member): Found => ({ member, ...siteCondition(member, context) }))
     .filter(({ condition }) => conditions.length === 0 || conditions.includes(condition))
     .filter(
@@ -98,6 +103,12 @@ function bundleFilter(snapshot: Snapshot, { bundle, version }: SiteQuery): (memb
     site.report?.body.items.some(
       (item) => (bundle === undefined || item.bundle === bundle) && versions.get(item.digest) === version,
     ) === true;
+}
+
+function imageFilter(snapshot: Snapshot, { image }: SiteQuery): (member: FleetMember) => boolean {
+  if (image === undefined) return () => true;
+  const digests = versionsWithImage(image, runningImages(snapshot));
+  return ({ site }) => site.report?.body.items.some(({ digest }) => digests.has(digest)) === true;
 }
 
 function countConditions(sites: readonly Found[]): Pick<SiteList, "total" | "conditions"> {

@@ -2,6 +2,7 @@ import { type Command, Option } from "commander";
 import { parseStatement } from "../../../shared/crypto/join-secret.ts";
 import { joinWords } from "../../../shared/crypto/join-words.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { CONDITIONS, type Condition } from "../../contract/fleet.ts";
 import type { JoinList } from "../../contract/joins.ts";
 import { parseBundleVersion } from "../bundle-version.ts";
@@ -18,6 +19,7 @@ interface ListOptions extends HubOptions {
   selector?: string;
   state?: Condition[];
   version?: string;
+  image?: string;
   waiting?: true;
   output?: SiteFormat;
 }
@@ -27,11 +29,12 @@ export function addSiteInspectCommands(command: Command, context: CliContext): v
   withHubAddress(command.command("ls").description("list sites: what they run, and why not something else"))
     .option("-l, --selector <labels>", "only sites with these labels, as for kubectl: ring=lab,region in (north,south)")
     .option("--version <version>", "only sites that run this version: 1.4.0 or pos@1.4.0")
+    .option("--image <image>", "only sites that run this image: till or registry.example.com/till:1.2.0", parseImage)
     .option("--state <states>", `only sites in these conditions: ${CONDITIONS.join(", ")}`, parseConditions)
     .option("--waiting", "list the machines that ask to join instead")
     .addOption(siteFormatOption())
     .action(async (options: ListOptions) => {
-      const { selector, state: conditions, output } = options;
+      const { selector, state: conditions, image, output } = options;
       const hub = new HubClient(context, options);
       if (options.waiting) {
         const { requests } = await hub.joins();
@@ -40,7 +43,7 @@ export function addSiteInspectCommands(command: Command, context: CliContext): v
         return;
       }
       const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
-      printSites(context, await querySites(hub, { selector, conditions, bundle, version }), output);
+      printSites(context, await querySites(hub, { selector, conditions, bundle, version, image }), output);
     });
   command.addCommand(siteShowCommand(context));
   command.addCommand(siteLogsCommand(context));
@@ -48,6 +51,11 @@ export function addSiteInspectCommands(command: Command, context: CliContext): v
 
 export function siteFormatOption(): Option {
   return new Option("-o, --output <format>", "wide has more columns and cuts nothing").choices(SITE_FORMATS);
+}
+
+function parseImage(text: string): string {
+  if (IMAGE_PATTERN.test(text)) return text;
+  throw new AppError("usage", `--image ${text} is not an image`, { fix: "write NAME, NAME:TAG or NAME@sha256:..." });
 }
 
 function parseConditions(text: string): Condition[] {

@@ -14,6 +14,8 @@ export interface SiteQuery {
   bundle?: string | undefined;
   /** Sites that run it now. */
   version?: string | undefined;
+  /** Sites that run a version with it. */
+  image?: string | undefined;
   /** Sites whose ids come after this one. */
   after?: string | undefined;
   atMost?: number;
@@ -23,9 +25,9 @@ const PER_PAGE = 1000;
 
 /** By id. */
 export async function querySites(hub: HubClient, query: SiteQuery): Promise<SiteRow[]> {
-  const { selector, conditions, bundle, version, after, atMost = Number.POSITIVE_INFINITY } = query;
+  const { selector, conditions, bundle, version, image, after, atMost = Number.POSITIVE_INFINITY } = query;
   const limit = String(Math.min(atMost, PER_PAGE));
-  const filter = { selector, state: conditions?.join(","), bundle, version, limit };
+  const filter = { selector, state: conditions?.join(","), bundle, version, image, limit };
   const rows: SiteRow[] = [];
   try {
     for (let cursor = after; ; ) {
@@ -35,7 +37,12 @@ export async function querySites(hub: HubClient, query: SiteQuery): Promise<Site
       cursor = next;
     }
   } catch (error) {
-    if (!(error instanceof AppError) || error.code !== "unsupported") throw error;
+    if (!(error instanceof AppError)) throw error;
+    // Older hubs refuse the parameter, and list those that they know.
+    const isImageUnknown = error.code === "unsupported" || /^use selector,(?!.*image)/.test(error.fix ?? "");
+    if (image !== undefined && isImageUnknown)
+      throw new AppError("unsupported", "this hub is too old for --image", { fix: "upgrade the hub" });
+    if (error.code !== "unsupported") throw error;
     return filterSites((await hub.sites()).sites, query);
   }
 }

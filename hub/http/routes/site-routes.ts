@@ -1,8 +1,9 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
-import { dnsLabel, labelKey, siteId, version } from "../../../shared/documents/schema-types.ts";
+import { dnsLabel, labelKey, siteId, textPattern, version } from "../../../shared/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
+import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { CONDITIONS } from "../../contract/fleet.ts";
 import {
   siteDetails as detailsSchema,
@@ -53,6 +54,8 @@ const LIST = {
     bundle: z.optional(dnsLabel),
     /** Only sites that run this version now. */
     version: z.optional(version),
+    /** Only sites that run a version with this image: `NAME[:TAG][@DIGEST]`. */
+    image: z.optional(textPattern("must be an image such as till:1.2.0", IMAGE_PATTERN).check(z.maxLength(500))),
     /** `true`: only sites where a bundle is not where it should be. */
     waiting: z.optional(z.enum(["true", "false"])),
     /** A label: also counts the sites for each of its values. */

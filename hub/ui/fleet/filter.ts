@@ -1,4 +1,5 @@
-import type { SiteView } from "../../contract/fleet.ts";
+import { versionsWithImage } from "../../../shared/image-search.ts";
+import type { FleetView, SiteView } from "../../contract/fleet.ts";
 import { CONDITION, WARNING } from "../../texts/labels.ts";
 import { type SiteState, sitesByState } from "../../texts/site-warnings.ts";
 import { queryValue, setQuery } from "../state/router.ts";
@@ -27,25 +28,32 @@ function isSiteState(word: string): word is SiteState {
 
 /** The sites that match text and area, by state. */
 export function matchingSites(
-  sites: readonly SiteView[],
+  { sites, images = {} }: Pick<FleetView, "sites" | "images">,
   text: string,
 ): { all: readonly SiteView[]; byState: ReadonlyMap<SiteState, readonly SiteView[]> } {
   const area = areaOf(queryValue("area"));
   const inArea = area === null ? sites : sites.filter((site) => isInside(positionOf(site), area));
-  const all = text.toLowerCase().split(/\s+/).filter(Boolean).reduce(withTerm, inArea);
+  const terms = text.toLowerCase().split(/\s+/).filter(Boolean);
+  const all = terms.reduce<readonly SiteView[]>(
+    (found, term) => withTerm(found, term, versionsWithImage(term, images)),
+    inArea,
+  );
   return { all, byState: sitesByState(all) };
 }
 
 /**
  * A term is a part of the id, name, address, `label=value` or `bundle@version`. A whole label or
- * version selects only that one: `region=south` does not find `region=southwest`.
+ * version selects only that one: `region=south` does not find `region=southwest`. It may
+ * also be an image: `withImage` has the digests of the versions with it.
  */
-function withTerm(sites: readonly SiteView[], term: string): readonly SiteView[] {
+function withTerm(sites: readonly SiteView[], term: string, withImage: ReadonlySet<string>): readonly SiteView[] {
   if (/[=@]/.test(term)) {
     const exact = sites.filter((site) => textOf(site).includes(`\n${term}\n`));
     if (exact.length > 0) return exact;
   }
-  return sites.filter((site) => textOf(site).includes(term));
+  return sites.filter(
+    (site) => textOf(site).includes(term) || site.bundles.some(({ digest }) => withImage.has(digest ?? "")),
+  );
 }
 
 const texts = new WeakMap<SiteView, string>();

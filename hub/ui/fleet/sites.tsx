@@ -30,7 +30,7 @@ export function Sites({ fleet }: { fleet: FleetView }) {
     );
   }
   const { text, state } = currentFilter();
-  const { all, byState } = matchingSites(fleet.sites, text);
+  const { all, byState } = matchingSites(fleet, text);
   const shown = state === null ? all : (byState.get(state) ?? []);
   const label = queryValue("by") ?? grouping.value;
   const isMap = hasMap.value && queryValue("view") !== "groups";
