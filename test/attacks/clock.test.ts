@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { fetchStatus } from "../../agent/status/client.ts";
 import { waitFor } from "../support/wait.ts";
-import { at, attackedSite, runningSite, untilRefused, untilRunning, v } from "./site.ts";
+import { type AttackedSite, at, attackedSite, runningSite, untilRefused, untilRunning, v } from "./site.ts";
 
 /** An attacker controls the site's time server. */
 
@@ -23,12 +23,19 @@ it("a clock ten years ahead blocks new assignments only while it lasts", async (
   await untilRunning(site, "v3");
 });
 
+async function untilWaitingForStart(site: AttackedSite): Promise<void> {
+  await waitFor(async () => {
+    const status = await fetchStatus(site.dataDir);
+    expect(status?.bundles).toMatchObject([{ wanted: expect.any(String), blocked: { reason: "no-clock" } }]);
+  });
+}
+
 it("with a clock set to 1970, an assignment must name the agent's current start", async () => {
   const site = await runningSite();
   site.clock.ahead = -Date.now();
   site.owner.publish(v(2));
   await site.assign(v(2));
-  await untilRefused(site, "assignment");
+  await untilWaitingForStart(site);
   const boot = site.hub.reports.at(-1)?.boot ?? "";
   await site.assign(v(2), { boot });
   await untilRunning(site, "v2");
@@ -37,12 +44,14 @@ it("with a clock set to 1970, an assignment must name the agent's current start"
 it("without a synced clock, an assignment must name the agent's current start", async () => {
   const site = await attackedSite({ synced: false });
   site.owner.publish(v(1));
-  await site.assign(v(1));
+  await site.assign(v(1), { expires: "1970-01-01T00:00:00Z" });
   await untilRefused(site, "assignment");
-  expect(site.events("started")[0]?.words).toContain("the clock is not known to be synced");
   // Refusals have the time of the clock as it is, not the minimum time that the site assumes.
   const { refusals = [] } = (await fetchStatus(site.dataDir)) ?? {};
   expect(refusals.map((refusal) => refusal.at.slice(0, 4))).toEqual([at(0).slice(0, 4)]);
+  await site.assign(v(1));
+  await untilWaitingForStart(site);
+  expect(site.events("started")[0]?.words).toContain("the clock is not known to be synced");
   const boot = await waitFor(() => {
     const batch = site.hub.batches.at(-1);
     if (batch === undefined) throw new Error("the site sent no events");
