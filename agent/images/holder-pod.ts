@@ -2,7 +2,7 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition } from "../observe/conditions.ts";
 import type { RegistryLogin, WorkloadImages } from "./needed-images.ts";
-import { type ClusterNode, mayRunOn } from "./nodes.ts";
+import { type ClusterNode, MIRROR_PORT, mayRunOn } from "./nodes.ts";
 
 /**
  * A holder is a Pod that makes the kubelet pull images, and keeps them in use, so that garbage
@@ -165,6 +165,8 @@ export interface LiveHolder {
 const AFTER_PULL = /^(?:CreateContainer|RunContainerError|CrashLoopBackOff)/;
 const REFUSED =
   /: not found|NotFound|manifest unknown|denied|unauthorized|forbidden|no basic auth|no match for platform|InvalidImageName/i;
+/** The agent lacks a file, and containerd does not report why the registry failed, too. */
+const LACKING_AT_AGENT = new RegExp(`:${MIRROR_PORT}/v2/\\S+ (?:EOF|410 Gone)`);
 
 /** `before`: the same Pod at the last look. Between pulls, older kubelets only say "Back-off". */
 export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now: number): LiveHolder {
@@ -207,6 +209,11 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
 /** The cause comes last, after the name of the image in quotes, up to four times. */
 function pullError(reason: string, text: string): PullError {
   const message = text.replace(/^.*(?:image|reference) "[^"]*"(?:: |$)/s, "").replaceAll(/@?sha256:[0-9a-f]{64}/g, "");
+  if (LACKING_AT_AGENT.test(message))
+    return {
+      message: "the registry does not answer or refuses the login, and the agent lacks the image",
+      isRefusal: false,
+    };
   // A port that changes with each try would cause a new report each time.
   return { message: message.replaceAll(/:\d+->/g, "->"), isRefusal: REFUSED.test(`${reason} ${message}`) };
 }

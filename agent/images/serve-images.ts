@@ -21,7 +21,7 @@ const VERIFIED_FOR_MS = 600_000;
 
 /**
  * The part of a registry that a container runtime needs for a pull by digest. It lists nothing and
- * knows no tags. After a 404 the runtime asks the image's own registry.
+ * knows no tags. For a file that it lacks, the runtime asks the image's own registry.
  */
 export function imageServer({ store, clock, log, onRequest }: ImageServerDeps): Server {
   const checks = new Map<string, { until: number; isIntact: Promise<boolean> }>();
@@ -39,16 +39,17 @@ export function imageServer({ store, clock, log, onRequest }: ImageServerDeps): 
     return false;
   };
 
-  const answer = async ({ method, url = "" }: IncomingMessage, response: ServerResponse): Promise<unknown> => {
+  const answer = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
+    const { method, url = "" } = request;
     if (method !== "GET" && method !== "HEAD") return response.writeHead(405).end();
     const [, kind, digest] = PATH.exec(url) ?? [];
-    if (digest === undefined) return response.writeHead(url === "/v2/" ? 200 : 404).end();
+    if (digest === undefined) return url === "/v2/" ? response.writeHead(200).end() : answerLacking(request, response);
     const isStored = await isIntact(digest);
     onRequest(digest, isStored);
-    if (!isStored) return response.writeHead(404).end();
+    if (!isStored) return answerLacking(request, response);
     // After a failed request for a manifest, containerd asks for it as a blob, and needs its type.
     const isManifest = store.images().flatMap(manifestsOf).includes(digest);
-    if (kind === "manifests" && !isManifest) return response.writeHead(404).end();
+    if (kind === "manifests" && !isManifest) return answerLacking(request, response);
     const file = store.blobFile(digest);
     const { size } = await stat(file);
     const type = isManifest ? mediaTypeOf(await readFile(file), digest) : "application/octet-stream";
@@ -60,9 +61,23 @@ export function imageServer({ store, clock, log, onRequest }: ImageServerDeps): 
     answer(request, response).catch((error: unknown) => {
       log.debug({ words: formatError(error) }, "cannot serve a file of an image");
       if (response.headersSent) response.destroy();
-      else response.writeHead(404).end();
+      else answerLacking(request, response);
     });
   });
   server.maxConnections = 64;
   return server;
+}
+
+/**
+ * containerd reports the error of one host only, and "not found" must be the registry's own word:
+ * it fails a site, while a cut link does not. For a GET, containerd reports the first host. For a
+ * HEAD, version 1 passes over a 404, and version 2 prefers any status to a failed connection
+ * (`remotes/docker` of its sources). `holder-pod.ts` knows these answers in a Pod's status.
+ */
+function answerLacking({ method, headers }: IncomingMessage, response: ServerResponse): void {
+  const [, major] = /^containerd\/v?(\d+)/.exec(headers["user-agent"] ?? "") ?? [];
+  if (major === undefined) response.writeHead(404).end();
+  else if (method === "GET") response.writeHead(410).end();
+  else if (major === "1") response.writeHead(404).end();
+  else response.destroy();
 }

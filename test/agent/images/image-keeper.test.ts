@@ -201,6 +201,19 @@ describe("a node that asks the agent", () => {
     expect(await site.sync(OLD, NEXT)).toBe("present");
   });
 
+  it.each([
+    'failed to resolve reference "till:2": failed to do request: Head "http://10.43.0.7:9465/v2/till/manifests/2?ns=r.test": EOF',
+    "failed to copy: httpReadSeeker: failed open: unexpected status code http://10.43.0.7:9465/v2/till/blobs/sha256:ab?ns=r.test: 410 Gone",
+  ])("waits for a registry whose error containerd hides: %s", async (cause) => {
+    const site = cluster(asking);
+    await site.sync(NEXT);
+    const message = `failed to pull and unpack image "till:2": ${cause}`;
+    site.kubelet("a till:2", { waiting: { reason: "ErrImagePull", message } });
+    expect(await site.sync(NEXT)).toMatch(
+      /^downloading till:2 to node a; the last try failed: the registry does not answer/,
+    );
+  });
+
   it("is named where its settings are lost", async () => {
     const site = cluster(asking);
     site.mirror.images.set("till:2", { at: "agent", twin: null });

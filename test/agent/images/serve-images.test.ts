@@ -31,7 +31,11 @@ async function serve() {
     rmSync(folder, { recursive: true });
   });
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/v2/`;
-  return { store, ask: (path: string, method = "GET") => fetch(`${url}${path}`, { method }) };
+  return {
+    store,
+    ask: (path: string, method = "GET", client = "curl/8") =>
+      fetch(`${url}${path}`, { method, headers: { "user-agent": client } }),
+  };
 }
 
 it.each(["manifests", "blobs"])("serves an index with its type in %s, and a layer, under any name", async (kind) => {
@@ -62,4 +66,20 @@ it("serves no damaged file, and deletes it", async () => {
   writeFileSync(store.blobFile(LAYER), "x", { flag: "r+" });
   expect((await ask(`till/blobs/${LAYER}`)).status).toBe(404);
   expect(store.has(LAYER)).toBe(false);
+});
+
+it.each([
+  ["containerd/1.6.20~ds1", "HEAD", 404],
+  ["containerd/v1.7.23-k3s2", "HEAD", 404],
+  ["containerd/v2.1.4-k3s1", "HEAD", "no answer"],
+  ["containerd/1.6.20~ds1", "GET", 410],
+  ["containerd/v2.1.4-k3s1", "GET", 410],
+])("never makes %s report `not found` for the registry after a %s", async (client, method, expected) => {
+  const { ask } = await serve();
+  const lacking = digestOf(Buffer.from("other"));
+  for (const path of [`manifests/${lacking}`, `blobs/${lacking}`, "manifests/latest"]) {
+    const answer = await ask(`till/${path}`, method, client).catch(() => ({ status: "no answer" }));
+    expect([path, answer.status]).toEqual([path, expected]);
+  }
+  expect((await ask(`till/blobs/${LAYER}`, "HEAD", client)).status).toBe(200);
 });
