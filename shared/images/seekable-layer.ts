@@ -1,12 +1,13 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import type { FileHandle } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import zlib from "node:zlib";
 import { AppError } from "../errors.ts";
 import { withFile } from "../files/with-file.ts";
 import { decompressZstd } from "../files/zstd.ts";
+import { isZstd, zstdFrames } from "./zstd-frames.ts";
 
 /**
  * A layer in the seekable format of zstd (`contrib/seekable_format` of its sources): one frame for
@@ -16,6 +17,7 @@ import { decompressZstd } from "../files/zstd.ts";
 
 export const BLOCK_BYTES = 256 * 1024;
 const CHUNK_BYTES = 64 * 1024;
+const GZIP_MAGIC = 0x1f8b;
 const SKIPPABLE_MAGIC = 0x184d2a5e;
 const SEEKABLE_MAGIC = 0x8f92eab1;
 const ENTRY_BYTES = 8;
@@ -115,15 +117,22 @@ export function release({ buffer }: Buffer): void {
 
 /** The tar file in a layer as a registry has it. Throws `malformed` where it cannot be unpacked. */
 export async function* unpackLayer(file: string): AsyncGenerator<Uint8Array> {
-  const magic = (await withFile(file, "r", (input) => input.read(Buffer.alloc(4)))).buffer.toString("hex");
-  const packed = createReadStream(file);
-  const isGzip = magic.startsWith("1f8b");
-  if (!isGzip && magic !== "28b52ffd") return yield* packed;
-  const decoder = (isGzip ? zlib.createGunzip : zlib.createZstdDecompress)({ chunkSize: CHUNK_BYTES });
+  const input = await open(file);
+  const options = { chunkSize: CHUNK_BYTES };
   try {
-    yield* pipeline(packed, decoder, () => {});
+    const magic = (await input.read(Buffer.alloc(4), 0, 4, 0)).buffer;
+    if (magic.readUInt16BE() === GZIP_MAGIC)
+      yield* pipeline(createReadStream(file), zlib.createGunzip(options), () => {});
+    else if (!isZstd(magic.readUInt32LE())) yield* createReadStream(file);
+    else {
+      // The decoder of Node.js stops after one frame, and zstd:chunked has one for each file.
+      for await (const frame of zstdFrames(input))
+        yield* pipeline(createReadStream(file, frame), zlib.createZstdDecompress(options), () => {});
+    }
   } catch (cause) {
     throw new AppError("malformed", `the layer cannot be unpacked: ${(cause as Error).message}`, { cause });
+  } finally {
+    await input.close();
   }
 }
 
