@@ -24,9 +24,15 @@ export async function askService(
   { clock, signal }: { clock: Clock; signal: AbortSignal },
 ): Promise<ServiceAnswer> {
   const { promise, resolve } = Promise.withResolvers<ServiceAnswer>();
-  const onError = ({ code }: NodeJS.ErrnoException): void => resolve({ problem: `does not answer (${code})` });
+  const onError = ({ code }: NodeJS.ErrnoException): void =>
+    resolve({
+      problem: `${code?.startsWith("HPE_") ? "sends an answer that is not valid HTTP" : "does not answer"} (${code})`,
+    });
   const headers = { host: `${name}:${port}`, "user-agent": "skerry-agent" };
-  const request = get({ host: ip, port, path, headers, agent: false, signal }, (response) => {
+  // The probes of the kubelet accept lines that end without CR, too. The strict parser protects
+  // connections that carry several requests, and this one carries one.
+  const options = { host: ip, port, path, headers, agent: false, signal, insecureHTTPParser: true };
+  const request = get(options, (response) => {
     const status = response.statusCode ?? 0;
     if (!readsBody) resolve({ status, body: "" });
     let body = Buffer.alloc(0);

@@ -41,6 +41,19 @@ test.each([
   expect(requests).toEqual([`till.shop.svc:${port}/healthz`]);
 });
 
+test.each([
+  ["HTTP/1.1 200 OK\r\nContent-Type: text/plain\n\nok\n", PASSED],
+  ["HTTP/1.0 200 OK\nContent-Length: 3\n\nok\n", PASSED],
+  ["HTTP/1.1 500 Oops\nContent-Type: text/plain\n\noops\n", failed("Service shop/till answers 500 to GET /healthz")],
+  [
+    "-ERR unknown command\r\n",
+    failed("Service shop/till sends an answer that is not valid HTTP (HPE_INVALID_CONSTANT)"),
+  ],
+])("the answer %j is read as a probe of the kubelet reads it", async (answer, result) => {
+  const { port } = await application(({ socket }) => socket.end(answer));
+  expect(await runCheck(HTTP, siteWith(serviceFor(port)))).toEqual(result);
+});
+
 test("an application that hangs or closes the connection fails", async () => {
   const hanging = await application(() => {});
   const site = siteWith(serviceFor(hanging.port));
