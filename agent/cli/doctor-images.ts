@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { bad, type Finding, ok } from "../../shared/finding.ts";
 import type { AgentConfig } from "../config.ts";
-import { NOT_ASKED } from "../images/image-state.ts";
+import { describeNotAsking, NOT_ASKED, SET_UP_NODE } from "../images/image-state.ts";
 import { blobsOf, type ImageStore } from "../images/image-store.ts";
 import { type ClusterNode, clusterNode } from "../images/nodes.ts";
 import { imageStoreIn } from "../images/site-mirror.ts";
@@ -32,11 +32,12 @@ interface SiteImages {
 
 /** Reads all stored files. The agent downloads a damaged one again. */
 export async function imagesFinding({ nodes, sources, messages, store }: SiteImages): Promise<Finding> {
-  const fix = "run `sudo skerry-agent install --images` at that node";
-  const other = nodes.find(({ asksAgent }) => !asksAgent);
-  if (other !== undefined) return bad("images", `node ${other.name} ${NOT_ASKED}`, fix);
-  const bypass = messages.find((message) => message.includes(NOT_ASKED));
-  if (bypass !== undefined) return bad("images", bypass.split(":")[0] ?? "", fix);
+  const fix = `run \`${SET_UP_NODE}\` there`;
+  const others = nodes.flatMap(({ name, asksAgent }) => (asksAgent ? [] : name));
+  if (others.length > 0) return bad("images", describeNotAsking(others), fix);
+  const bypasses = new Set(messages.flatMap((message) => (message.includes(NOT_ASKED) ? message.split(":", 1) : [])));
+  if (bypasses.size > 0)
+    return bad("images", [...bypasses].join("; "), `${fix}, and check that it has a default route`);
   const images = store.images();
   let [bytes, damaged] = [0, 0];
   for (const digest of new Set(images.flatMap(blobsOf))) {

@@ -30,7 +30,7 @@ import {
 } from "../install/plan-install.ts";
 import { readPresent } from "../install/read-present.ts";
 import { removeInstaller } from "../install/remove-installer.ts";
-import { K3S_HOSTS, K3S_REGISTRIES, setUpNode } from "../install/set-up-node.ts";
+import { K3S_HOSTS, K3S_REGISTRIES, remindOfNodes, setUpNode } from "../install/set-up-node.ts";
 import { siteBundles } from "../install/site-bundles.ts";
 import { waitUntilUp } from "../install/wait-until-up.ts";
 import type { Kube } from "../kube/kube.ts";
@@ -94,6 +94,7 @@ export function installCommand(program: Command): Command {
       const kube = await openCluster(options.kubeconfig);
       try {
         process.exitCode = await install(kube, image, options);
+        if (options.images !== undefined) for (const line of await remindOfNodes(kube)) say(line);
         if (process.exitCode === 0 && process.env[JOB_VARIABLE] !== undefined) await removeInstaller(kube);
       } finally {
         kube.close();

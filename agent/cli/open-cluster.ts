@@ -24,6 +24,6 @@ export function findKubeconfig(): string {
   if (found !== undefined) return found;
   throw new AppError("config", "found no cluster on this machine", {
     where: K3S,
-    fix: "start k3s, or give the path of a kubeconfig with --kubeconfig",
+    fix: "start k3s, or give the path of a kubeconfig with --kubeconfig; an agent node of k3s needs that of a server",
   });
 }

@@ -24,5 +24,6 @@ export function uninstallCommand(program: Command): Command {
 
 const NEXT_STEPS = `The agent and its keys are gone. What its bundles installed stays; to see it:
   kubectl get all --all-namespaces -l skerry.dev/bundle
-If a file in /var/lib/rancher/k3s/server/manifests installed the agent, delete it before k3s starts again.
+If a file in /var/lib/rancher/k3s/server/manifests installed the agent, delete it now. k3s applies it
+again at each start, and every 15 s while another file of that folder fails.
 `;

@@ -20,6 +20,15 @@ export type MirroredImage =
   | { at: "agent"; twin: string | null };
 
 export const NOT_ASKED = "does not ask the agent for images";
+/** It needs no hub, and changes nothing but the node. */
+export const SET_UP_NODE = "sudo skerry-agent install --images --if-missing";
+
+/** `names`: at least one. */
+export function describeNotAsking(names: readonly string[]): string {
+  return names.length === 1
+    ? `node ${names[0]} ${NOT_ASKED}`
+    : `nodes ${names.join(", ")} do not ask the agent for images`;
+}
 
 export const PRESENT: ImageState = { state: "present", message: "" };
 const WORST_FIRST: readonly ImageState["state"][] = ["refused", "downloading", "unprotected"];
@@ -62,7 +71,7 @@ export function holderState(holder: Holder, live: readonly LiveHolder[], now: nu
 export function bypassState({ node }: Holder): ImageState {
   return {
     state: "downloading",
-    message: `node ${node.name} ${NOT_ASKED}: run \`skerry-agent install --images\` there`,
+    message: `node ${node.name} ${NOT_ASKED}: run \`${SET_UP_NODE}\` there, and check that it has a default route`,
   };
 }
 

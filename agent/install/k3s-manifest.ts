@@ -33,7 +33,8 @@ export const INSTALLER_OBJECTS: readonly ObjectRef[] = [
 /**
  * For the auto-deploy folder of k3s. k3s applies that folder again at each start, so it must not
  * contain the agent, which upgrades itself. It has a Job that installs an agent where there is
- * none, and then deletes itself with its rights. So it runs once at each start of k3s.
+ * none, and then deletes itself with its rights. So it runs at each start of k3s, and again and
+ * again while k3s cannot apply another file of the folder.
  */
 export function k3sManifest({
   joinFile,

@@ -1,4 +1,5 @@
-import { isMap, isSeq, parseDocument, YAMLSeq } from "yaml";
+import { isDeepStrictEqual } from "node:util";
+import { type Document, isMap, isScalar, isSeq, parseDocument } from "yaml";
 import { AppError } from "../../shared/errors.ts";
 import { MIRROR_PORT } from "../images/nodes.ts";
 
@@ -8,18 +9,36 @@ import { MIRROR_PORT } from "../images/nodes.ts";
  */
 
 const MARK = "# Images from the Skerry agent. `skerry-agent install --images` writes these three lines.";
+const ADDED_MARK = " `skerry-agent install --images` added this registry.";
+const TABLE = /^\s*\[+\s*[\w"']+[^,]*\]\s*(?:#.*)?$/;
+/** k3s writes it from `registries.yaml`, with `/v2` and without the mark. */
+const TABLE_OF_K3S = new RegExp(`^\\s*\\[host\\."http://[^/"]+:${MIRROR_PORT}/v2"`);
+
+/** What Skerry reads of a `registries.yaml`. */
+interface Registries {
+  mirrors?: Record<string, { endpoint?: unknown } | null> | null;
+  configs?: Record<string, { auth?: unknown; tls?: unknown } | null> | null;
+}
 
 /** A `hosts.toml` of containerd, which asks the hosts in the order of their tables. */
 export function withMirrorHost(text: string, address: string | null): string {
-  const lines = text.split("\n");
+  const lines = withoutTableOfK3s(text.split("\n"));
   const own = lines.indexOf(MARK);
   if (own !== -1) lines.splice(own, 3);
   if (address === null) return lines.join("\n");
   const table = [MARK, `[host."${address}"]`, 'capabilities = ["pull", "resolve"]'];
   // Keys of the registry itself stand before the first table.
-  const first = lines.findIndex((line) => /^\s*\[+\s*[\w"']+[^,]*\]\s*(?:#.*)?$/.test(line));
+  const first = lines.findIndex((line) => TABLE.test(line));
   const end = lines.at(-1) === "" ? lines.length - 1 : lines.length;
   return lines.toSpliced(first === -1 ? end : first, 0, ...table).join("\n");
+}
+
+function withoutTableOfK3s(lines: readonly string[]): string[] {
+  let isInside = false;
+  return lines.filter((line) => {
+    if (line === MARK || TABLE.test(line)) isInside = TABLE_OF_K3S.test(line);
+    return !isInside;
+  });
 }
 
 /** containerd reads certificates by their names only from a folder without a `hosts.toml`. */
@@ -36,21 +55,64 @@ export function certificateKeys(files: readonly string[]): string {
  * names again. Throws `config` where the text is not such a file.
  */
 export function withMirrorEndpoints(text: string, address: string | null, where: string): string {
-  const document = parseDocument(text);
+  const document = parseDocument(text, { merge: true });
   const [error] = document.errors;
   if (error !== undefined) throw new AppError("config", error.message, { where, fix: "correct it, and try again" });
-  const before = JSON.stringify(document);
-  const { mirrors, configs } = Object(document.toJS()) as Record<string, object | null | undefined>;
-  for (const registry of Object.keys({ ...mirrors, ...(address !== null && configs) })) {
-    const path = ["mirrors", registry];
-    const listed = document.getIn([...path, "endpoint"]);
-    if (address === null && !isSeq(listed)) continue;
-    for (const map of [["mirrors"], path])
-      if (!isMap(document.getIn(map))) document.setIn(map, document.createNode({}));
-    const endpoints = isSeq(listed) ? listed : new YAMLSeq();
-    const others = endpoints.items.filter((item) => !String(item).endsWith(`:${MIRROR_PORT}`));
-    endpoints.items = address === null ? others : [document.createNode(address), ...others];
-    document.setIn([...path, "endpoint"], endpoints);
+  const before = registriesOf(document);
+  removeEndpoints(document);
+  if (address !== null) addEndpoints(document, address);
+  return isDeepStrictEqual(registriesOf(document), before) ? text : document.toString();
+}
+
+function registriesOf(document: Document): Registries {
+  return Object(document.toJS()) as Registries;
+}
+
+function removeEndpoints(document: Document): void {
+  const mirrors = document.get("mirrors");
+  if (!isMap(mirrors)) return;
+  for (const { key, value: mirror } of mirrors.items.slice()) {
+    const endpoints = isMap(mirror) ? mirror.get("endpoint") : undefined;
+    if (!isMap(mirror) || !isSeq(endpoints)) continue;
+    const own = endpoints.items.filter((item) => String(item).endsWith(`:${MIRROR_PORT}`));
+    endpoints.items = endpoints.items.filter((item) => !own.includes(item));
+    if (own.length === 0 || endpoints.items.length > 0 || endpoints.anchor !== undefined) continue;
+    mirror.delete("endpoint");
+    const wasAdded = own.some((item) => isScalar(item) && item.comment === ADDED_MARK);
+    if (wasAdded && mirror.items.length === 0) mirrors.delete(key);
+    if (mirrors.items.length === 0) document.delete("mirrors");
   }
-  return JSON.stringify(document) === before ? text : document.toString();
+}
+
+function addEndpoints(document: Document, address: string): void {
+  const registries = registriesOf(document);
+  for (const registry of registriesWithFile(registries)) {
+    const mirror = registries.mirrors?.[registry];
+    // An alias gets a copy of its value, so that nothing else changes with it.
+    const keep = (path: string[], isKind: (node: unknown) => boolean, value: unknown): void => {
+      if (!isKind(document.getIn(path))) document.setIn(path, document.createNode(value));
+    };
+    const path = ["mirrors", registry, "endpoint"];
+    keep(path.slice(0, 1), isMap, registries.mirrors ?? {});
+    keep(path.slice(0, 2), isMap, mirror ?? {});
+    keep(path, isSeq, [mirror?.endpoint ?? []].flat());
+    const endpoint = document.createNode(address);
+    if (mirror === undefined) endpoint.comment = ADDED_MARK;
+    const endpoints = document.getIn(path);
+    if (isSeq(endpoints)) endpoints.items.unshift(endpoint);
+  }
+}
+
+/**
+ * The keys of `mirrors` that get the agent (`getHostConfigs` in the sources of k3s). k3s writes no
+ * file for an entry without settings, so that registry uses the wildcard, and must go on doing so.
+ */
+function registriesWithFile({ mirrors, configs }: Registries): string[] {
+  const hasConfig = (name: string): boolean => Boolean(configs?.[name]?.auth ?? configs?.[name]?.tls);
+  const hasFile = (name: string): boolean => hasConfig(name) || [mirrors?.[name]?.endpoint ?? []].flat().length > 0;
+  // The embedded mirror of k3s adds its own endpoint to an empty entry.
+  const listed = Object.keys(mirrors ?? {}).filter((name) => name === "*" || hasFile(name) || !hasFile("*"));
+  const others = Object.keys(configs ?? {}).filter((name) => hasConfig(name) && !listed.includes(name));
+  // For a mirror `*`, k3s drops the settings of `*`. For the name of its folder, it keeps them.
+  return [...new Set([...listed, ...others.map((name) => (name === "*" ? "_default" : name))])];
 }

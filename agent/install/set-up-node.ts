@@ -7,6 +7,7 @@ import { AppError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
+import { describeNotAsking, SET_UP_NODE } from "../images/image-state.ts";
 import { MIRROR_ANNOTATION, MIRROR_PORT } from "../images/nodes.ts";
 import type { Kube } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
@@ -48,6 +49,17 @@ export async function setUpNode(kube: Kube, hosts: string, clock: Clock): Promis
     ...service,
     ...files,
     ...(await applyObjects(kube, [annotated(node, { [MIRROR_ANNOTATION]: hosts })], clock)),
+  ];
+}
+
+/** Lines that name the nodes which are not set up. None at a site where no node is. */
+export async function remindOfNodes(kube: Pick<Kube, "list">): Promise<string[]> {
+  const { names, setUp } = await ownNode(kube);
+  const others = names.filter((name) => !setUp.includes(name));
+  if (setUp.length === 0 || others.length === 0) return [];
+  return [
+    `${describeNotAsking(others)}. Run there: ${SET_UP_NODE}`,
+    "At an agent node of k3s, add --kubeconfig with that of a server.",
   ];
 }
 
@@ -97,7 +109,9 @@ function ownName(): string {
 }
 
 /** `setUp`: the names of the nodes that ask the agent. */
-async function ownNode(kube: Kube): Promise<{ node: KubeObject | undefined; names: string[]; setUp: string[] }> {
+async function ownNode(
+  kube: Pick<Kube, "list">,
+): Promise<{ node: KubeObject | undefined; names: string[]; setUp: string[] }> {
   const { objects } = await kube.list({ apiVersion: "v1", kind: "Node" }, {});
   const setUp = objects.filter(({ metadata }) => MIRROR_ANNOTATION in objectAt(metadata, "annotations"));
   return {

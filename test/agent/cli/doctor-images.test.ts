@@ -23,6 +23,11 @@ it("names a node that does not ask the agent, and damaged files", async () => {
   const notAsking = { isOk: false, message: "node b does not ask the agent for images" };
   expect(await imagesFinding({ ...site, nodes: [box, { name: "b", asksAgent: false }] })).toMatchObject(notAsking);
   expect(await imagesFinding({ ...site, messages: [`${notAsking.message}: run it`] })).toMatchObject(notAsking);
+  const others = ["b", "c"].map((name) => ({ name, asksAgent: false }));
+  expect(await imagesFinding({ ...site, nodes: [box, ...others] })).toMatchObject({
+    isOk: false,
+    message: "nodes b, c do not ask the agent for images",
+  });
   writeFileSync(store.blobFile(image.digest), "damaged");
   expect(await imagesFinding(site)).toMatchObject({ isOk: false, message: "files are missing or damaged: 1" });
 });

@@ -5,7 +5,8 @@ import { Command } from "commander";
 import { expect, it, onTestFinished } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { installCommand } from "../../../agent/cli/install.ts";
-import { K3S_HOSTS, writeNodeFiles } from "../../../agent/install/set-up-node.ts";
+import { MIRROR_ANNOTATION } from "../../../agent/images/nodes.ts";
+import { K3S_HOSTS, remindOfNodes, writeNodeFiles } from "../../../agent/install/set-up-node.ts";
 
 const AGENT = "http://10.43.0.7:9465";
 const TABLE = `[host."${AGENT}"]\ncapabilities = ["pull", "resolve"]\n`;
@@ -77,6 +78,67 @@ configs:
   expect(await write(AGENT)).toEqual([]);
   await write(null);
   expect(read("registries.yaml")).not.toContain(AGENT);
+});
+
+const TLS = "{ tls: { ca_file: /etc/company.pem } }";
+const MIRROR = "https://m.test";
+
+it.each([
+  ["TLS settings for all registries", `configs:\n  "*": ${TLS}\n`, { _default: { endpoint: [AGENT] } }],
+  ["a login", "configs:\n  r.test:\n    auth: { username: a }\n", { "r.test": { endpoint: [AGENT] } }],
+  [
+    "a mirror for all registries, and empty entries",
+    `mirrors:\n  "*":\n    endpoint: [${MIRROR}]\n  quay.io:\nconfigs:\n  docker.io:\n`,
+    { "*": { endpoint: [AGENT, MIRROR] }, "quay.io": null },
+  ],
+  [
+    "an empty entry for the embedded mirror",
+    `mirrors:\n  r.test: {}\nconfigs:\n  r.test: ${TLS}\n`,
+    { "r.test": { endpoint: [AGENT] } },
+  ],
+  [
+    "braces",
+    `{ mirrors: { a.test: { endpoint: [${MIRROR}] } }, configs: { r.test: ${TLS} } }\n`,
+    { "a.test": { endpoint: [AGENT, MIRROR] }, "r.test": { endpoint: [AGENT] } },
+  ],
+  [
+    "aliases",
+    `mirrors:\n  a.test: &a\n    endpoint: &list [${MIRROR}]\n  b.test: *a\n  c.test: { endpoint: *list }\n`,
+    Object.fromEntries(["a.test", "b.test", "c.test"].map((name) => [name, { endpoint: [AGENT, MIRROR] }])),
+  ],
+])("keeps the way to each registry, and takes back all that it added, with %s", async (_, before, mirrors) => {
+  const { write, read } = nodeWith({ "registries.yaml": before });
+  await write("http://10.43.9.9:9465");
+  await write(AGENT);
+  expect(parse(read("registries.yaml") ?? "")).toEqual({ ...parse(before), mirrors });
+  expect(await write(AGENT)).toEqual([]);
+  await write(null);
+  expect(parse(read("registries.yaml") ?? "")).toEqual(parse(before));
+});
+
+it("removes the agent from a hosts.toml that k3s has written, and does not name it twice", async () => {
+  const top = 'server = "https://r.test/v2"\n\n[host]\n\n';
+  const table = (url: string) => `[host."${url}/v2"]\n  capabilities = ["pull", "resolve"]\n\n`;
+  const files = { "certs.d/r.test/hosts.toml": top + table(AGENT) + table(MIRROR) };
+  const [removed, repaired] = [nodeWith(files), nodeWith(files)];
+  await removed.write(null);
+  expect(removed.read("certs.d/r.test/hosts.toml")).toBe(top + table(MIRROR));
+  await repaired.write(AGENT);
+  expect(repaired.read("certs.d/r.test/hosts.toml")?.split(AGENT)).toHaveLength(2);
+});
+
+it("names each node that still needs `--images`, where another one has it", async () => {
+  const reminderFor = (...setUp: string[]) => {
+    const objects = ["a", "b", "c"].map((name) => ({
+      apiVersion: "v1",
+      kind: "Node",
+      metadata: { name, annotations: setUp.includes(name) ? { [MIRROR_ANNOTATION]: K3S_HOSTS } : {} },
+    }));
+    return remindOfNodes({ list: async () => ({ objects, resourceVersion: "1" }) });
+  };
+  expect((await reminderFor("a")).join("\n")).toMatch(/^nodes b, c do not ask the agent.*--images --if-missing/s);
+  expect((await reminderFor("a", "b")).join("\n")).toMatch(/^node c does not ask the agent/);
+  expect([await reminderFor(), await reminderFor("a", "b", "c")]).toEqual([[], []]);
 });
 
 it("changes nothing where registries.yaml is broken", async () => {
