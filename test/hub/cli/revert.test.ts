@@ -73,10 +73,9 @@ test("one site goes back, and stays there through an edit, until a retry", async
   expect(await lab.store.audit({ limit: 1 })).toMatchObject([{ action: "revert", target: "site s-3" }]);
   deploy(lab, "1.1.0", "3a9b1c2", "  - { name: all, success: 50% }");
   await lab.pass(8);
-  // The version has failed at s-2, which pauses the new run.
-  expect((await fleet.skerry("rollout", "promote", "pos", "--wave", "all", "--reason", "x", "--who", "bob")).code).toBe(
-    0,
-  );
+  // The version has failed at s-2, so the run was paused.
+  await fleet.skerry("rollout", "skip", "pos", "--site", "s-2", "--reason", "broken", "--who", "bob");
+  expect((await fleet.skerry("rollout", "resume", "pos", "--reason", "go on", "--who", "bob")).code).toBe(0);
   await lab.pass(3);
   expect(versions()).toEqual(["1.1.0", "1.0.0"]);
   expect((await onSite("retry", "s-3")).out).toEqual(["s-3: pos follows its rollout again"]);
