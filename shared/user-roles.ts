@@ -11,9 +11,9 @@ export type UserRole = (typeof USER_ROLES)[number];
 
 /**
  * What needs a role. `join` stands for join files, `logs` for reading the logs of a site, and
- * `images` for changing those in the hub's mirror.
+ * `images` for changing those in the hub's mirror. `suspend` includes its end.
  */
-export type Action = Verb | SiteVerb | "join" | "logs" | "images";
+export type Action = Verb | SiteVerb | "join" | "logs" | "restart" | "suspend" | "images";
 
 export function isPermitted(roles: readonly UserRole[], verb: Action): boolean {
   if (roles.includes("admin")) return true;

@@ -13,6 +13,7 @@ import { findKubeconfig } from "./open-cluster.ts";
 import { planCommands } from "./plan.ts";
 import { rbacCommand } from "./rbac.ts";
 import { statusCommand } from "./status.ts";
+import { resumeCommand, suspendCommand } from "./suspend.ts";
 import { uninstallCommand } from "./uninstall.ts";
 
 /** All commands but `run`. `start` starts an agent for the time of a command. */
@@ -20,6 +21,7 @@ export function commandsOf(
   start: (config: AgentConfig, log: Log) => Promise<TemporaryAgent>,
 ): ((program: Command) => Command)[] {
   const holdFilesOf = (file: string) => holdFiles(readConfig(file));
+  const dataDirOf = (file: string) => readConfig(file).dataDir;
   return [
     installCommand,
     doctorCommand,
@@ -29,10 +31,12 @@ export function commandsOf(
     ...planCommands(readConfig),
     (program) => holdCommand(program, holdFilesOf),
     (program) => releaseCommand(program, holdFilesOf),
+    (program) => suspendCommand(program, dataDirOf),
+    (program) => resumeCommand(program, dataDirOf),
     (program) =>
       adoptCommand(program, {
         openSource: directorySource,
-        dataDirOf: (file) => readConfig(file).dataDir,
+        dataDirOf,
         findKubeconfig,
       }),
     (program) => rbacCommand(program, readConfig),

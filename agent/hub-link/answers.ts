@@ -2,6 +2,7 @@ import { formatError } from "../../shared/errors.ts";
 import type { Answer, Ask } from "../../shared/messages/protocol.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
+import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import type { AgentStore } from "../store/store.ts";
 import { RateLimit } from "./rate-limit.ts";
@@ -9,14 +10,24 @@ import { RateLimit } from "./rate-limit.ts";
 const ANSWERS_PER_MINUTE = 12;
 const MINUTE_MS = 60_000;
 const REMEMBERED_QUESTIONS = 1000;
+/** The hub's clock may be a little behind. */
+const LATE_MS = 60_000;
 
 interface AnswerDeps {
   store: AgentStore;
   clock: Clock;
   log: Log;
   boot: string;
+  repairs?: Repairs;
   siteObjects(): Promise<SiteObjects>;
   siteLogs(query: LogQuery): Promise<SiteLogs>;
+}
+
+/** Without it, the agent refuses repairs. */
+export interface Repairs {
+  carryOut(request: RepairRequest): Promise<RepairResult>;
+  /** The wall clock; null where it is not synced. */
+  syncedTime(): number | null;
 }
 
 /** Answers the hub, a limited number of times a minute. */
@@ -24,7 +35,7 @@ export class Answers {
   private readonly deps: AnswerDeps;
   private readonly send: (body: Omit<Answer, "boot">) => void;
   private readonly limit: RateLimit;
-  private logQuestions: string[] = [];
+  private answeredIds: string[] = [];
 
   constructor(deps: AnswerDeps, send: Answers["send"]) {
     this.deps = deps;
@@ -46,6 +57,7 @@ export class Answers {
   answerQuestion(ask: Ask): void {
     if (ask.what === "objects") return void (this.isAllowed(ask.id) && this.sendObjects(ask.id));
     if (ask.what === "logs") return void this.sendLogs(ask);
+    if (ask.what === "repair") return void this.repair(ask);
     const prepared = ask.what === "diff" ? this.deps.store.preparations() : [];
     const diff = prepared.find((found) => ask.what === "diff" && found.diff?.hash === ask.diff)?.diff?.changes;
     this.answer({ id: ask.id, ...(diff && { diff }) });
@@ -54,11 +66,10 @@ export class Answers {
   /** A broker that repeats an old question must not get new lines: no audit log would show it. */
   private async sendLogs({ id, boot, query }: Ask & { what: "logs" }): Promise<void> {
     const { log, siteLogs } = this.deps;
-    if (this.logQuestions.includes(id)) return;
+    if (this.answeredIds.includes(id)) return;
     if (boot !== this.deps.boot)
       return this.answer({ id, logs: { missing: "the agent has just restarted: try again" } });
-    this.logQuestions = [...this.logQuestions, id].slice(-REMEMBERED_QUESTIONS);
-    if (!this.isAllowed(id)) return;
+    if (!this.takeOnce(id)) return;
     try {
       const logs = await siteLogs(query);
       log.info({ id, ...query, sent: "logs" in logs }, "the hub asked for logs");
@@ -66,6 +77,31 @@ export class Answers {
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot read logs for the hub");
     }
+  }
+
+  /** A broker must not be able to repeat a repair, or to keep it for later. */
+  private async repair({ id, boot, deadline, request }: Ask & { what: "repair" }): Promise<void> {
+    const { log, repairs } = this.deps;
+    if (this.answeredIds.includes(id)) return;
+    if (boot !== this.deps.boot || repairs === undefined)
+      return this.answer({ id, repair: { refused: "the agent has just restarted: try again" } });
+    if (!this.takeOnce(id)) return;
+    if ((repairs.syncedTime() ?? 0) > Date.parse(deadline) + LATE_MS) {
+      const refused = `the request expired at ${deadline}: try again, and check the clocks of hub and site`;
+      return this.send({ id, repair: { refused } });
+    }
+    try {
+      const repair = await repairs.carryOut(request);
+      log.info({ id, ...request, ...repair }, "the hub asked for a repair");
+      this.send({ id, repair });
+    } catch (error) {
+      log.error({ words: formatError(error) }, "cannot carry out a repair for the hub");
+    }
+  }
+
+  private takeOnce(id: string): boolean {
+    this.answeredIds = [...this.answeredIds, id].slice(-REMEMBERED_QUESTIONS);
+    return this.isAllowed(id);
   }
 
   private async sendObjects(id: string): Promise<void> {

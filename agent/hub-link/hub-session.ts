@@ -14,7 +14,7 @@ import { journaled } from "../../shared/process/journaled.ts";
 import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore } from "../store/store.ts";
-import { Answers } from "./answers.ts";
+import { Answers, type Repairs } from "./answers.ts";
 import { eventForHub, type HubVersion, reportForHub } from "./for-hub.ts";
 import { buildHello } from "./hello.ts";
 import type { Link } from "./link.ts";
@@ -59,6 +59,7 @@ export interface HubSessionDeps {
   onTrustMessage(message: TrustMessage): void;
   siteObjects(): Promise<SiteObjects>;
   siteLogs(query: LogQuery): Promise<SiteLogs>;
+  repairs?: Repairs;
 }
 
 /** Sends reports and events to the hub until it acknowledges them, and receives its messages. */

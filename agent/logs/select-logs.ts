@@ -28,7 +28,7 @@ export function selectLogs(all: readonly LogSource[], query: LogQuery): BundleWo
   const workloads = sources.flatMap(({ bundle, refusal, workloads }) =>
     workloads.map((ref) => ({ bundle, refusal, ref })),
   );
-  const matching = workloads.filter(({ ref }) => matches(query, formatRef(ref)));
+  const matching = workloads.filter(({ ref }) => matchesWorkload(query, formatRef(ref)));
   const [found] = matching;
   // A rollback deletes the Jobs and new workloads of the failed version.
   if (found === undefined) return kept ?? { missing: `no such workload; the site has ${namesOf(workloads) || "none"}` };
@@ -39,7 +39,7 @@ export function selectLogs(all: readonly LogSource[], query: LogQuery): BundleWo
 /** null where the site has kept nothing that matches. */
 function keptLogs(sources: readonly LogSource[], query: LogQuery): SiteLogs | null {
   const matching = sources.flatMap(({ bundle, kept }) =>
-    kept !== null && matches(query, kept.cause.workload) ? [{ bundle, ...kept }] : [],
+    kept !== null && matchesWorkload(query, kept.cause.workload) ? [{ bundle, ...kept }] : [],
   );
   if (matching.length === 0) return null;
   const allowed = matching.filter(({ refusal }) => refusal === null);
@@ -60,13 +60,13 @@ function keptLogs(sources: readonly LogSource[], query: LogQuery): SiteLogs | nu
 }
 
 /** `workload`: `apps/v1 Deployment shop/till`. */
-function matches(query: LogQuery, workload: string): boolean {
+export function matchesWorkload(query: Pick<LogQuery, "workload" | "namespace">, workload: string): boolean {
   const [kind, namespace, name] = workload.toLowerCase().split(/[ /]/).slice(-3);
   const isNamed = [undefined, name, `${kind}/${name}`].includes(query.workload?.toLowerCase());
   return isNamed && (query.namespace ?? namespace) === namespace;
 }
 
-function namesOf(workloads: readonly BundleWorkload[]): string {
+export function namesOf(workloads: readonly BundleWorkload[]): string {
   const names = workloads.map(({ ref }) => `${ref.kind.toLowerCase()}/${ref.name} in ${ref.namespace}`);
   return names.slice(0, MAX_NAMES).join(", ") + (names.length > MAX_NAMES ? ", and more" : "");
 }

@@ -21,6 +21,9 @@ import { LiveState } from "../observe/live-state.ts";
 import { ImageLoop } from "../reconcile/image-loop.ts";
 import { ReconcileLoop } from "../reconcile/loop.ts";
 import { neededDigests } from "../reconcile/needed-content.ts";
+import { repairFiles } from "../repair/repair-files.ts";
+import { repairSite } from "../repair/repair-site.ts";
+import { RepairTracker } from "../repair/repair-tracker.ts";
 import { RootFollower } from "../rights/follow-root.ts";
 import { decryptSecrets } from "../secrets/decrypt.ts";
 import { Puller } from "../sources/puller.ts";
@@ -50,6 +53,7 @@ export class Agent {
   private readonly backupSync: BackupSync;
   private readonly live: LiveState;
   private readonly hold: ReturnType<typeof openHoldTracker>;
+  private readonly repairTracker: RepairTracker;
   private readonly hubSession: HubSession;
   private readonly puller: Puller;
   private readonly loop: ReconcileLoop;
@@ -96,6 +100,12 @@ export class Agent {
       maxHoldMs: () => this.loop.longestHoldMs(),
       onChange: this.wake,
     });
+    this.repairTracker = new RepairTracker({
+      ...site,
+      files: repairFiles(config.dataDir, log),
+      isClockSynced: () => this.time().synced,
+      onChange: this.wake,
+    });
     this.hubSession = this.createHubSession();
     this.hub = new HubAccess({
       config,
@@ -139,6 +149,7 @@ export class Agent {
     await this.puller.stop();
     await this.loop.stop();
     this.hold.stop();
+    this.repairTracker.stop();
     this.rootFollower.stop();
     this.live.close();
     backupLive.close();
@@ -164,6 +175,7 @@ export class Agent {
       retired: trust.record?.retired === true,
       hub: hub.status(formatOptional(store.lastAckAt())),
       held: this.hold.tracker.status(),
+      suspended: this.repairTracker.message(),
       sources,
       sourcedAt: formatOptional(wellAt),
       latest: loop.latestReport(),
@@ -195,6 +207,11 @@ export class Agent {
       onNews: () => this.puller.expectNews(),
       onTrustMessage: (message) => this.puller.acceptRelayed(message),
       siteLogs: (query) => readLogs(this.loop.logSources(), query, this.site.kube),
+      repairs: {
+        carryOut: (request) =>
+          repairSite(request, { ...this.site, tracker: this.repairTracker, sources: () => this.loop.repairSources() }),
+        syncedTime: () => (this.time().synced ? this.site.clock.now() : null),
+      },
       siteObjects: async () => {
         const pods = await listWorkloadPods(workloadNamespaces(this.loop.bundles.values()), this.site);
         return siteObjects(this.loop.bundles.values(), pods);
@@ -227,6 +244,7 @@ export class Agent {
       hubSession,
       backupSync,
       holdTracker: hold.tracker,
+      repairTracker: this.repairTracker,
       imageLoop: this.images?.loop,
       boot,
       adopt: config.adopt === "always",
@@ -259,7 +277,7 @@ export class Agent {
       },
       pullOnce: (source) => this.puller.pullOnce(source),
       copyImages: async (source, images) => (await this.images?.mirror.copyFrom(source, images)) ?? [],
-      holdMessage: () => this.hold.tracker.message(),
+      holdMessage: () => this.hold.tracker.message() ?? this.repairTracker.message(),
       onChange: this.wake,
     });
   }

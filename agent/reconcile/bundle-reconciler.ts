@@ -27,7 +27,7 @@ import { BundleResolver, type DecisionContext } from "./bundle-resolver.ts";
 import { CauseTracker } from "./cause-tracker.ts";
 import { podToAsk, withCheckHealth } from "./check-health.ts";
 import { DriftTracker } from "./drift-tracker.ts";
-import { type Evaluation, evaluate, isUpdating } from "./evaluate.ts";
+import { type Evaluation, evaluate, isMoving, isUpdating } from "./evaluate.ts";
 import { decideWithHandover } from "./handover.ts";
 import type { ImageLoop } from "./image-loop.ts";
 import { type FailedStep, logFailures, RetryTracker } from "./retry-tracker.ts";
@@ -115,7 +115,8 @@ export class BundleReconciler {
       if (this.saveDecision(state, decision)) continue;
       if (state === null) return null;
       const hasSteps = evaluation !== null && evaluation.plan.steps.length > 0;
-      if (hasSteps && (await this.applyPlan(state, evaluation.plan))) continue;
+      if (context.suspension != null && !isMoving(state)) this.forgetRetries();
+      else if (hasSteps && (await this.applyPlan(state, evaluation.plan))) continue;
       return this.reportInput(state, evaluation, decision, context.trust);
     }
     const state = this.bundleState();
@@ -270,6 +271,13 @@ export class BundleReconciler {
     this.retries.clear();
     this.driftTracker.clear();
     this.checks.stop();
+  }
+
+  /** Nothing is applied during a suspension, and at its end everything at once. */
+  private forgetRetries(): void {
+    this.retries.clear();
+    this.driftTracker.clear();
+    this.isPlanUnfinished = false;
   }
 
   /** Returns false where steps are left because the time for one call was over. */

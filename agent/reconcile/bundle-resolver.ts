@@ -29,6 +29,8 @@ export interface DecisionContext {
   time: TrustedTime;
   boot: string;
   maintenanceHold: MaintenanceHold | "unknown" | null;
+  /** Why the bundle is suspended, if it is. */
+  suspension?: string | null;
   versionMarksKnown: boolean;
   /** Versions that the other bundles of the site have committed. */
   committedByOthers: ReadonlyMap<string, CommittedVersion>;

@@ -135,6 +135,11 @@ function withTrialMessage(summary: HealthSummary, { message }: TrialState): Heal
   return { ...summary, verdict: { ...verdict, reason: `${verdict.reason}: ${message}` } };
 }
 
+/** An update or rollback that will end by its deadline. A suspension lets it go on. */
+export function isMoving(state: BundleState): boolean {
+  return isUpdating(state) && state.state !== "stuck";
+}
+
 export function isUpdating({ state }: BundleState): boolean {
   return ["applying", "verifying", "reverting", "stuck"].includes(state);
 }

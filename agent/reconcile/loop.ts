@@ -3,6 +3,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
+import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import type { AgentProblem, PreparedRevision } from "../../shared/messages/report.ts";
 import type { CommittedVersion } from "../../shared/verify/requirements.ts";
 import { activeAdoption, reportIntervalMs } from "../adopt/active-adoption.ts";
@@ -19,6 +20,8 @@ import {
 import type { BackupSync } from "../identity/backup-sync.ts";
 import type { LogSource } from "../logs/select-logs.ts";
 import { type BundleClaims, without } from "../plan/claims.ts";
+import type { RepairSource } from "../repair/repair-site.ts";
+import type { RepairTracker } from "../repair/repair-tracker.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import { staleSince } from "../sources/freeze-detection.ts";
@@ -31,6 +34,7 @@ import { logSourceOf } from "./log-source.ts";
 import { neededDigests, neededRecords } from "./needed-content.ts";
 import { Preparer } from "./preparer.ts";
 import { refusedVersions } from "./refused-versions.ts";
+import { repairSourceOf } from "./repair-source.ts";
 import { SerialRunner } from "./serial-runner.ts";
 import { TARGET_REFUSAL_ID } from "./target-refusal.ts";
 import { CONTENT_MISSING } from "./update-progress.ts";
@@ -45,6 +49,7 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   hubSession: HubSession;
   backupSync: BackupSync;
   holdTracker: Pick<HoldTracker, "update" | "message">;
+  repairTracker?: Pick<RepairTracker, "update" | "message">;
   boot: string;
   /** The site has no hub and takes the newest version on its disk. */
   adopt: boolean;
@@ -114,6 +119,13 @@ export class ReconcileLoop {
   logSources(): LogSource[] {
     const { store, trust } = this.deps;
     return store.bundleStates().map((state) => logSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust()));
+  }
+
+  repairSources(): RepairSource[] {
+    const { store, trust } = this.deps;
+    return store
+      .bundleStates()
+      .map((state) => repairSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust()));
   }
 
   /** The longest time for which a running bundle lets the site postpone an update, ms. */
@@ -214,7 +226,8 @@ export class ReconcileLoop {
   }
 
   private readSite(): Cycle {
-    const { store, trust, assignments, time, holdTracker } = this.deps;
+    const { store, trust, assignments, time, holdTracker, repairTracker } = this.deps;
+    repairTracker?.update();
     return {
       trust: trust(),
       assignments: assignments(),
@@ -253,7 +266,7 @@ export class ReconcileLoop {
   }
 
   private contextOf(cycle: Cycle, bundle: string, mode: Assignment["mode"]): DecisionContext {
-    const { store, adopt, boot, backupSync } = this.deps;
+    const { store, adopt, boot, backupSync, repairTracker } = this.deps;
     const { trust, assignments: set, time, maintenanceHold, committed, claims } = cycle;
     const item = set?.items.find((entry) => entry.bundle === bundle && entry.mode === mode);
     return {
@@ -265,6 +278,7 @@ export class ReconcileLoop {
       boot,
       // A maintenance hold postpones updates. Preparing one changes nothing in the cluster.
       maintenanceHold: mode === "run" ? maintenanceHold : null,
+      suspension: mode === "run" ? (repairTracker?.message(bundle) ?? null) : null,
       versionMarksKnown: backupSync.areVersionMarksKnown(),
       committedByOthers: without(bundle, committed),
       claims: without(bundle, claims),
@@ -375,7 +389,9 @@ export class ReconcileLoop {
   }
 
   private siteFacts({ trust, assignments, time }: Pick<Cycle, "trust" | "assignments" | "time">) {
-    const { store, clock, boot, holdTracker } = this.deps;
+    const { store, clock, boot, holdTracker, repairTracker } = this.deps;
+    // To hubs of all releases, a suspended site is a held one: rollouts leave it out.
+    const holds = [repairTracker?.message(), holdTracker.message()].filter((reason) => reason != null);
     return {
       boot,
       assignment: assignments === null ? null : [assignments.term, assignments.number],
@@ -386,7 +402,7 @@ export class ReconcileLoop {
       head: trust.head?.number ?? null,
       now: clock.now(),
       synced: time.synced,
-      holdReason: holdTracker.message(),
+      holdReason: holds.length === 0 ? null : cutWaitingText(holds.join("; ")),
     } satisfies Partial<ReportInput>;
   }
 

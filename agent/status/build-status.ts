@@ -13,6 +13,7 @@ export interface RunningAgent {
   retired: boolean;
   hub: Status["hub"];
   held: HeldStatus | null;
+  suspended?: string | null;
   sources: Status["sources"];
   sourcedAt: string | null;
   latest: UnnumberedReport | null;
@@ -47,6 +48,7 @@ export function buildStatus(
     withheld: report?.withheld ?? null,
     assignment: report?.assignment ?? (assignment === null ? null : [assignment.term, assignment.number]),
     held: running?.held ?? null,
+    ...(running?.suspended != null && { suspended: running.suspended }),
     sources: running?.sources ?? [],
     sourcedAt: running?.sourcedAt ?? null,
     outbox: store.unconfirmedEvents(),

@@ -34,6 +34,8 @@ export interface Status {
   /** Term and number of the assignment in force. */
   assignment: readonly [number, number] | null;
   held: HeldStatus | null;
+  /** What is suspended, until when and why. Left out where nothing is. */
+  suspended?: string;
   sources: readonly SourceStatus[];
   /** When a source was last read completely; null: not since this start. */
   sourcedAt: string | null;
@@ -86,12 +88,13 @@ export interface Headline {
   text: string;
 }
 
-export function headlineOf({ running, joining, problem, held, bundles }: Status): Headline {
+export function headlineOf({ running, joining, problem, held, suspended, bundles }: Status): Headline {
   if (running === null) return { tone: "bad", text: "The agent is not running" };
   if (joining?.fix === null) return { tone: "moving", text: "Waiting to be accepted" };
   if (joining !== undefined) return { tone: "bad", text: "This machine cannot join yet" };
   if (problem?.kind === "storage") return { tone: "bad", text: "The agent cannot write to its disk" };
   if (problem !== undefined) return { tone: "bad", text: "The agent cannot reconcile" };
+  if (suspended !== undefined) return { tone: "held", text: `Manual changes stay: ${suspended}` };
   const failed = bundles.find(({ state }) => state === "failed" || state === "stuck");
   if (failed !== undefined) {
     return {

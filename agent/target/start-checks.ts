@@ -14,6 +14,8 @@ export interface StartContext {
   versionMarksKnown: boolean;
   /** `unknown` until the cluster says whether a Lease holds the site. */
   maintenanceHold: MaintenanceHold | "unknown" | null;
+  /** Why the bundle is suspended, if it is. */
+  suspension?: string | null;
   /** The valid site record. */
   record: { number: number; retired?: boolean | undefined } | null;
   time: TrustedTime;
@@ -47,7 +49,8 @@ export function firstBlocker(desired: DesiredState, site: StartContext): Blocked
     (onDisk === null || isCommitted ? null : checkVersion(onDisk, site)) ??
     checkRenders(desired) ??
     // Last, so that a held site still reports refusals.
-    (onDisk === null || isCommitted ? null : checkMaintenanceHold(onDisk, site))
+    (onDisk === null || isCommitted ? null : checkMaintenanceHold(onDisk, site)) ??
+    checkNotSuspended(site)
   );
 }
 
@@ -173,6 +176,10 @@ function checkMaintenanceHold({ maxHoldMs }: VersionOnDisk, { maintenanceHold }:
     return blocked("held", "waiting for the cluster to say whether a Lease holds this site");
   const isHeld = maintenanceHold !== null && remainingMs(maintenanceHold, maxHoldMs) > 0;
   return isHeld ? blocked("held", holdMessage(maintenanceHold)) : null;
+}
+
+function checkNotSuspended({ suspension = null }: StartContext): Blocked | null {
+  return suspension === null ? null : blocked("held", suspension);
 }
 
 function formatOrder(pair: VersionOrder): string {

@@ -101,6 +101,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry site label --from sites.csv --dry-run",
   ],
   "site logs": ["skerry site logs s-0017 till --previous", "skerry site logs s-0017 --failed"],
+  "site restart": [
+    'skerry site restart s-0017 till --reason "it hangs"',
+    'skerry site restart --selector region=north till --at-once 5 --reason "new prices"',
+  ],
+  "site suspend": ['skerry site suspend s-0017 pos --for 2h --reason "another printer"'],
+  "site resume": ['skerry site resume s-0017 --reason "the printer is back"'],
   "site ls": [
     "skerry site ls --state failed,unhealthy",
     "skerry site ls --selector 'region in (north,south),ring!=lab' --version pos@1.4.0",

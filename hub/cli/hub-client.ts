@@ -20,6 +20,7 @@ import { type JoinBatchView, type JoinList, joinBatchView, joinList, type NewJoi
 import { type LoginAnswer, loginAnswer, type loginCode } from "../contract/login.ts";
 import { type LogList, type LogRequest, logList } from "../contract/logs.ts";
 import { type AuditList, auditList } from "../contract/people.ts";
+import { type RepairAnswer, type RepairBody, repairAnswer } from "../contract/repair.ts";
 import {
   type FleetVerbAnswer,
   fleetVerbAnswer,
@@ -177,6 +178,10 @@ export class HubClient {
 
   logs(site: string, request: LogRequest): Promise<LogList> {
     return this.#post(logList, `/api/v1/sites/${encodeURIComponent(site)}/logs`, request);
+  }
+
+  repair(site: string, verb: RepairAnswer["verb"], body: RepairBody): Promise<RepairAnswer> {
+    return this.#post(repairAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 
   runFleetVerb(verb: FleetVerb, body: object): Promise<FleetVerbAnswer> {

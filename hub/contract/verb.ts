@@ -54,7 +54,7 @@ export const PROBLEMS = [
   "conflict", // the state of the run or the site does not allow it
   "too-large", // the body is too long
   "misdirected", // the Host header does not name this hub
-  "busy", // too many streams are open
+  "busy", // too many streams are open, or a site has not answered
   "unavailable", // the hub cannot store anything now; nothing was changed
   "internal", // a bug
 ] as const;

@@ -8,7 +8,7 @@ import { recordEntry, rootEntry } from "../audit/document-entries.ts";
 import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../audit/entry.ts";
 import type { AcceptedRecord } from "../repository/repository-state.ts";
 import type { Run } from "../rollout/run.ts";
-import type { LogCommand } from "../views/snapshot.ts";
+import type { LogCommand, RepairCommand } from "../views/snapshot.ts";
 import type { RolloutChange } from "./rollout-changes.ts";
 
 /** What a person asked the hub to do. */
@@ -98,6 +98,26 @@ export function logAuditEntry({ site, query, who, origin }: LogCommand, now: num
     action: "logs",
     target: `site ${site}`,
     reason: null,
+    before: null,
+    after,
+  };
+}
+
+/** Who asked a site for which repair. What the site did is in its events. */
+export function repairAuditEntry({ site, request, who, reason, origin }: RepairCommand, now: number): AuditEntry {
+  const after = {
+    ...(request.bundles !== undefined && { bundles: request.bundles }),
+    ...(request.do === "suspend" && { for: request.for }),
+    ...(request.do === "restart" && { workload: request.workload }),
+    ...(request.do === "restart" && request.namespace !== undefined && { namespace: request.namespace }),
+  };
+  return {
+    at: formatTimestamp(now),
+    who,
+    ...origin,
+    action: request.do,
+    target: `site ${site}`,
+    reason,
     before: null,
     after,
   };

@@ -27,7 +27,7 @@ import type {
   Snapshot,
 } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
-import { logAuditEntry, recordAuditEntries, rootAuditEntries } from "./audit-entries.ts";
+import { logAuditEntry, recordAuditEntries, repairAuditEntry, rootAuditEntries } from "./audit-entries.ts";
 import { planCommand } from "./commands.ts";
 import { type DecisionInput, decide } from "./decide.ts";
 import { DiffCollector } from "./diff-collector.ts";
@@ -156,6 +156,12 @@ export class Engine implements HubPort, BusEvents {
   readonly logs: HubPort["logs"] = async (command) => {
     await this.turns.run(() => this.commit("logs", { audit: [logAuditEntry(command, this.options.clock.now())] }));
     return this.publisher.questions.logs(this.state.site(command.site), command.query);
+  };
+
+  readonly repair: HubPort["repair"] = async (command) => {
+    const audit = [repairAuditEntry(command, this.options.clock.now())];
+    await this.turns.run(() => this.commit("repair", { audit }));
+    return this.publisher.questions.repair(this.state.site(command.site), command.request);
   };
 
   previewRollback(run: string): RollbackPreview | null {

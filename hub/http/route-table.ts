@@ -7,6 +7,7 @@ import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../con
 import { joinBatchView, joinList, newJoinBatch } from "../contract/joins.ts";
 import { logList, logRequest } from "../contract/logs.ts";
 import { auditList, peopleList } from "../contract/people.ts";
+import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../contract/repair.ts";
 import {
   claimedName,
   fleetVerbAnswer,
@@ -157,6 +158,33 @@ export const API_ROUTES: readonly ApiRoute[] = [
     body: siteRevertRequest,
     answer: siteVerbAnswer,
     verbs: ["revert"],
+  },
+  {
+    name: "restartWorkload",
+    method: "post",
+    path: "/api/v1/sites/{id}/restart",
+    summary: "Ask a site to restart the Pods of a workload",
+    body: restartRequest,
+    answer: repairAnswer,
+    verbs: ["restart"],
+  },
+  {
+    name: "suspendSite",
+    method: "post",
+    path: "/api/v1/sites/{id}/suspend",
+    summary: "Ask a site to let manual changes stay for a time",
+    body: suspendRequest,
+    answer: repairAnswer,
+    verbs: ["suspend"],
+  },
+  {
+    name: "resumeSite",
+    method: "post",
+    path: "/api/v1/sites/{id}/resume",
+    summary: "Ask a site to end the hub's suspension",
+    body: resumeRequest,
+    answer: repairAnswer,
+    verbs: ["suspend"],
   },
   {
     name: "changeSite",

@@ -1,16 +1,18 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { Answer } from "../../shared/messages/protocol.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
+import type { RepairRequest } from "../../shared/messages/site-repair.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import type { Site } from "../fleet/site.ts";
-import type { ObjectsAnswer } from "../views/snapshot.ts";
+import type { ObjectsAnswer, RepairOutcome } from "../views/snapshot.ts";
 import type { Question } from "./ask-site.ts";
 
 /** The first agent that knows each question. Older ones refuse it. */
 const KNOWN_SINCE = {
   objects: { agent: "0.2.0", task: "list its objects" },
   logs: { agent: "0.3.0", task: "send logs" },
+  repair: { agent: "0.4.0", task: "restart or suspend" },
 } as const;
 const ANSWER_TIMEOUT_MS = 20_000;
 /** An agent answers 12 questions a minute, so people who ask again soon get the same objects. */
@@ -55,6 +57,13 @@ export class SiteQuestions {
   async logs(site: Site, query: LogQuery): Promise<SiteLogs> {
     const reply = await this.request(site, { what: "logs", boot: site.boot ?? "", query });
     return "missing" in reply ? reply : (reply.logs ?? { missing: "the site answered without logs" });
+  }
+
+  async repair(site: Site, request: RepairRequest): Promise<RepairOutcome> {
+    const refused = whyNotAsked(site, "repair");
+    if (refused !== null) return { refused };
+    const reply = await this.request(site, { what: "repair", boot: site.boot ?? "", request });
+    return ("missing" in reply ? undefined : reply.repair) ?? { isUnanswered: true };
   }
 
   /** Verified answers of sites, to these and to other questions. */

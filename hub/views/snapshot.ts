@@ -2,6 +2,7 @@ import type { RootDocument } from "../../shared/documents/root.ts";
 import type { Diff } from "../../shared/messages/diff.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
+import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
 import type { Origin } from "../audit/entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
@@ -94,6 +95,17 @@ export interface LogCommand {
   origin: Origin;
 }
 
+export interface RepairCommand {
+  site: string;
+  request: RepairRequest;
+  who: string;
+  reason: string;
+  origin: Origin;
+}
+
+/** Without an answer, the site may have done it or not. */
+export type RepairOutcome = RepairResult | { isUnanswered: true };
+
 /** Pauses or resumes all rollouts. */
 export interface FleetCommand {
   verb: FleetVerb;
@@ -138,6 +150,8 @@ export interface HubPort {
   objects(site: string): Promise<ObjectsAnswer>;
   /** Stores the request in the audit log, and then asks the site. The answer is not stored. */
   logs(command: LogCommand): Promise<SiteLogs>;
+  /** Stores the request in the audit log, and then asks the site. */
+  repair(command: RepairCommand): Promise<RepairOutcome>;
   pollRepository(): void;
   /**
    * Carries out a command, and resolves with its run once that is stored. Throws `not-found` for an

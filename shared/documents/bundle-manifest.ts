@@ -115,6 +115,10 @@ const manifestShape = z.strictObject({
   prune: z.strictObject({ share: percent, allow: z.optional(z.array(objectSelector)) }),
   /** The sites that may send the logs of this version's workloads to the hub. */
   logs: z.optional(z.strictObject({ sites: labelSelector })),
+  /** What the hub may ask of these sites: to restart workloads, and to suspend the bundle. */
+  repair: z.optional(
+    z.strictObject({ sites: labelSelector, restart: z.optional(z.boolean()), suspendAtMost: z.optional(duration) }),
+  ),
   hold: z.optional(z.strictObject({ atMost: duration })),
   checks: z.optional(z.array(z.strictObject({ cel: z.string(), message: z.string() }))),
   images: z.array(

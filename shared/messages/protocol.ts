@@ -12,6 +12,7 @@ import { AppError } from "../errors.ts";
 import { diff } from "./diff.ts";
 import { logQuery, siteLogs } from "./site-logs.ts";
 import { siteObjects } from "./site-objects.ts";
+import { repairRequest, repairResult } from "./site-repair.ts";
 
 /** Topics and small messages over MQTT 3.1.1, in `skerry/1/<fleet>/<site>/...`. */
 
@@ -125,6 +126,14 @@ export const ask = z.discriminatedUnion("what", [
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("announce"), hub: version }),
   /** From 0.3.0 on. Only this start of the agent answers it, and only once. */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("logs"), boot: bootNonce, query: logQuery }),
+  /** From 0.4.0 on. Only this start of the agent carries it out, and only once. */
+  z.strictObject({
+    id: dnsLabel,
+    deadline: z.string(),
+    what: z.literal("repair"),
+    boot: bootNonce,
+    request: repairRequest,
+  }),
   /** Requests the changes of a prepared version, by the hash that the site reported. */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("diff"), diff: shortDigest }),
 ]);
@@ -139,6 +148,8 @@ export const answer = z.strictObject({
   objects: z.optional(siteObjects),
   /** Only in answers to `logs`. */
   logs: z.optional(siteLogs),
+  /** Only in answers to `repair`. */
+  repair: z.optional(repairResult),
   /**
    * Issuer of the certificate with which a proxy opens TLS on the way. Only in answers to
    * `identify`, because hubs of 0.1.0 do not know it, and never send that.

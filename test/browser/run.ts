@@ -16,6 +16,7 @@ import { LOGS_CHECKS } from "./logs-check.ts";
 import { OBJECTS_CHECKS } from "./objects-check.ts";
 import { PICTURE_CHECKS } from "./picture.ts";
 import { rollOutByClicking } from "./real-rollout.ts";
+import { REPAIR_CHECKS } from "./repair-check.ts";
 import { ROLLOUT_CHECKS } from "./rollout-checks.ts";
 import { calm } from "./scenes.ts";
 import { SITE_CHECKS, SiteStage } from "./site-page.ts";
@@ -26,6 +27,7 @@ const CHECKS: readonly Check[] = [
   ...ROLLOUT_CHECKS,
   ...OBJECTS_CHECKS,
   ...LOGS_CHECKS,
+  ...REPAIR_CHECKS,
   IMAGES_CHECK,
   ...KEYBOARD_CHECKS,
   ...ACCESS_CHECKS,

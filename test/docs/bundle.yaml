@@ -36,6 +36,7 @@ examples:
             initialDelay: 2m
             failureThreshold: 5
       logs: { sites: { ring: lab } }
+      repair: { sites: {}, restart: true, suspendAtMost: 4h }
       drift:
         mode: correct
         ignore: [{ apiVersion: apps/v1, kind: Deployment, namespace: shop, name: till, paths: [/spec/replicas] }]
@@ -222,6 +223,11 @@ keys:
   logs.sites: >-
     The sites that may [send the logs](../daily-work.md#what-does-the-application-say) of this version to the hub.
     Without `logs`, no site does. It needs hub and agent 0.3.0.
+  repair.sites: >-
+    The sites that the hub may ask for [repairs](../repair.md). Without `repair`, it may ask none. It needs hub and agent
+    0.4.0.
+  repair.restart: The hub may restart the Deployments, StatefulSets and DaemonSets of this version.
+  repair.suspendAtMost: The hub may suspend this version for so long within a day, in one piece or in several.
   drift.mode: >-
     `correct` undoes changes that others make to the objects, `report` only reports them, `ignore` does neither.
   drift.ignore[].apiVersion: Only objects of this API version.

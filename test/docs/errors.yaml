@@ -206,8 +206,8 @@ problems:
     cause: The request uses a host name that is not the hub's.
     cure: Add the name to `http.names` in [hub.yaml](hub.md#http).
   busy:
-    cause: Too many pages are open.
-    cure: Close some.
+    cause: Too many pages are open, or a site has not answered a request for a repair.
+    cure: Close some pages. Look at the events of the site before you ask it again.
   unavailable:
     cause: The hub cannot do it now. Nothing was changed.
     cure: Try again.

@@ -16,7 +16,7 @@ import { readYamlWithLines } from "../../../shared/yaml/read-yaml.ts";
 import { chartKeys, chartsOf, type HelmContent, pathInBundle, releaseName } from "./content/chart-source.ts";
 import { type CosignRule, cosignRule } from "./images/cosign-rules.ts";
 
-const { scope, logs, requires, variables, phases, recreate, hold, checks, minAgent, health, drift, prune } =
+const { scope, logs, repair, requires, variables, phases, recreate, hold, checks, minAgent, health, drift, prune } =
   bundleManifest.shape;
 
 /** `monitoring.coreos.com/v1`, or one kind of it. */
@@ -107,6 +107,7 @@ export const bundleSource = z.strictObject({
   prune: z.optional(z.strictObject({ share: z.optional(percent), allow: prune.shape.allow })),
   hold,
   logs,
+  repair,
   /** `previous`, `this`, or a version. */
   floor: z.optional(version),
   from: z.optional(version),
@@ -181,12 +182,13 @@ type Policy = Pick<
   | "recreate"
   | "hold"
   | "logs"
+  | "repair"
   | "phases"
 >;
 
 export function readBundleSource(text: string, file: string): BundleSource {
   const { value, where } = readYamlWithLines(text, file, bundleSource);
-  const { requires, variables, checks, minAgent, remove, hold, recreate, phases, drift, logs } = value;
+  const { requires, variables, checks, minAgent, remove, hold, recreate, phases, drift, logs, repair } = value;
   const policy = {
     scope: value.scope,
     health: {
@@ -202,7 +204,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     },
     ...(value.secretVariables?.[0] !== undefined && { secretVariables: value.secretVariables }),
     ...Object.fromEntries(
-      Object.entries({ requires, variables, checks, minAgent, remove, hold, recreate, phases, logs }).filter(
+      Object.entries({ requires, variables, checks, minAgent, remove, hold, recreate, phases, logs, repair }).filter(
         ([, part]) => part !== undefined,
       ),
     ),

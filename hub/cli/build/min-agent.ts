@@ -17,9 +17,10 @@ export function highestMinAgent(...required: (string | undefined)[]): Pick<Bundl
 export function minAgentForKeys({
   health,
   logs,
+  repair,
   secretVariables,
-}: Pick<BundleManifest, "health" | "logs" | "secretVariables">): string | undefined {
-  if (secretVariables !== undefined) return "0.4.0";
+}: Pick<BundleManifest, "health" | "logs" | "repair" | "secretVariables">): string | undefined {
+  if (secretVariables !== undefined || repair !== undefined) return "0.4.0";
   return health.checks === undefined && logs === undefined ? undefined : "0.3.0";
 }
 

@@ -17,6 +17,8 @@ import { type SigningOptions, signAndPrint, type VerbOptions, withSigningOptions
 import { addAcceptCommands, addRetireCommand } from "./site-accept.ts";
 import { addSiteInspectCommands } from "./site-inspect.ts";
 import { siteLabelCommand } from "./site-label.ts";
+import { siteRestartCommand } from "./site-restart.ts";
+import { siteResumeCommand, siteSuspendCommand } from "./site-suspend.ts";
 
 const VERB_DESCRIPTIONS: Readonly<Record<SiteVerb, string>> = {
   sync: "make a site check its sources now",
@@ -71,6 +73,7 @@ export function siteCommand(context: CliContext): Command {
   addAcceptCommands(command, context);
   addRetireCommand(command, context);
   command.addCommand(siteLabelCommand(context));
+  for (const repair of [siteRestartCommand, siteSuspendCommand, siteResumeCommand]) command.addCommand(repair(context));
   const act = async (site: string, verb: SiteVerb | "revert", options: VerbOptions, more: object = {}) => {
     const { reason, who, output } = options;
     const answer = await new HubClient(context, options).runSiteVerb(site, verb, {

@@ -11,7 +11,15 @@ import { findRun } from "./rollout-status.ts";
 import { findSite } from "./site-show.ts";
 
 const ALL_VERBS = [
-  ...new Set<Action>([...Object.keys(VERBS), ...Object.keys(SITE_VERBS), "join", "logs", "images"] as Action[]),
+  ...new Set<Action>([
+    ...Object.keys(VERBS),
+    ...Object.keys(SITE_VERBS),
+    "join",
+    "logs",
+    "restart",
+    "suspend",
+    "images",
+  ] as Action[]),
 ];
 
 interface Target {

@@ -9,10 +9,15 @@ import { type Answer, askHub } from "../state/hub-answer.ts";
 import { fleetView } from "../state/hub-stream.ts";
 import { clearResult, VerbForm } from "./verb-form.tsx";
 
+type RepairRequest =
+  | { site: string; repair: "restart"; workload: string; namespace: string }
+  | { site: string; repair: "suspend" | "resume"; bundle: string };
+
 type VerbRequest =
   | { run: RunView; verb: Verb }
   | { site: string; siteVerb: SiteVerb }
   | { revertAt: string; bundle: string }
+  | RepairRequest
   | { fleetVerb: FleetVerb }
   | { freeze: FreezeView | null };
 
@@ -32,6 +37,10 @@ export function openSiteRevert(site: string, bundle: string): void {
 
 export function openSiteVerb(site: string, siteVerb: SiteVerb): void {
   open({ site, siteVerb });
+}
+
+export function openRepair(request: RepairRequest): void {
+  open(request);
 }
 
 /** For all rollouts. */
@@ -114,6 +123,7 @@ export function VerbDialog() {
 
 function Form({ request }: { request: VerbRequest }) {
   if ("run" in request) return <RunForm {...request} />;
+  if ("repair" in request) return <RepairForm {...request} />;
   if ("freeze" in request)
     return request.freeze === null ? <FreezeForm /> : <CancelFreezeForm freeze={request.freeze} />;
   if ("revertAt" in request) return <SiteRevertForm {...request} />;
@@ -141,7 +151,7 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
   );
 }
 
-function SiteForm({ site, siteVerb }: Extract<VerbRequest, { site: string }>) {
+function SiteForm({ site, siteVerb }: Extract<VerbRequest, { siteVerb: SiteVerb }>) {
   const { title, effect } = SITE_VERB[siteVerb];
   const request = () => ({ path: `/api/v1/sites/${site}/${siteVerb}`, body: {} });
   return (
@@ -165,6 +175,35 @@ function SiteRevertForm({ revertAt: site, bundle }: Extract<VerbRequest, { rever
         This site goes back to its previous version, and stays there until a newer version or a retry. Data does not go
         back, also after a phase with <code>noReturn</code>.
       </p>
+    </VerbForm>
+  );
+}
+
+const REPAIR: Readonly<Record<RepairRequest["repair"], { title: string; effect: string }>> = {
+  restart: { title: "Restart", effect: "Its Pods are replaced, as in an update. The answer can take 15 seconds." },
+  suspend: {
+    title: "Suspend",
+    effect: "Manual changes in the cluster stay, and the site gets nothing new. At the end they are undone.",
+  },
+  resume: { title: "Resume", effect: "Manual changes in the cluster are undone now." },
+};
+
+function RepairForm({ site, repair, ...target }: RepairRequest) {
+  const { title, effect } = REPAIR[repair];
+  const request = (field: (name: string) => string) => ({
+    path: `/api/v1/sites/${site}/${repair}`,
+    body: { ...target, ...(repair === "suspend" && { for: field("for") }) },
+  });
+  const name = "workload" in target ? target.workload : target.bundle;
+  return (
+    <VerbForm showsResult {...{ close, request }} submitLabel={title} verb="site" title={`${title} ${name} at ${site}`}>
+      <p>{effect}</p>
+      {repair === "suspend" && (
+        <label>
+          For how long, such as 30m or 2h
+          <input name="for" required defaultValue="1h" autocomplete="off" />
+        </label>
+      )}
     </VerbForm>
   );
 }

@@ -10,6 +10,7 @@ import { openSiteRevert } from "../parts/verb-dialog.tsx";
 import { LastFailure, VersionHistory } from "./site-history.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 import { SiteObjects } from "./site-objects.tsx";
+import { SuspendButtons } from "./site-repair.tsx";
 
 interface Props {
   site: string;
@@ -17,10 +18,11 @@ interface Props {
   /** Null until the hub has answered. */
   details: SiteDetails["bundles"][number] | null;
   now: string;
+  isHeld: boolean;
 }
 
 /** What runs, what should and why not, and what ran before. */
-export function SiteBundle({ site, bundle, details, now }: Props) {
+export function SiteBundle({ site, bundle, details, now, isHeld }: Props) {
   const { bundle: name, version, digest, values, record, state, since, objects, images, wanted } = bundle;
   const isSame = wanted !== null && wanted.digest === digest;
   return (
@@ -96,6 +98,7 @@ export function SiteBundle({ site, bundle, details, now }: Props) {
         </>
       )}
       {objects !== null && <SiteObjects site={site} bundle={name} changed={JSON.stringify([digest, state, objects])} />}
+      {digest !== null && <SuspendButtons site={site} bundle={name} isHeld={isHeld} />}
     </article>
   );
 }

@@ -6,6 +6,7 @@ import { Icon } from "../parts/icon.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { SiteLogs } from "./site-logs.tsx";
+import { RestartButton } from "./site-repair.tsx";
 
 type Bundle = SiteObjectList["bundles"][number];
 type KubeObject = Bundle["objects"][number];
@@ -92,6 +93,7 @@ function ObjectRow({ site, object }: { site: string; object: KubeObject }) {
           {morePods > 0 && <li class="quiet">{formatCount(morePods, "more Pod")}</li>}
         </ul>
       )}
+      <RestartButton site={site} object={object} />
       {(pods.length + morePods > 0 || kind === "CronJob" || kind === "Pod") && (
         <SiteLogs
           site={site}

@@ -49,6 +49,7 @@ export function SitePage({ id }: { id: string }) {
         {site.bundles.map((bundle) => (
           <SiteBundle
             key={bundle.bundle}
+            isHeld={site.held !== null}
             site={id}
             bundle={bundle}
             details={details?.bundles.find((other) => other.bundle === bundle.bundle) ?? null}

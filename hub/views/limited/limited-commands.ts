@@ -3,7 +3,7 @@ import { AppError } from "../../../shared/errors.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { covers, coversLabels, type Grant, grantsFor } from "../../people/grant.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
-import type { LogCommand, RunCommand, SiteCommand, Snapshot } from "../snapshot.ts";
+import type { LogCommand, RepairCommand, RunCommand, SiteCommand, Snapshot } from "../snapshot.ts";
 
 /**
  * Throws `sender` where the person may not change all that the command changes. `snapshot` is the
@@ -57,6 +57,30 @@ export function limitLogCommand(command: LogCommand, snapshot: Snapshot, grants:
   );
   if (bundles.length === 0) throw forbidden(`logs need a role for their bundle at ${site}`);
   return { ...command, query: { ...query, bundles } };
+}
+
+/**
+ * A restart, for those bundles that the person may change. A suspension keeps all rollouts away
+ * from the site, as a hold does.
+ */
+export function limitRepairCommand(
+  command: RepairCommand,
+  snapshot: Snapshot,
+  grants: readonly Grant[],
+): RepairCommand {
+  const { site, request } = command;
+  const member = snapshot.members.find(({ id }) => id === site);
+  if (member === undefined) throw new AppError("not-found", `there is no site ${site}`);
+  const { labels } = member;
+  const here = grantsFor(grants, request.do === "restart" ? "restart" : "suspend").filter((grant) =>
+    coversLabels(grant, labels),
+  );
+  if (here.some(({ bundles }) => bundles === undefined)) return command;
+  if (request.do !== "restart") throw forbidden(`${request.do} needs a role for all bundles of ${site}`);
+  const asked = request.bundles ?? member.site.report?.body.items.map(({ bundle }) => bundle) ?? [];
+  const bundles = asked.filter((bundle) => here.some((grant) => covers(grant, { bundle, labels })));
+  if (bundles.length === 0) throw forbidden(`restart needs a role for the bundle at ${site}`);
+  return { ...command, request: { ...request, bundles } };
 }
 
 export function forbidden(message: string): AppError {

@@ -8,7 +8,13 @@ import type { StoredEvent } from "../../store/store.ts";
 import type { JoinPort } from "../join-port.ts";
 import type { HubPort } from "../snapshot.ts";
 import { type LimitedMembers, limitSnapshot } from "./limit-snapshot.ts";
-import { checkRunCommand, forbidden, limitLogCommand, limitSiteCommand } from "./limited-commands.ts";
+import {
+  checkRunCommand,
+  forbidden,
+  limitLogCommand,
+  limitRepairCommand,
+  limitSiteCommand,
+} from "./limited-commands.ts";
 
 const EVENTS_PER_READ = 1000;
 
@@ -52,6 +58,7 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
         : { ...answer, objects: answer.objects.filter(({ bundle }) => visible.has(bundle)) };
     },
     logs: async (command) => hub.logs(limitLogCommand(command, read(), grants)),
+    repair: async (command) => hub.repair(limitRepairCommand(command, read(), grants)),
     act: async (command) => {
       if ((await findRun(command.run)) === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
       checkRunCommand(command, hub.read(), grants);

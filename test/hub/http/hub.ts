@@ -6,6 +6,7 @@ import type {
   HubPort,
   LogCommand,
   ObjectsAnswer,
+  RepairCommand,
   RunCommand,
   SiteCommand,
   Snapshot,
@@ -78,6 +79,13 @@ export class ScriptedHub implements HubPort {
   async logs(command: LogCommand) {
     this.logCommands.push(command);
     return this.siteLogs;
+  }
+
+  readonly repairCommands: RepairCommand[] = [];
+
+  async repair(command: RepairCommand) {
+    this.repairCommands.push(command);
+    return { words: `${command.request.do} is done` };
   }
 
   rollback: RollbackPreview = { sites: 0, left: [], jobs: [] };

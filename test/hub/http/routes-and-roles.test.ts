@@ -97,6 +97,13 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   },
   "POST /api/v1/sites/:id/:verb": { path: "/api/v1/sites/s-2/sync", body: reason, ...VERB },
   "POST /api/v1/sites/:id/logs": { path: "/api/v1/sites/s-2/logs", body: { workload: "till" }, ...VERB },
+  "POST /api/v1/sites/:id/restart": {
+    path: "/api/v1/sites/s-2/restart",
+    body: { ...reason, workload: "till" },
+    ...VERB,
+  },
+  "POST /api/v1/sites/:id/suspend": { path: "/api/v1/sites/s-2/suspend", body: { ...reason, for: "2h" }, ...VERB },
+  "POST /api/v1/sites/:id/resume": { path: "/api/v1/sites/s-2/resume", body: reason, ...VERB },
   "GET /api/v1/images": { answers: [200, 200, 200, 200, 200, 200, 403] },
   "POST /api/v1/images": {
     path: `/api/v1/images?path=${BLOB}&sha256=${"a".repeat(64)}&size=9&offset=5`,
@@ -187,7 +194,9 @@ it("the table has every route of the hub, and no other", () => {
 
 it("the API document has every route of the API", () => {
   const routes = Object.keys(ROUTES).filter((route) => route.includes(" /api/") && !route.includes("openapi"));
-  expect(DESCRIBED_ROUTES.toSorted()).toEqual(routes.map(described).toSorted());
+  // The route for the verbs of a site serves it, but it has another body.
+  const revert = "POST /api/v1/sites/{id}/revert";
+  expect(DESCRIBED_ROUTES.toSorted()).toEqual([...routes.map(described), revert].toSorted());
 });
 
 /** A route as the API document names it. */

@@ -39,6 +39,8 @@ export interface Release {
   version: string;
   greeting: string;
   stuck?: boolean;
+  /** More lines of bundle.yaml. */
+  policy?: string;
   /** Default: `skerry bundle sign`. */
   signWith?: "ssh-keygen";
 }
@@ -86,8 +88,8 @@ export async function makeFleet(options: {
     await git("commit", "--quiet", "--allow-empty", "-m", message);
     await git("push", "--quiet", "origin", "HEAD:main");
   };
-  const build = async ({ version, greeting, stuck = false }: Release) => {
-    put("bundles/pos/bundle.yaml", bundleYaml(version, stuck));
+  const build = async ({ version, greeting, stuck = false, policy = "" }: Release) => {
+    put("bundles/pos/bundle.yaml", bundleYaml(version, stuck) + policy);
     put("bundles/pos/manifests/till.yaml", manifests(greeting, stuck));
     await commit(`pos ${version}`);
     await run("bundle", "build", "bundles/pos");

@@ -62,6 +62,8 @@ export interface StageOptions {
   hubPrograms?: string;
   /** More lines of `hub.yaml`. */
   hubConfig?: readonly string[];
+  /** File with the hub's shared token. */
+  hubTokenFile?: string;
   clusters: readonly Cluster[];
   rollout: string;
   /** Default: only the one for `pos`. */
@@ -73,7 +75,7 @@ export interface StageOptions {
 /** Starts the hub and all sites, and publishes the site records. */
 export async function setStage(options: StageOptions): Promise<Stage> {
   const { programs = DIST, agentPrograms = programs, hubPrograms = programs, clusters, rollout, say, undo } = options;
-  const { hubConfig = [] } = options;
+  const { hubConfig = [], hubTokenFile } = options;
   const dir = mkdtempSync(join(tmpdir(), "skerry-demo-"));
   undo.add(() => rmSync(dir, { recursive: true, force: true }));
   const served = join(dir, "served");
@@ -99,7 +101,16 @@ export async function setStage(options: StageOptions): Promise<Stage> {
     ...(options.delegations && { delegations: options.delegations }),
   });
   say(`fleet repository with a signed root: ${gitUrl}`);
-  const hub = makeHub({ programs: hubPrograms, more: hubConfig, dir, gitUrl, fleet, mqttPort, httpPort });
+  const hub = makeHub({
+    programs: hubPrograms,
+    more: hubConfig,
+    tokenFile: hubTokenFile,
+    dir,
+    gitUrl,
+    fleet,
+    mqttPort,
+    httpPort,
+  });
   undo.add(() => hub.stop());
   const gitPort = Number(new URL(gitUrl).port);
   const syncedFile = join(dir, "clock-is-synced");
@@ -125,13 +136,14 @@ export async function setStage(options: StageOptions): Promise<Stage> {
 function makeHub(options: {
   programs: string;
   more: readonly string[];
+  tokenFile: string | undefined;
   dir: string;
   gitUrl: string;
   fleet: Fleet;
   mqttPort: number;
   httpPort: number;
 }): Hub & { stop(): Promise<void> } {
-  const { programs, more, dir, gitUrl, fleet, mqttPort, httpPort } = options;
+  const { programs, more, tokenFile, dir, gitUrl, fleet, mqttPort, httpPort } = options;
   const config = join(dir, "hub.yaml");
   writeFileSync(
     config,
@@ -143,7 +155,7 @@ function makeHub(options: {
       "poll: 1s",
       `assignKey: ${join(fleet.keys, "assign")}`,
       `mqtt: { host: 127.0.0.1, port: ${mqttPort} }`,
-      `http: { host: 127.0.0.1, port: ${httpPort} }`,
+      `http: { host: 127.0.0.1, port: ${httpPort}${tokenFile === undefined ? "" : `, tokenFile: ${tokenFile}`} }`,
       ...more,
       "",
     ].join("\n"),

@@ -1,0 +1,29 @@
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
+import { groupKindOf } from "../../shared/kubernetes/kube-object.ts";
+import type { RepairSource } from "../repair/repair-site.ts";
+import type { Trust } from "../sources/trust.ts";
+import type { BundleState } from "../store/store.ts";
+import type { BundleResolver } from "./bundle-resolver.ts";
+import { isMoving } from "./evaluate.ts";
+
+const RESTARTABLE: ReadonlySet<string> = new Set(["Deployment.apps", "StatefulSet.apps", "DaemonSet.apps"]);
+
+/** Only signed documents decide what the hub may repair: the version, and the site's record. */
+export function repairSourceOf(
+  state: BundleState,
+  resolver: Pick<BundleResolver, "content">,
+  trust: Trust,
+): RepairSource {
+  const content = resolver.content(state.running, trust);
+  const repair = content?.manifest.repair;
+  const isSelected = repair !== undefined && trust.record !== null && matchesLabels(repair.sites, trust.record.labels);
+  const refs = content === null || "unfit" in content ? [] : content.rendered.objects.map(({ ref }) => ref);
+  return {
+    bundle: state.bundle,
+    version: state.running.version,
+    workloads: refs.filter((ref) => RESTARTABLE.has(groupKindOf(ref)) && !isAgentDeployment(ref)),
+    allowed: isSelected ? repair : undefined,
+    isMoving: isMoving(state),
+  };
+}

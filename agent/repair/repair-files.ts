@@ -1,0 +1,59 @@
+import { randomBytes } from "node:crypto";
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { AppError, formatError } from "../../shared/errors.ts";
+import { syncFolderOf } from "../../shared/files/sync-folder.ts";
+import { writeDurably } from "../../shared/files/write-durably.ts";
+import type { Log } from "../../shared/ports.ts";
+import { NO_REPAIRS, type RepairHistory, repairHistory } from "./repair-history.ts";
+
+/** `bundle`: null for all. `forMs`: 0 ends the suspension. */
+const localRequest = z.object({ bundle: z.nullable(z.string()), forMs: z.int().check(z.gte(0)), note: z.string() });
+export type LocalRequest = z.infer<typeof localRequest>;
+
+const REQUEST_FILE = /^suspend-\d+-[0-9a-f]+\.json$/;
+
+/** The history is not in the database, so that an older agent can still open that. */
+export interface RepairFiles {
+  load(): RepairHistory;
+  save(history: RepairHistory): void;
+  /** Oldest first. */
+  requests(): { file: string; request: LocalRequest | null }[];
+  remove(file: string): void;
+}
+
+export function repairFiles(dataDir: string, log: Log): RepairFiles {
+  const historyFile = join(dataDir, "repairs.json");
+  const read = <T>(file: string, schema: z.ZodMiniType<T>): T | null => {
+    try {
+      return schema.parse(JSON.parse(readFileSync(file, "utf8")));
+    } catch (error) {
+      log.error({ file, words: formatError(error) }, "cannot read a file about suspensions, so it is ignored");
+      return null;
+    }
+  };
+  return {
+    load: () => (existsSync(historyFile) ? read(historyFile, repairHistory) : null) ?? NO_REPAIRS,
+    save: (history) => writeDurably(historyFile, JSON.stringify(history)),
+    requests: () =>
+      readdirSync(dataDir)
+        .filter((name) => REQUEST_FILE.test(name))
+        .toSorted()
+        .map((name) => ({ file: join(dataDir, name), request: read(join(dataDir, name), localRequest) })),
+    remove: (file) => rmSync(file, { force: true }),
+  };
+}
+
+/** A file, so that it works while the agent is stopped. Throws `storage`. */
+export function writeLocalRequest(dataDir: string, request: LocalRequest, now: number): void {
+  const file = join(dataDir, `suspend-${String(now).padStart(15, "0")}-${randomBytes(4).toString("hex")}.json`);
+  try {
+    writeFileSync(`${file}.new`, JSON.stringify(request), { flush: true });
+    renameSync(`${file}.new`, file);
+    syncFolderOf(file);
+  } catch (cause) {
+    const fix = "check the permissions of the folder and the free disk space";
+    throw new AppError("storage", "cannot write the request for the agent", { where: dataDir, fix, cause });
+  }
+}

@@ -1,0 +1,109 @@
+import * as z from "zod/mini";
+import { formatDuration } from "../status/status.ts";
+
+/**
+ * The restarts and suspensions of a site, and the limits for a hub. All times are in ms of running
+ * time: the monotonic clock, added up over all starts of the agent. No wall clock can change it.
+ */
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
+const RESTART_GAP_MS = 2 * MINUTE_MS;
+const RESTARTS_PER_DAY = 6;
+const SUSPENSIONS_PER_PERIOD = 20;
+
+const suspension = z.object({
+  /** Null: all bundles, also new ones. */
+  bundle: z.nullable(z.string()),
+  by: z.enum(["hub", "site"]),
+  note: z.string(),
+  from: z.number(),
+  to: z.number(),
+  /** Until then it counts against the time that the bundle allows the hub. */
+  keepUntil: z.number(),
+  /** The end in RFC 3339; null where the clock was not synced at the start. */
+  until: z.nullable(z.string()),
+});
+export type Suspension = z.infer<typeof suspension>;
+
+export const repairHistory = z.object({
+  now: z.number(),
+  restarts: z.array(z.object({ workload: z.string(), at: z.number() })),
+  suspensions: z.array(suspension),
+});
+export type RepairHistory = z.infer<typeof repairHistory>;
+
+export const NO_REPAIRS: RepairHistory = { now: 0, restarts: [], suspensions: [] };
+
+export function activeSuspensions({ now, suspensions }: RepairHistory): Suspension[] {
+  return suspensions.filter(({ to }) => to > now);
+}
+
+/** `syncedTime`: the wall clock, if it is synced. It covers the time in which no agent ran. */
+export function advance(before: RepairHistory, passedMs: number, syncedTime: number | null): RepairHistory {
+  const now = before.now + passedMs;
+  const restarts = before.restarts.filter(({ at }) => at > now - DAY_MS);
+  const suspensions = before.suspensions.filter(({ keepUntil }) => keepUntil > now);
+  const isOver = ({ until }: Suspension) => until !== null && syncedTime !== null && Date.parse(until) <= syncedTime;
+  return endSuspensions({ now, restarts, suspensions }, isOver);
+}
+
+export function endSuspensions(history: RepairHistory, isMeant: (suspension: Suspension) => boolean): RepairHistory {
+  const { now } = history;
+  const suspensions = history.suspensions.map((each) => (each.to > now && isMeant(each) ? { ...each, to: now } : each));
+  return { ...history, suspensions };
+}
+
+export interface SuspendRequest extends Pick<Suspension, "bundle" | "by" | "note"> {
+  forMs: number;
+  /** What the bundle allows the hub; 0 for people at the site, whose time is not counted. */
+  allowedMs: number;
+}
+
+/** It replaces the last one from the same side. */
+export function withSuspension(before: RepairHistory, request: SuspendRequest, until: string | null): RepairHistory {
+  const { bundle, by, note, forMs, allowedMs } = request;
+  const { now, restarts, suspensions } = endSuspensions(before, (each) => each.bundle === bundle && each.by === by);
+  const to = now + forMs;
+  const keepUntil = by === "hub" ? to + periodMs(allowedMs) : to;
+  return { now, restarts, suspensions: [...suspensions, { bundle, by, note, from: now, to, keepUntil, until }] };
+}
+
+/** Long enough that a hub cannot add suspensions up to one without an end. */
+function periodMs(allowedMs: number): number {
+  return Math.max(DAY_MS, allowedMs);
+}
+
+/** Why the hub may not suspend the bundle for so long now; null where it may. */
+export function suspendLimit({ now, suspensions }: RepairHistory, request: SuspendRequest): string | null {
+  const { bundle, forMs, allowedMs } = request;
+  const earlier = suspensions.filter((each) => each.by === "hub" && each.bundle === bundle);
+  const period = inWords(periodMs(allowedMs));
+  if (earlier.length >= SUSPENSIONS_PER_PERIOD)
+    return `the hub has suspended ${bundle} ${SUSPENSIONS_PER_PERIOD} times within ${period}, which is the limit`;
+  const leftMs = allowedMs - earlier.reduce((sum, { from, to }) => sum + Math.min(to, now) - from, 0);
+  if (forMs <= leftMs) return null;
+  const left = earlier.length === 0 ? "" : `, and ${inWords(Math.max(0, leftMs))} of that is left`;
+  return `${bundle} allows the hub to suspend it for ${inWords(allowedMs)} within ${period}${left}`;
+}
+
+/** Why the hub may not restart the workload now; null where it may. */
+export function restartLimit({ now, restarts }: RepairHistory, workload: string): string | null {
+  const times = restarts.filter((each) => each.workload === workload).map(({ at }) => at);
+  const tryAgain = (at: number) => `try again in ${inWords(at - now)}`;
+  if (times.length >= RESTARTS_PER_DAY)
+    return `it was restarted ${RESTARTS_PER_DAY} times within a day: ${tryAgain(Math.min(...times) + DAY_MS)}`;
+  const next = Math.max(...times) + RESTART_GAP_MS;
+  return next > now ? `it was restarted less than ${inWords(RESTART_GAP_MS)} ago: ${tryAgain(next)}` : null;
+}
+
+/** `pos is suspended until 2026-11-02T10:00:00Z by the hub: ada: the printer hangs`. */
+export function describeSuspension({ bundle, by, note, from, to, until }: Suspension): string {
+  const end = until === null ? `for ${inWords(to - from)}` : `until ${until}`;
+  const side = by === "hub" ? "by the hub" : "by people at the site";
+  return `${bundle ?? "every bundle"} is suspended ${end} ${side}${note === "" ? "" : `: ${note}`}`;
+}
+
+function inWords(ms: number): string {
+  return formatDuration(Math.ceil(ms / 1000));
+}

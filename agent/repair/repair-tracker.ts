@@ -1,0 +1,152 @@
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatError } from "../../shared/errors.ts";
+import type { NewEvent } from "../../shared/messages/event.ts";
+import type { Clock, Log } from "../../shared/ports.ts";
+import { oneLine } from "../hold/hold-files.ts";
+import type { AgentStore } from "../store/store.ts";
+import type { LocalRequest, RepairFiles } from "./repair-files.ts";
+import {
+  activeSuspensions,
+  advance,
+  describeSuspension,
+  endSuspensions,
+  type RepairHistory,
+  type SuspendRequest,
+  type Suspension,
+  withSuspension,
+} from "./repair-history.ts";
+
+const POLL_MS = 1_000;
+/** Stored ahead during a suspension, so that it also ends for an agent that is killed often. */
+const PREPAID_MS = 60_000;
+/** Without a suspension, lost time only makes the limits for the hub last longer. */
+const IDLE_SAVE_MS = 3_600_000;
+/** Limit of a report. */
+const MAX_MESSAGE_LENGTH = 200;
+
+interface RepairTrackerDeps {
+  files: RepairFiles;
+  store: Pick<AgentStore, "addEvents">;
+  clock: Clock;
+  log: Log;
+  isClockSynced(): boolean;
+  /** A suspension has begun or ended. */
+  onChange(): void;
+}
+
+/** Keeps the history of repairs, takes the requests of people at the site, and ends suspensions. */
+export class RepairTracker {
+  private readonly deps: RepairTrackerDeps;
+  private history: RepairHistory;
+  private updatedAt: number;
+  /** Running time. */
+  private saveAt = 0;
+  /** A request whose file cannot be deleted counts only once. */
+  private readonly taken = new Set<string>();
+  private cancelTimer = () => {};
+
+  constructor(deps: RepairTrackerDeps) {
+    this.deps = deps;
+    this.history = deps.files.load();
+    this.updatedAt = deps.clock.monotonic();
+    this.schedule();
+  }
+
+  /** The history as of now. */
+  update(): RepairHistory {
+    const { clock, files, isClockSynced } = this.deps;
+    const now = clock.monotonic();
+    const next = advance(this.history, now - this.updatedAt, isClockSynced() ? clock.now() : null);
+    this.updatedAt = now;
+    this.set(next, false);
+    this.tryTo("take a request to suspend", () => {
+      for (const { file, request } of files.requests()) {
+        if (request !== null && !this.taken.has(file)) this.take(request);
+        this.taken.add(file);
+        files.remove(file);
+      }
+    });
+    return this.history;
+  }
+
+  /** As of the last update; null where the bundle is not suspended. Without a bundle: of all. */
+  message(bundle?: string): string | null {
+    const active = activeSuspensions(this.history).filter(
+      (each) => bundle === undefined || (each.bundle ?? bundle) === bundle,
+    );
+    return active.map(describeSuspension).join("; ").slice(0, MAX_MESSAGE_LENGTH).toWellFormed() || null;
+  }
+
+  suspend(request: SuspendRequest): void {
+    const { clock, isClockSynced } = this.deps;
+    const until = isClockSynced() ? formatTimestamp(clock.now() + request.forMs + 999) : null;
+    this.set(withSuspension(this.history, { ...request, note: oneLine(request.note) }, until), true);
+  }
+
+  resume(isMeant: (suspension: Suspension) => boolean): void {
+    this.set(endSuspensions(this.history, isMeant), true);
+  }
+
+  countRestart(bundle: string, workload: string): void {
+    const { now, restarts } = this.history;
+    this.set({ ...this.history, restarts: [...restarts, { workload, at: now }] }, true);
+    this.record({ kind: "recreated", bundle, object: workload, words: "the hub asked to restart its Pods" });
+  }
+
+  stop(): void {
+    this.cancelTimer();
+  }
+
+  /** People at the site can also end what the hub has begun. */
+  private take({ bundle, forMs, note }: LocalRequest): void {
+    if (forMs > 0) this.suspend({ bundle, by: "site", note, forMs, allowedMs: 0 });
+    else this.resume((each) => bundle === null || each.bundle === bundle);
+  }
+
+  private set(next: RepairHistory, isChanged: boolean): void {
+    const [before, after] = [activeSuspensions(this.history), activeSuspensions(next)];
+    this.history = next;
+    const begun = after.filter((each) => !before.includes(each));
+    const ended = before.filter(({ bundle, by }) => !after.some((each) => each.bundle === bundle && each.by === by));
+    const hasNews = begun.length + ended.length > 0;
+    const isEmpty = next.restarts.length + next.suspensions.length === 0;
+    if (isChanged || hasNews || (!isEmpty && next.now >= this.saveAt)) this.save();
+    for (const each of begun) this.record({ kind: "held", words: describeSuspension(each) });
+    for (const { bundle } of ended)
+      this.record({ kind: "released", words: `the suspension of ${bundle ?? "every bundle"} has ended` });
+    if (hasNews) this.deps.onChange();
+  }
+
+  private save(): void {
+    const { now } = this.history;
+    const ends = activeSuspensions(this.history).map(({ to }) => to);
+    // Not past an end, so that the next start still reports it.
+    const paidUntil = Math.min(now + PREPAID_MS, ...ends.map((to) => to - 1));
+    this.saveAt = now + (ends.length === 0 ? IDLE_SAVE_MS : PREPAID_MS);
+    const stored = ends.length === 0 ? this.history : { ...this.history, now: paidUntil };
+    this.tryTo("store restarts and suspensions", () => this.deps.files.save(stored));
+  }
+
+  private record(event: Omit<NewEvent, "at">): void {
+    const { store, clock, log } = this.deps;
+    const { kind, ...details } = event;
+    log.info(details, kind);
+    this.tryTo("store an event", () => store.addEvents([{ at: formatTimestamp(clock.now()), ...event }]));
+  }
+
+  /** A full disk must not prevent a repair. The history in memory still counts. */
+  private tryTo(task: string, work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.deps.log.error({ words: formatError(error) }, `cannot ${task}`);
+    }
+  }
+
+  private schedule(): void {
+    this.cancelTimer = this.deps.clock.after(POLL_MS, () => {
+      this.update();
+      this.schedule();
+    });
+  }
+}

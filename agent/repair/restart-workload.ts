@@ -1,0 +1,54 @@
+import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
+import { type KubeObject, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import type { Clock } from "../../shared/ports.ts";
+import type { Kube } from "../kube/kube.ts";
+import { healthOf } from "../observe/health.ts";
+
+/** No apply of a bundle owns the annotation, so it is no drift, and no later apply removes it. */
+const MANAGER = "skerry-restart";
+const ANNOTATION = "skerry.dev/restarted";
+
+/** The hub waits 20 s for the answer. It reuses a list of objects for 10 s, which is over by then. */
+const WAIT_MS = 12_000;
+const POLL_MS = 1_000;
+/** A container without a readiness probe is ready for a moment before it crashes. */
+const READY_POLLS = 3;
+
+/** Why a new Pod template would not replace all Pods; null where it does. */
+export function whyNoRestart(workload: KubeObject): string | null {
+  const spec = objectAt(workload, "spec");
+  const strategy = objectAt(spec, "updateStrategy");
+  if (spec["replicas"] === 0) return "it has 0 replicas";
+  if (spec["paused"] === true) return "it is paused";
+  if (strategy["type"] === "OnDelete") return "its update strategy is OnDelete";
+  return Number(objectAt(strategy, "rollingUpdate")["partition"] ?? 0) > 0 ? "its updates have a partition" : null;
+}
+
+/** As `kubectl rollout restart`: the controller replaces the Pods by the workload's own strategy. */
+export async function restartWorkload(live: KubeObject, ref: ObjectRef, kube: Pick<Kube, "apply">): Promise<void> {
+  const { apiVersion, kind, namespace, name } = ref;
+  // An object never has the same resource version twice, whatever the clock says.
+  const annotations = { [ANNOTATION]: String(live.metadata["resourceVersion"]) };
+  const patch = { apiVersion, kind, metadata: { name, namespace }, spec: { template: { metadata: { annotations } } } };
+  await kube.apply(patch, { manager: MANAGER, force: true, dryRun: false });
+}
+
+/** The health of a restarted workload, as soon as it is good, or when the hub needs its answer. */
+export async function healthAfterRestart(
+  ref: ObjectRef,
+  { kube, clock }: { kube: Pick<Kube, "get">; clock: Clock },
+): Promise<HealthVerdict> {
+  const end = clock.monotonic() + WAIT_MS;
+  let problem = "its Pods have only just started";
+  for (let readyPolls = 0; clock.monotonic() < end; ) {
+    await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+    const live = await kube.get(ref).catch(() => null);
+    const verdict = live === null ? null : healthOf(live);
+    readyPolls = verdict?.health === "healthy" ? readyPolls + 1 : 0;
+    if (verdict === null) problem = "the site cannot read it";
+    else if (verdict.health !== "healthy") problem = verdict.reason;
+    else if (readyPolls === READY_POLLS) return verdict;
+    else problem = "its Pods have only just started";
+  }
+  return { health: "progressing", reason: problem };
+}

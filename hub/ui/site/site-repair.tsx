@@ -1,0 +1,39 @@
+import { openRepair } from "../parts/verb-dialog.tsx";
+
+const RESTARTABLE: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "DaemonSet"]);
+
+interface Workload {
+  apiVersion: string;
+  kind: string;
+  namespace: string;
+  name: string;
+}
+
+export function RestartButton({ site, object }: { site: string; object: Workload }) {
+  const { apiVersion, kind, namespace, name } = object;
+  if (apiVersion !== "apps/v1" || !RESTARTABLE.has(kind)) return null;
+  const open = () => openRepair({ site, repair: "restart", workload: `${kind}/${name}`, namespace });
+  return (
+    <div class="site-logs">
+      <button type="button" class="verb" aria-label={`Restart ${name}`} onClick={open}>
+        Restart
+      </button>
+    </div>
+  );
+}
+
+/** A site reports a suspension as a hold. */
+export function SuspendButtons({ site, bundle, isHeld }: { site: string; bundle: string; isHeld: boolean }) {
+  return (
+    <div class="site-logs">
+      <button type="button" class="verb" onClick={() => openRepair({ site, repair: "suspend", bundle })}>
+        Suspend {bundle}
+      </button>
+      {isHeld && (
+        <button type="button" class="verb" onClick={() => openRepair({ site, repair: "resume", bundle })}>
+          End the suspension of {bundle}
+        </button>
+      )}
+    </div>
+  );
+}

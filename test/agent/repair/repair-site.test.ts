@@ -1,0 +1,158 @@
+import { dirname } from "node:path";
+import { expect, it } from "vitest";
+import { Answers } from "../../../agent/hub-link/answers.ts";
+import { repairFiles, writeLocalRequest } from "../../../agent/repair/repair-files.ts";
+import { type RepairSource, repairSite } from "../../../agent/repair/repair-site.ts";
+import { RepairTracker } from "../../../agent/repair/repair-tracker.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { type JsonObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import type { RepairRequest } from "../../../shared/messages/site-repair.ts";
+import type { Clock } from "../../../shared/ports.ts";
+import { inMemoryAgentStore } from "../../support/agent-store.ts";
+import { FakeClock } from "../../support/clock.ts";
+import { NOW } from "../../support/fleet.ts";
+import { quiet } from "../../support/quiet-log.ts";
+import { temporaryFile } from "../../support/temporary-file.ts";
+import { deployment } from "../reconcile/lab-site.ts";
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const RESTART: RepairRequest = { do: "restart", workload: "till" };
+const suspend = (time: string): RepairRequest => ({ do: "suspend", for: time, note: "the printer" });
+
+/** Its Deployment never becomes ready. Timers run at once, but for the tracker's poll. */
+function site(changes: Partial<RepairSource> = {}, spec: JsonObject = {}) {
+  const till = deployment("till", "stuck", spec);
+  const dataDir = dirname(temporaryFile("repairs.json"));
+  const time = new FakeClock(NOW);
+  const clock: Clock = { now: () => time.now(), monotonic: () => time.monotonic(), after: () => () => {} };
+  const hurried: Clock = { ...clock, after: (ms, run) => (time.advance(ms), run(), () => {}) };
+  const facts = { isSynced: false, applies: 0 };
+  const store = inMemoryAgentStore();
+  const files = repairFiles(dataDir, quiet);
+  const open = () =>
+    new RepairTracker({ files, store, clock, log: quiet, isClockSynced: () => facts.isSynced, onChange: () => {} });
+  let tracker = open();
+  const allowed = { sites: {}, restart: true, suspendAtMost: "4h" };
+  const source = { bundle: "pos", version: "1.0.0", workloads: [refOf(till)], allowed, isMoving: false, ...changes };
+  const apply = async () => ((facts.applies += 1), { object: till, created: false, warnings: [] });
+  const kube = { get: async () => till, apply };
+  return {
+    facts,
+    time,
+    clock,
+    store,
+    ask: (request: RepairRequest) => repairSite(request, { sources: () => [source], tracker, kube, clock: hurried }),
+    atSite: (bundle: string | null, forMs: number) =>
+      writeLocalRequest(dataDir, { bundle, forMs, note: "" }, time.now()),
+    isSuspendedAfter: (ms: number, bundle = "pos") => {
+      time.advance(ms);
+      tracker.update();
+      return tracker.message(bundle) !== null;
+    },
+    kill: () => {
+      tracker = open();
+    },
+  };
+}
+
+it.each<[RepairRequest, Partial<RepairSource>, JsonObject, string]>([
+  [RESTART, { allowed: undefined }, {}, "pos 1.0.0 does not allow restarts"],
+  [RESTART, { allowed: { sites: {}, suspendAtMost: "1h" } }, {}, "`repair.restart`"],
+  [RESTART, { isMoving: true }, {}, "is under way"],
+  [RESTART, {}, { paused: true }, "it is paused"],
+  [RESTART, {}, { updateStrategy: { type: "OnDelete" } }, "OnDelete"],
+  [{ ...RESTART, bundles: ["signs"] }, {}, {}, "does not run signs"],
+  [{ do: "restart", workload: "tll" }, {}, {}, "can restart deployment/till in shop"],
+  [suspend("1h"), { allowed: { sites: {}, restart: true } }, {}, "`repair.suspendAtMost`"],
+  [suspend("1h"), { isMoving: true }, {}, "is under way"],
+  [suspend("5h"), {}, {}, "suspend it for 4 h"],
+])("refuses %j with %j and %j", async (request, changes, spec, words) => {
+  const { ask, facts, isSuspendedAfter } = site(changes, spec);
+  expect(await ask(request)).toEqual({ refused: expect.stringContaining(words) });
+  expect([facts.applies, isSuspendedAfter(0)]).toEqual([0, false]);
+});
+
+it("says that a workload is not ready, and restarts it once for two requests at a time", async () => {
+  const { ask, facts } = site();
+  const answers = await Promise.all([ask(RESTART), ask(RESTART)]);
+  expect(answers).toMatchObject([{ restarted: { ready: false } }, { refused: expect.stringContaining("try again") }]);
+  expect(facts.applies).toBe(1);
+});
+
+it("a hub that never stops asking gets 6 restarts and 4 hours a day, also if the agent is killed", async () => {
+  const { ask, facts, kill, isSuspendedAfter } = site();
+  let suspendedMs = 0;
+  for (let step = 0; step < 46; step += 1) {
+    await ask(RESTART);
+    await ask(suspend("31m"));
+    if (isSuspendedAfter(30 * MINUTE)) suspendedMs += 30 * MINUTE;
+    if (step % 5 === 0) kill();
+  }
+  expect(facts.applies).toBe(6);
+  expect(suspendedMs).toBeGreaterThanOrEqual(3 * HOUR);
+  expect(suspendedMs).toBeLessThanOrEqual(4 * HOUR);
+  isSuspendedAfter(24 * HOUR);
+  expect([await ask(RESTART), await ask(suspend("4h"))]).toMatchObject([
+    { restarted: {} },
+    { words: expect.stringContaining("pos is suspended") },
+  ]);
+});
+
+it("a suspension lasts over a kill and ends in time, whatever a clock that is not synced says", async () => {
+  const { ask, kill, time, store, isSuspendedAfter } = site();
+  await ask(suspend("2h"));
+  time.step(1000 * HOUR);
+  expect(isSuspendedAfter(HOUR)).toBe(true);
+  kill();
+  time.step(-2000 * HOUR);
+  expect([isSuspendedAfter(58 * MINUTE), isSuspendedAfter(2 * MINUTE)]).toEqual([true, false]);
+  expect(store.nextEventBatch(10).map(({ kind }) => kind)).toEqual(["held", "released"]);
+});
+
+it("a synced clock ends a suspension whose time passed without an agent", async () => {
+  const { ask, kill, time, facts, isSuspendedAfter } = site();
+  facts.isSynced = true;
+  await ask(suspend("2h"));
+  time.advance(3 * HOUR);
+  kill();
+  expect(isSuspendedAfter(0)).toBe(false);
+});
+
+it("a suspension ends for an agent that is killed every few seconds", async () => {
+  const { ask, kill, isSuspendedAfter } = site();
+  await ask(suspend("5m"));
+  const seen = Array.from({ length: 10 }, () => (kill(), isSuspendedAfter(5_000)));
+  expect([seen[0], seen[9]]).toEqual([true, false]);
+});
+
+it("people at the site need no permission, and end the hub's suspension; the hub cannot end theirs", async () => {
+  const { ask, atSite, isSuspendedAfter } = site();
+  atSite(null, 9 * HOUR);
+  expect(isSuspendedAfter(1, "signs")).toBe(true);
+  expect(await ask({ do: "resume" })).toEqual({ refused: expect.stringContaining("by people at the site") });
+  await ask(suspend("4h"));
+  expect(isSuspendedAfter(1)).toBe(true);
+  atSite(null, 0);
+  expect(isSuspendedAfter(1)).toBe(false);
+});
+
+it("a request is carried out once, in time, and only by the agent that it names", () => {
+  const { store, clock } = site();
+  const done: RepairRequest[] = [];
+  const carryOut = async (request: RepairRequest) => (done.push(request), { words: "done" });
+  const unused = () => Promise.reject(new Error("not asked"));
+  const repairs = { carryOut, syncedTime: () => NOW };
+  const answers = new Answers(
+    { store, clock, log: quiet, boot: "a", siteObjects: unused, siteLogs: unused, repairs },
+    () => {},
+  );
+  const ask = (id: string, boot: string, deadline: number) =>
+    answers.answerQuestion({ what: "repair", id, boot, deadline: formatTimestamp(deadline), request: RESTART });
+  ask("other-start", "b", NOW);
+  ask("late", "a", NOW - HOUR);
+  expect(done).toEqual([]);
+  ask("twice", "a", NOW);
+  ask("twice", "a", NOW);
+  expect(done).toEqual([RESTART]);
+});
