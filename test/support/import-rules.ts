@@ -31,7 +31,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ),
   agent: (
     "kube rights secrets store adopt observe checks logs images sources plan hold identity apply target dry-run hub-link status " +
-    "repair join reconcile process upgrade install cli"
+    "join repair reconcile process upgrade install cli"
   ).split(" "),
   hub: (
     "tls broker fleet joins preview rollout audit people store sending commit-status admin repository mirror " +
