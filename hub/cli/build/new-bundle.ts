@@ -14,6 +14,7 @@ export async function createBundle(
   name: string,
   root: RootDocument,
   journal: Journal,
+  repairLines: string,
 ): Promise<string[]> {
   const { namespaces } = requireDelegation(root, name, `root/${root.number}.json`);
   const folder = join("bundles", name);
@@ -27,7 +28,7 @@ export async function createBundle(
   }
   const bundleFile = join(folder, "bundle.yaml");
   await writeJournaled(join(repository, manifestFile), manifest, journal);
-  await writeJournaled(join(repository, bundleFile), bundleYaml(name), journal);
+  await writeJournaled(join(repository, bundleFile), bundleYaml(name, repairLines), journal);
   return [manifestFile, bundleFile];
 }
 
@@ -46,7 +47,7 @@ data: { greeting: hello }
 `;
 }
 
-function bundleYaml(name: string): string {
+function bundleYaml(name: string, repairLines: string): string {
   return `kind: BundleSource/v1
 name: ${name}
 # Raise the version with every release. A published version is never replaced.
@@ -68,6 +69,7 @@ health: { holdFor: 2m, deadline: 10m }
 # Pods restart when a ConfigMap or Secret of theirs changes, so that the waves test the change.
 restartOnChange: true
 
+${repairLines}
 # Differences between sites. Write \${REPLICAS} in a value of an object. Other \${...} stay as they are.
 # variables:
 #   REPLICAS: { type: integer, min: 1, max: 5, default: 1, settable: hub }

@@ -50,7 +50,7 @@ export function bundleAddCommand(context: CliContext): Command {
     const { checkout, keys } = place;
     const roots = await readRootChain(checkout.repository.folder);
     const current = roots.newest.document;
-    const opened = await openBundle(checkout.repository, folder);
+    const opened = await openBundle(context, checkout.repository, folder);
     const { draft } = await lockCharts(opened, "none", context.env);
     const { source, files, faults } = await readBundle(draft, current);
     // The manifests are pushed before a build has checked them.

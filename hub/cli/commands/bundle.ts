@@ -20,6 +20,7 @@ import type { MirrorOptions } from "../images/version-images.ts";
 import { querySites } from "../inspect/site-query.ts";
 import { printSites, type SiteFormat } from "../output/site-table.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
+import { repairLines } from "../release/repair-keys.ts";
 import { signingKeys } from "../sign/local-keys.ts";
 import { roleKeys } from "../sign/sign-file.ts";
 import { bundleAddCommand } from "./bundle-add.ts";
@@ -40,7 +41,8 @@ export function bundleCommand(context: CliContext): Command {
         throw new AppError("usage", `${name} is not a bundle name`, { fix: "use lower-case letters, digits and `-`" });
       }
       const { repository, newest } = await openFleet(context);
-      context.print(await createBundle(repository.folder, name, newest.document, context.journal));
+      const repairs = await repairLines(context);
+      context.print(await createBundle(repository.folder, name, newest.document, context.journal, repairs));
     });
   command
     .command("build <folder>")

@@ -5,7 +5,7 @@ import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
 
 /** Signing needs no hub, so a hub that is down must not delay it for long. */
-const ANSWER_MS = 5_000;
+export const ANSWER_MS = 5_000;
 const LISTED_SITES = 20;
 
 export interface AgentNeed {

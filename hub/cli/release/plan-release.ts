@@ -19,6 +19,7 @@ import { type Draft, openDraft, withFile } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { delegationToAdd, namespacesOf, withDelegation } from "./extend-root.ts";
 import { firstBundleYaml } from "./first-files.ts";
+import { repairLines } from "./repair-keys.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
 import { readSecondKey, withSecondKey } from "./second-key.ts";
 import { lockCharts, setChartVersions } from "./update-charts.ts";
@@ -71,7 +72,7 @@ export async function planRelease(
 ): Promise<ReleasePlan> {
   const { printNotes } = context;
   const { repository } = checkout;
-  const opened = await openBundle(repository, request.folder);
+  const opened = await openBundle(context, repository, request.folder);
   const file = `${opened.path}/bundle.yaml`;
   const errors = new ErrorList();
   const draft = request.remove ? await asRemoval(opened) : await updateSources(context, opened, request, errors);
@@ -148,7 +149,7 @@ async function updateSources(
 }
 
 /** The folder as it is in the work tree, with a bundle.yaml if it has none. */
-export async function openBundle(repository: Repository, name: string): Promise<Draft> {
+export async function openBundle(context: CliContext, repository: Repository, name: string): Promise<Draft> {
   const path = `bundles/${name}`;
   const folders = await listFolder(join(repository.folder, "bundles"));
   if (!folders.includes(name)) {
@@ -161,7 +162,7 @@ export async function openBundle(repository: Repository, name: string): Promise<
     file.path.slice(path.length + 1),
   );
   if (files.includes("bundle.yaml")) return draft;
-  return withFile(draft, `${path}/bundle.yaml`, firstBundleYaml(name, path, files));
+  return withFile(draft, `${path}/bundle.yaml`, firstBundleYaml(name, path, files) + (await repairLines(context)));
 }
 
 /** What still means something in a version without objects. */

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../../../hub/cli/program.ts";
@@ -9,7 +9,7 @@ import { rollingHub } from "../../http/hub.ts";
 import { siteJoins } from "../../http/joins.ts";
 import { memberOf } from "../../rollout/samples.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
-import { addSites, releaseFleet } from "./release-fleet.ts";
+import { ADA, addSites, releaseFleet } from "./release-fleet.ts";
 
 test("a release names the sites whose agent is too old, or says that it cannot", async () => {
   const fleet = await releaseFleet();
@@ -47,3 +47,34 @@ test("a release names the sites whose agent is too old, or says that it cannot",
     expect.stringMatching(/cannot name the sites.*skerry login/),
   ]);
 });
+
+test.each([
+  ["release", "0.4.0", true, "repair"],
+  ["release", "0.3.0", true, "# repair"],
+  ["release", "0.4.0", false, "# repair"],
+  ["init", "0.4.0", true, "repair"],
+  ["init", null, true, "# repair"],
+])(
+  "%s with an agent %s (hub in use: %s) writes `%s`, and shows the key for logs",
+  async (command, agent, hasHub, key) => {
+    const fleet = await releaseFleet();
+    const hub = rollingHub();
+    hub.show({ members: [memberOf("s-1", {}, { site: { ...memberOf("s-1").site, agent } })], runs: [] });
+    for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
+    const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
+    const connections = () => new Map();
+    const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
+    onTestFinished(() => api.stop());
+    rmSync(join(fleet.folder, "bundles/pos"), { recursive: true, force: true });
+    if (command === "release") await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML);
+    const err: string[] = [];
+    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    const env = hasHub ? { SKERRY_HUB: api.url } : {};
+    const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
+    const args = command === "release" ? ["release", "pos", ...ADA] : ["bundle", "init", "pos"];
+    expect(await runSkerry(args, environment), err.join("\n")).toBe(0);
+    expect(readFileSync(join(fleet.folder, "bundles/pos/bundle.yaml"), "utf8").split("\n")).toEqual(
+      expect.arrayContaining([`${key}: { sites: {}, restart: true, suspendAtMost: 4h }`, "# logs: { sites: {} }"]),
+    );
+  },
+);
