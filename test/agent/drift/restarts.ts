@@ -1,5 +1,6 @@
 import { expect } from "vitest";
-import type { Json, JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { restartWorkload } from "../../../agent/repair/restart-workload.ts";
+import { type Json, type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { at } from "../../contract/kube/objects.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 import { APPLY, MERGE } from "./edits.ts";
@@ -75,6 +76,25 @@ export const RESTARTS: Readonly<Record<string, Script>> = {
     const last = await restarted(map("config", { a: "2", b: "2" }), { ...login, password: "2" });
     expect(last).toEqual(["all", "item-b", "password", "projected", "mounted"]);
     expect(await site.writesMeanwhile(async () => site.restart())).toBe(0);
+  },
+  "a requested restart is no drift, is not undone, and leaves restarts for changes as they are": async (
+    site,
+    cluster,
+  ) => {
+    const till = reader("till", ALL_OF_CONFIG);
+    const restart = async () => {
+      const found = await live(cluster, till);
+      await restartWorkload(found, refOf(found), cluster.kube);
+    };
+    const restarted = (act: () => Promise<unknown>) => restartedBy(cluster, [till], act);
+    await site.take(1, [map("config", { a: "1" }), till]);
+    expect([await restarted(restart), await restarted(restart)]).toEqual([["till"], ["till"]]);
+    expect(await site.writesMeanwhile(async () => site.restart())).toBe(0);
+    const labelled = { ...till, metadata: { ...till.metadata, labels: { new: "x" } } };
+    expect(await restarted(() => site.take(2, [map("config", { a: "1" }), labelled]))).toEqual([]);
+    expect(await restarted(() => site.take(3, [map("config", { a: "2" }), labelled]))).toEqual(["till"]);
+    expect(await restarted(restart)).toEqual(["till"]);
+    expect(site.events().filter((event) => event.startsWith("drift"))).toEqual([]);
   },
   "a takeover restarts only the Pods whose configuration differs": async (site, cluster) => {
     const other = { envFrom: [{ configMapRef: { name: "other" } }] };
