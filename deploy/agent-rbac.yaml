@@ -14,7 +14,10 @@ metadata: { name: skerry-agent }
 rules:
   - apiGroups: [""]
     resources: [nodes]
-    verbs: [get, list]
+    verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [nodes/stats]
+    verbs: [get]
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list, watch]

@@ -35,6 +35,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} sites are not healthy: {{ $labels.cause }}"
+      - alert: SkerryMachinesNeedAPerson
+        expr: skerry_hub_sites_with_warning > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} sites have a warning: {{ $labels.of }}"
       - alert: SkerryUpdatesWithheld
         expr: skerry_hub_sites_withheld > 0
         for: 1h

@@ -22,8 +22,8 @@ export function reportForHub(report: UnnumberedReport, hub: HubVersion): Unnumbe
 
 /** These hubs read the reason in `waitingOn`, `failed` and `refused`. */
 function before040(report: UnnumberedReport): UnnumberedReport {
-  const { blocked, ...known } = report;
-  return blocked === undefined ? report : known;
+  const { facts, blocked, ...known } = report;
+  return facts === undefined && blocked === undefined ? report : known;
 }
 
 /** These hubs learn of a problem from the items, which are then not healthy. */

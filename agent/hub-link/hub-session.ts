@@ -5,6 +5,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError, isRefusal } from "../../shared/errors.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import type { NewEvent } from "../../shared/messages/event.ts";
+import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Ack, Ask, TopicKind } from "../../shared/messages/protocol.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
@@ -57,6 +58,8 @@ export interface HubSessionDeps {
   onNews(): void;
   /** Takes relayed documents, which are not verified yet. */
   onTrustMessage(message: TrustMessage): void;
+  /** Null until they were read. */
+  facts?(): SiteFacts | null;
   siteObjects(): Promise<SiteObjects>;
   siteLogs(query: LogQuery): Promise<SiteLogs>;
   repairs?: Repairs;
@@ -66,7 +69,8 @@ export interface HubSessionDeps {
 export class HubSession {
   private readonly deps: HubSessionDeps;
   private link: Link | null = null;
-  private lastReport: (SentMessage & { report: UnnumberedReport }) | null = null;
+  /** `factsSince`: the number of the first report with the same facts. */
+  private lastReport: (SentMessage & { report: UnnumberedReport; factsSince: number }) | null = null;
   private lastEvents: SentMessage | null = null;
   /** In a row, without an acknowledgement. */
   private resends = 0;
@@ -169,10 +173,16 @@ export class HubSession {
     return this.sending;
   }
 
+  /** The next report is sent also if nothing in it has changed. */
+  forgetReport(): void {
+    this.lastReport = null;
+  }
+
   private async trySendDue(report: UnnumberedReport, everyMs: number): Promise<void> {
     const { clock, log, onChange } = this.deps;
     try {
-      await this.sendDue(reportForHub(report, this.hubVersion), everyMs);
+      const facts = this.deps.facts?.() ?? null;
+      await this.sendDue(reportForHub(facts === null ? report : { ...report, facts }, this.hubVersion), everyMs);
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot send to the hub");
       clock.after(RETRY_MS, onChange);
@@ -199,8 +209,12 @@ export class HubSession {
     if (resendsReport && this.resends > 1 && reportForHub(report, null) !== report) return await this.onConnect();
     if (resendsReport || isReportDue(report, this.lastReport, now, everyMs)) {
       const number = store.nextReportNumber();
-      this.lastReport = { report, at: now, number };
-      await this.send("up/report", signFrame(sender, { kind: "up/report", body: { number, ...report } }));
+      const { facts, ...withoutFacts } = report;
+      const last = this.lastReport;
+      const factsSince = last !== null && equalJson(facts, last.report.facts) ? last.factsSince : number;
+      this.lastReport = { report, at: now, number, factsSince };
+      const body = { number, ...(reportAcked >= factsSince ? withoutFacts : report) };
+      await this.send("up/report", signFrame(sender, { kind: "up/report", body }));
     }
     const awaitsAck = this.lastEvents !== null && this.lastEvents.number > eventAcked && !resendsEvents;
     // After the loss of a disk, only the first ack shows which numbers events may have.

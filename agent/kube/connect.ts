@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import type { RequestOptions } from "node:https";
 import { type ConnectionOptions, createSecureContext, type SecureContext } from "node:tls";
 import { AppError } from "../../shared/errors.ts";
-import type { Kube, Rights } from "./kube.ts";
+import type { Kube, Rights, Servers } from "./kube.ts";
 import { RestKube } from "./rest.ts";
 import type { RequestLimits } from "./rest-request.ts";
 import { type ServerAccess, Transport } from "./rest-transport.ts";
@@ -27,7 +27,7 @@ const TIMEOUT_MS = 40_000;
 export async function connect(
   settings: KubeSettings,
   limits: RequestLimits = { timeoutMs: TIMEOUT_MS, maxBodyBytes: 64 * MIB },
-): Promise<Kube & Rights & { close(): void }> {
+): Promise<Kube & Rights & Servers & { close(): void }> {
   const access = "kubeconfig" in settings ? await fromKubeconfig(settings.kubeconfig) : fromFiles(settings);
   await access.credentials();
   const transport = new Transport(access, limits);

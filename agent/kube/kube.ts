@@ -59,6 +59,17 @@ export interface Rights {
   mayI(right: Right): Promise<boolean>;
 }
 
+/** What the servers of the cluster say about themselves. */
+export interface Servers {
+  /** Of the API server at the start of the last watch, ms. Null before that, and without TLS. */
+  readonly certificateEndsAt: number | null;
+  /**
+   * `/stats/summary` of a kubelet. The API server passes it on only with the right `nodes/proxy`,
+   * which also allows commands in every Pod. Throws as `Kube`.
+   */
+  kubeletStats(host: string, port: number): Promise<JsonObject>;
+}
+
 export interface KindRef {
   apiVersion: string;
   kind: string;

@@ -1,6 +1,6 @@
 import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
-import type { ConnectionOptions } from "node:tls";
+import { type ConnectionOptions, TLSSocket } from "node:tls";
 import { AppError } from "../../shared/errors.ts";
 import type { Answer } from "./classify-api-error.ts";
 import { KubeError } from "./kube.ts";
@@ -45,6 +45,8 @@ const MAX_HEADER_BYTES = 64 * 1024;
 
 /** Follows no redirects, so that credentials reach no other server. */
 export class Transport {
+  /** Of the server at the start of the last stream, ms. */
+  certificateEndsAt: number | null = null;
   private readonly access: ServerAccess;
   private readonly limits: RequestLimits;
   private readonly agent: HttpAgent;
@@ -60,6 +62,19 @@ export class Transport {
     this.host = access.server.host;
     const options = { keepAlive: true, timeout: IDLE_MS };
     this.agent = access.server.protocol === "https:" ? new HttpsAgent(options) : new HttpAgent(options);
+  }
+
+  /**
+   * To another server of the cluster. It gets the credentials only if the CA of the cluster has
+   * signed a certificate for its address.
+   */
+  to(server: URL, limits: RequestLimits): Transport {
+    const credentials = async (): Promise<Credentials> => {
+      const { headers, tls } = await this.access.credentials();
+      const { servername: _, ...trust } = tls;
+      return { headers, tls: { ...trust, rejectUnauthorized: true } };
+    };
+    return new Transport({ server, credentials }, limits);
   }
 
   /** Throws `unreachable` without an answer, and `server` for one that is too long. */
@@ -96,6 +111,9 @@ export class Transport {
         request.on("response", resolve).on("error", reject).end();
       });
       response.socket.setKeepAlive(true, IDLE_MS);
+      const { socket } = response;
+      const endsAt = socket instanceof TLSSocket ? Date.parse(socket.getPeerCertificate().valid_to) : Number.NaN;
+      if (Number.isFinite(endsAt)) this.certificateEndsAt = endsAt;
       const answer = readHead(response);
       if (answer.status >= 300)
         return { ...answer, body: await readBody(response, this.limits.maxBodyBytes, this.host) };

@@ -18,6 +18,7 @@ import type {
   Right,
   Rights,
   Selection,
+  Servers,
   WatchOptions,
 } from "./kube.ts";
 import { KubeError } from "./kube.ts";
@@ -32,11 +33,12 @@ const PAGE_SIZE = 100;
 const MAX_EVENT_BYTES = 16 * 1024 * 1024;
 /** The server ends a watch after this time; by default after 30 to 60 minutes. */
 const WATCH_SECONDS = 6 * 3600;
+const KUBELET_LIMITS = { timeoutMs: 10_000, maxBodyBytes: 4 * 1024 * 1024 };
 const LOG_TIMEOUT_MS = 10_000;
 /** A kubelet sends this with status 200 after the container was removed. */
 const LOG_IS_GONE = /^unable to retrieve container logs for \S+$/;
 
-export class RestKube implements Kube, Rights {
+export class RestKube implements Kube, Rights, Servers {
   private readonly transport: Transport;
   private readonly paths: ApiPaths;
 
@@ -72,6 +74,24 @@ export class RestKube implements Kube, Rights {
     const path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
     const answer = await this.request({ method: "POST", path, contentType: "application/json", body }, review);
     return asJsonObject(parseJsonObject(answer.body)?.["status"])?.["allowed"] === true;
+  }
+
+  get certificateEndsAt(): number | null {
+    return this.transport.certificateEndsAt;
+  }
+
+  async kubeletStats(host: string, port: number): Promise<JsonObject> {
+    const kubelet = this.transport.to(
+      new URL(`https://${host.includes(":") ? `[${host}]` : host}:${port}`),
+      KUBELET_LIMITS,
+    );
+    try {
+      const answer = await kubelet.send({ method: "GET", path: "/stats/summary" });
+      if (answer.status !== 200) throw errorFromAnswer(answer, host);
+      return parseJsonObject(answer.body) ?? {};
+    } finally {
+      kubelet.close();
+    }
   }
 
   async remove(

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { durationMs, formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
-import { freeDiskSpace } from "../../shared/files/free-disk-space.ts";
+import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import { ClockSync } from "../../shared/process/clock-sync.ts";
 import { VERSION } from "../../shared/version.ts";
@@ -33,6 +33,7 @@ import { socketPath } from "../status/client.ts";
 import { metricsText } from "../status/metrics.ts";
 import { serveStatus } from "../status/server.ts";
 import type { Status } from "../status/status.ts";
+import { FactsWatcher } from "./facts-watcher.ts";
 import { HubAccess } from "./hub-access.ts";
 import type { Site } from "./site.ts";
 import { readTrustedTime, recordClockChange, startedMessage } from "./site-time.ts";
@@ -55,6 +56,7 @@ export class Agent {
   private readonly hold: ReturnType<typeof openHoldTracker>;
   private readonly repairTracker: RepairTracker;
   private readonly hubSession: HubSession;
+  private readonly facts: FactsWatcher;
   private readonly puller: Puller;
   private readonly loop: ReconcileLoop;
   /** Only an agent in the cluster has them. */
@@ -106,6 +108,7 @@ export class Agent {
       isClockSynced: () => this.time().synced,
       onChange: this.wake,
     });
+    this.facts = this.createFactsWatcher();
     this.hubSession = this.createHubSession();
     this.hub = new HubAccess({
       config,
@@ -134,6 +137,7 @@ export class Agent {
       store.addEvents([{ at: formatTimestamp(clock.now()), kind: "refused", code: "record", words }]);
     }
     this.syncBackup();
+    this.facts.start();
     if (this.trust.root !== null) this.onTrustChange(this.trust);
     this.wake();
     this.puller.pullNow();
@@ -144,6 +148,7 @@ export class Agent {
     const { backupLive, sources, kube, store } = this.site;
     this.stopServing();
     this.clockSync.stop();
+    this.facts.stop();
     this.images?.mirror.stop();
     await this.stopAdopting();
     await this.puller.stop();
@@ -194,6 +199,18 @@ export class Agent {
     return this.config.adopt === "always" ? null : this.hubSession.currentAssignment();
   }
 
+  private createFactsWatcher(): FactsWatcher {
+    return new FactsWatcher({
+      ...this.site,
+      volumeFree: this.site.trial.deployment === null ? null : () => freeDiskPercent(this.config.dataDir),
+      onChange: this.wake,
+      onClockJump: () => {
+        this.hubSession.forgetReport();
+        this.wake();
+      },
+    });
+  }
+
   private createHubSession(): HubSession {
     const { fleet, site, wire } = this.config;
     return new HubSession({
@@ -206,6 +223,7 @@ export class Agent {
       requestPull: () => this.puller.pullNow(),
       onNews: () => this.puller.expectNews(),
       onTrustMessage: (message) => this.puller.acceptRelayed(message),
+      facts: () => this.facts.current(),
       siteLogs: (query) => readLogs(this.loop.logSources(), query, this.site.kube),
       repairs: {
         carryOut: (request) =>

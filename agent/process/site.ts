@@ -2,7 +2,7 @@ import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import type { Source } from "../../shared/source/source.ts";
 import type { BackupStorage } from "../identity/site-backup.ts";
 import type { BoxKey, ReportKey } from "../identity/site-keys.ts";
-import type { Kube, Rights } from "../kube/kube.ts";
+import type { Kube, Rights, Servers } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import type { TrialState } from "../reconcile/trial-state.ts";
 import type { Counters } from "../status/counters.ts";
@@ -15,7 +15,7 @@ export interface Site {
   clock: Clock;
   random: Random;
   kernelSaysSynced(): Promise<boolean>;
-  kube: Kube & Rights & { close(): void };
+  kube: Kube & Rights & Servers & { close(): void };
   tally: Counters;
   /** The backup of keys and version marks in the cluster. */
   storage: BackupStorage;

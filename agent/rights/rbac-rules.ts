@@ -64,8 +64,11 @@ export function rbacFor(
   extent: "all" | "required" = "all",
 ): RbacManifests {
   const notes = new Set<string>();
-  // Nodes report which images they have.
-  const clusterRules: Rule[] = [rule("", ["nodes"], ["get", "list"])];
+  // Nodes report which images they have, whether they are ready, and how full their disks are.
+  const clusterRules: Rule[] =
+    extent === "all"
+      ? [rule("", ["nodes"], READ_VERBS), rule("", ["nodes/stats"], ["get"])]
+      : [rule("", ["nodes"], ["get", "list"])];
   const rulesByNamespace = new Map<string, Rule[]>([[AGENT_NAMESPACE, [...OWN_RULES]]]);
   const isClusterWide = (kind: string) => CLUSTER_SCOPED_KINDS.has(kind) || clusterWide.includes(kind);
   for (const { pattern, namespaces, kinds } of delegations) {

@@ -15,7 +15,14 @@ export type Problems = Readonly<Record<AlertKind, ReadonlyMap<string, Problem>>>
 export const NO_ALERTS: AlertState = { alerts: [], pending: {} };
 
 /** Sites that a cut separates are noticed within some minutes, and become one alert. */
-const GROUP_MS: Partial<Record<AlertKind, number>> = { offline: 5 * 60_000, stuck: 5 * 60_000 };
+const GROUP_MS: Partial<Record<AlertKind, number>> = {
+  offline: 5 * 60_000,
+  stuck: 5 * 60_000,
+  node: 5 * 60_000,
+  disk: 5 * 60_000,
+  clock: 5 * 60_000,
+  kubeCertificate: 5 * 60_000,
+};
 /** An alert is over when at most this share is left, and none has recovered for some time. */
 const REST = 0.1;
 const REST_AFTER_MS = 10 * 60_000;

@@ -40,7 +40,16 @@ const TITLES: Readonly<Record<AlertKind, (first: string, total: number) => [open
   certificate: () => ["The hub's certificate ends soon", "The hub has a new certificate"],
   database: () => ["The hub cannot write to its database", "The hub writes to its database again"],
   repository: () => ["The hub cannot read the fleet repository", "The hub reads the fleet repository again"],
+  node: (first, total) => sitesWith(first, total, "a node that is not ready or under pressure"),
+  disk: (first, total) => sitesWith(first, total, "a nearly full disk"),
+  clock: (first, total) => sitesWith(first, total, "a wrong clock"),
+  kubeCertificate: (first, total) => sitesWith(first, total, "an API server whose certificate ends soon"),
 };
+
+function sitesWith(first: string, total: number, problem: string): [string, string] {
+  const [what, has] = total === 1 ? [first, "has"] : [`${total} sites`, "have"];
+  return [`${what} ${has} ${problem}`, `${what} no longer ${has} ${problem}`];
+}
 
 function about(first: string, total: number, many: string, state: string): [string, string] {
   const [what, is] = total === 1 ? [first, "is"] : [`${total} ${many}`, "are"];

@@ -9,6 +9,7 @@ import type { AlertKind } from "../store/alert-state.ts";
 import { failureReasons } from "../views/failure-reasons.ts";
 import { stoppedBy } from "../views/fleet-pause.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
+import { machineWarnings } from "../views/site-facts.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 import { isForOtherSites } from "../views/wanted-refusals.ts";
 import type { Problem, Problems } from "./next-alerts.ts";
@@ -33,6 +34,8 @@ const REASON_WAIT_MS = 30_000;
 const OF_THE_MACHINE: ReadonlySet<SiteCause> = new Set(["cloned", "storage", "cycle"]);
 /** A failover of the database, or a short outage of a Git server, needs no person. */
 const HUB_WAIT_MS: Readonly<Record<HubCause, number>> = { database: 60_000, repository: 300_000 };
+/** A node that restarts needs no person either. */
+const MACHINE_WAIT_MS = 10 * 60_000;
 
 /** Everything that people may have to know, however short it has lasted. */
 export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes): Problems {
@@ -47,6 +50,10 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
     certificate: new Map<string, Problem>(),
     database: new Map<string, Problem>(),
     repository: new Map<string, Problem>(),
+    node: new Map<string, Problem>(),
+    disk: new Map<string, Problem>(),
+    clock: new Map<string, Problem>(),
+    kubeCertificate: new Map<string, Problem>(),
   } satisfies Record<AlertKind, Map<string, Problem>>;
   const context = conditionContext(snapshot);
   for (const { run, status } of context.runs) {
@@ -60,7 +67,10 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
     const { id, site } = member;
     const { cause, connection } = siteCondition(member, context);
     const isOfMachine = cause !== null && OF_THE_MACHINE.has(cause.code);
-    const isExplained = (holdReason(site) !== null && !isOfMachine) || cause?.code === "delayed";
+    const isExplained =
+      (holdReason(site) !== null && !isOfMachine) || cause?.code === "delayed" || cause?.code === "node";
+    for (const { code, message } of machineWarnings(member, now))
+      problems[code].set(id, { since: null, afterMs: MACHINE_WAIT_MS, words: `${id}: ${message}` });
     if (connection === "offline" && !isOfMachine)
       problems.offline.set(id, { since: null, afterMs: times.offline, words: "" });
     else if (cause !== null && connection !== "never" && !isExplained)

@@ -17,6 +17,7 @@ import { BLOCK_REASONS } from "../../shared/messages/blocked.ts";
 import { EVENT_KINDS } from "../../shared/messages/event.ts";
 import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../shared/messages/report.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../shared/run-verbs.ts";
+import { factsView } from "./facts.ts";
 import { outcome, ranJob, runStatus } from "./run-status.ts";
 
 /**
@@ -51,6 +52,7 @@ export const SITE_CAUSES = [
   "missing", // it lacks a bundle that the fleet has
   "updating",
   "objects", // objects are not healthy
+  "node", // a node is not ready, or under pressure
   "delayed", // it waits for the signed delay of a version
 ] as const;
 
@@ -160,6 +162,8 @@ export const siteView = z.object({
   synced: z.boolean(),
   /** Number of its newest stored event; 0 before the first. */
   event: count,
+  /** Left out for agents and hubs before 0.4.0. */
+  facts: z.optional(factsView),
   bundles: z.array(bundleView),
 });
 
@@ -228,6 +232,22 @@ export const runView = z.object({
   words: z.string(),
   /** The most sites first. Hubs of version 0.1.0 do not send it. */
   reasons: z._default(z.array(reasonView), []),
+  /**
+   * What the failed sites have in common, and so few of those that succeeded that chance is
+   * unlikely. Left out where there is no such trait, and by hubs before 0.4.0.
+   */
+  inCommon: z.optional(
+    z.array(
+      z.object({
+        trait: z.string(),
+        failed: count,
+        allFailed: count,
+        others: count,
+        allOthers: count,
+        words: z.string(),
+      }),
+    ),
+  ),
   /** Verbs that are possible now. */
   verbs: z.array(verb),
   /** Verbs that the phase allows, but something else prevents. */

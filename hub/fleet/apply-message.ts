@@ -1,6 +1,7 @@
 import type { EventBatch, EventKind, SiteEvent } from "../../shared/messages/event.ts";
 import type { Answer, Hello, Presence } from "../../shared/messages/protocol.ts";
 import type { Report } from "../../shared/messages/report.ts";
+import { isAtLeast } from "../../shared/semver.ts";
 import { withBlockCodes, withBlocksOfEvents } from "./blocked.ts";
 import { rememberCommits } from "./commits.ts";
 import { withTrueHealth } from "./older-health.ts";
@@ -35,7 +36,7 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       return { ...site, boot: message.body.boot, agent: message.body.agent, heardAt: at, presence: "online" };
     case "report": {
       if (!isNewer(message.body, site)) return { ...site, heardAt: at };
-      const body = withTrueHealth(withBlockCodes(message.body, site.report?.body), site);
+      const body = withTrueHealth(withBlockCodes(withKnownFacts(message.body, site), site.report?.body), site);
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
       return withRefusals(
         { ...rememberCommits(site, body), boot: body.boot, heardAt: at, presence: "online", report: { body, at } },
@@ -53,6 +54,13 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
     case "answer":
       return { ...site, boot: message.body.boot, heardAt: at };
   }
+}
+
+/** Facts are sent only when they change. An agent that was taken back to 0.3.0 has none. */
+function withKnownFacts(report: Report, { report: last, agent }: Site): Report {
+  if (report.facts !== undefined || last?.body.facts === undefined) return report;
+  const sendsFacts = report.boot === last.body.boot || isAtLeast(agent ?? "", "0.4.0");
+  return sendsFacts ? { ...report, facts: last.body.facts } : report;
 }
 
 /** Keeps the newest explanation for each version. */

@@ -1,5 +1,6 @@
 import { SITE_OUTCOMES, type SiteOutcome } from "../../shared/documents/rollout.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
+import { MACHINE_WARNINGS } from "../contract/facts.ts";
 import { CONDITIONS, SITE_CAUSES } from "../contract/fleet.ts";
 import { phaseSince } from "../rollout/phase.ts";
 import type { RunStatus } from "../rollout/run-status.ts";
@@ -7,6 +8,7 @@ import { holdReason } from "../rollout/sites/evidence.ts";
 import type { ProgressMap } from "../rollout/sites/progress-map.ts";
 import { versionNames } from "../views/known-versions.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
+import { machineWarnings } from "../views/site-facts.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "../views/snapshot.ts";
 import { increment } from "./increment.ts";
 
@@ -22,6 +24,7 @@ export function fleetMetrics(snapshot: Snapshot): string {
   return [
     metric("sites", "gauge", "Sites by condition.", counts.conditions),
     metric("sites_not_healthy", "gauge", "Sites that are not healthy, by cause.", counts.causes),
+    metric("sites_with_warning", "gauge", "Sites with a warning about their machines.", counts.warnings),
     metric("sites_held", "gauge", "Sites where people hold updates back.", [[{}, counts.held]]),
     metric("sites_withheld", "gauge", "Sites whose sources may withhold updates.", [[{}, counts.withheld]]),
     metric("bundle_sites", "gauge", "Sites by the version that they run.", counts.versions),
@@ -75,12 +78,14 @@ function countSites(snapshot: Snapshot) {
   const known = new Set([...snapshot.bundles.keys(), ...allRuns(snapshot).map(({ target }) => target.bundle)]);
   const conditions = new Map<string, number>(CONDITIONS.map((condition) => [condition, 0]));
   const causes = new Map<string, number>(SITE_CAUSES.map((cause) => [cause, 0]));
+  const warnings = new Map<string, number>(MACHINE_WARNINGS.map((code) => [code, 0]));
   const versions = new Map<string, Map<string, number>>();
   let [held, withheld] = [0, 0];
   for (const member of snapshot.members) {
     const { condition, cause } = siteCondition(member, context);
     increment(conditions, condition);
     if (cause !== null) increment(causes, cause.code);
+    for (const { code } of machineWarnings(member, snapshot.now)) increment(warnings, code);
     if (holdReason(member.site) !== null) held += 1;
     const body = member.site.report?.body;
     if (body === undefined) continue;
@@ -95,6 +100,7 @@ function countSites(snapshot: Snapshot) {
   return {
     conditions: [...conditions].map(([state, count]): Sample => [{ state }, count]),
     causes: [...causes].map(([cause, count]): Sample => [{ cause }, count]),
+    warnings: [...warnings].map(([of, count]): Sample => [{ of }, count]),
     versions: [...versions].flatMap(([bundle, counts]) =>
       [...counts].map(([version, count]): Sample => [{ bundle, version }, count]),
     ),

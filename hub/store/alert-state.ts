@@ -8,6 +8,10 @@ export const ALERT_KINDS = [
   "certificate",
   "database",
   "repository",
+  "node",
+  "disk",
+  "clock",
+  "kubeCertificate",
 ] as const;
 export type AlertKind = (typeof ALERT_KINDS)[number];
 

@@ -18,6 +18,10 @@ export interface AttentionItem {
 const SITE_STATES = [
   ["failed", "failed or refused a version"],
   ["unhealthy", "with unhealthy objects"],
+  ["node", "with a node that is not ready or under pressure"],
+  ["disk", "with a nearly full disk"],
+  ["kubeCertificate", "with an API server whose certificate ends soon"],
+  ["clock", "with a wrong clock"],
   ["unknown", "without a recent report"],
   ["barred", "blocked, because the root does not accept the site record"],
   ["withheld", "may not see the newest versions"],
@@ -82,7 +86,7 @@ function isFrozen({ because }: RunView, { paused }: FleetView): boolean {
 }
 
 export function hasOwnItem({ cause }: SiteView): boolean {
-  return SITE_CAUSES.has(cause?.code ?? "");
+  return cause?.code === "node" || SITE_CAUSES.has(cause?.code ?? "");
 }
 
 function isSaidByCause(site: SiteView, state: SiteState): boolean {

@@ -53,6 +53,10 @@ export const WARNING: Readonly<Record<SiteWarning, Label>> = {
   flagged: { text: "no longer accepted", icon: "bang", tone: "warn" },
   ahead: { text: "ahead", icon: "ahead", tone: "away" },
   unproven: { text: "without proof", icon: "question", tone: "away" },
+  node: { text: "node problem", icon: "cross", tone: "bad" },
+  disk: { text: "disk nearly full", icon: "bang", tone: "warn" },
+  clock: { text: "wrong clock", icon: "clock", tone: "warn" },
+  kubeCertificate: { text: "certificate ends", icon: "clock", tone: "warn" },
 };
 
 export const SITE_STATE: Readonly<Record<SiteState, Label>> = { ...CONDITION, ...WARNING };

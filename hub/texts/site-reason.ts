@@ -1,6 +1,6 @@
 import type { SiteCause, SiteView } from "../contract/fleet.ts";
 import { bundleProblems, flagText, headText } from "./labels.ts";
-import type { SiteWarning } from "./site-warnings.ts";
+import { SITE_WARNINGS, type SiteWarning } from "./site-warnings.ts";
 
 /** Why a site is not as it should be, and since when if that is known. */
 export interface Reason {
@@ -10,7 +10,7 @@ export interface Reason {
   warning: SiteWarning | null;
 }
 
-/** These causes are explained by the bundles of the site, or by its connection. */
+/** These causes are explained by the bundles of the site, its connection or its facts. */
 const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set<SiteCause>([
   "failed",
   "offline",
@@ -18,6 +18,7 @@ const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set<SiteCause>([
   "updating",
   "delayed",
   "objects",
+  "node",
 ]);
 
 /** The cause, where nothing else in the view of the site shows it. */
@@ -31,6 +32,7 @@ export function reasonsOf(site: SiteView): Reason[] {
   const add = (text: string | null | undefined, { since = null, warning = null }: Partial<Reason> = {}) => {
     if (typeof text === "string") found.push({ text, since, warning });
   };
+  const isOfMachine = (text: string) => site.facts?.warnings.some(({ message }) => message === text) === true;
   if (site.condition === "retired") {
     add("its site record retires it");
     return found;
@@ -42,6 +44,8 @@ export function reasonsOf(site: SiteView): Reason[] {
     if (objects !== null && objects.healthy < objects.total && waitingOn === null)
       add(`${name}: ${objects.total - objects.healthy} of ${objects.total} objects not healthy`, { since });
   }
+  for (const { code, message } of site.facts?.warnings ?? [])
+    add(message, { warning: SITE_WARNINGS.find((warning) => warning === code) ?? null });
   if (site.barred !== null) add(`gets no new versions: ${site.barred}`, { warning: "barred" });
   if (site.withheld !== null) add(headText(site), { warning: "withheld" });
   if (site.held !== null && site.held !== site.cause?.message) {
@@ -51,7 +55,8 @@ export function reasonsOf(site: SiteView): Reason[] {
   if (site.connection === "offline") add("not connected; it keeps running what it has", { since: site.lastHeard });
   if (site.connection === "never") add("has never connected");
   if (site.stale && site.connection === "online") add("connected, but sends no reports", { since: site.lastHeard });
-  if (found.length === 0 && site.condition !== "moving") add(site.cause?.message);
+  const isExplained = found.some(({ text }) => text === site.cause?.message || !isOfMachine(text));
+  if (!isExplained && site.condition !== "moving") add(site.cause?.message);
   for (const { bundle, flags, epoch, ahead } of site.bundles) {
     for (const flag of flags) add(`${bundle}: ${flagText(flag, epoch)}`, { warning: "flagged" });
     if (ahead !== null)

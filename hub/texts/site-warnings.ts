@@ -1,14 +1,35 @@
+import type { MachineWarning } from "../contract/facts.ts";
 import type { Condition, SiteView } from "../contract/fleet.ts";
 
 /** A site has one condition, and any number of warnings. */
-export const SITE_WARNINGS = ["barred", "withheld", "held", "flagged", "ahead", "unproven"] as const;
+export const SITE_WARNINGS = [
+  "barred",
+  "withheld",
+  "held",
+  "flagged",
+  "ahead",
+  "unproven",
+  "node",
+  "disk",
+  "clock",
+  "kubeCertificate",
+] as const;
 export type SiteWarning = (typeof SITE_WARNINGS)[number];
 
 export type SiteState = Condition | SiteWarning;
 
 /** None for a retired site. */
-export function warningsOf({ condition, barred, withheld, heldSince, bundles, unproven }: SiteView): SiteWarning[] {
+export function warningsOf({
+  condition,
+  barred,
+  withheld,
+  heldSince,
+  bundles,
+  unproven,
+  facts,
+}: SiteView): SiteWarning[] {
   if (condition === "retired") return [];
+  const warns = (warning: MachineWarning) => facts?.warnings.some(({ code }) => code === warning) === true;
   const applies: Readonly<Record<SiteWarning, boolean>> = {
     barred: barred !== null,
     withheld: withheld !== null,
@@ -16,6 +37,10 @@ export function warningsOf({ condition, barred, withheld, heldSince, bundles, un
     flagged: bundles.some(({ flags }) => flags.some((flag) => flag !== "no-return")),
     ahead: bundles.some(({ ahead }) => ahead !== null),
     unproven: unproven === true,
+    node: warns("node"),
+    disk: warns("disk"),
+    clock: warns("clock"),
+    kubeCertificate: warns("kubeCertificate"),
   };
   return SITE_WARNINGS.filter((warning) => applies[warning]);
 }

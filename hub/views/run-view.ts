@@ -9,10 +9,12 @@ import type { Run } from "../rollout/run.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import { approvalsFor } from "../rollout/verb-rules.ts";
 import { failureReasons } from "./failure-reasons.ts";
+import { failureTraits } from "./failure-traits.ts";
 import type { RunSnapshot } from "./snapshot.ts";
 
 export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, FleetMember>): RunView {
   const { run, status, openWave, verbs, preview } = snapshot;
+  const inCommon = failureTraits(run, members);
   return {
     ...headOf(run),
     wave: openWave === null ? null : (run.plan.waves[openWave]?.name ?? null),
@@ -22,6 +24,7 @@ export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, Flee
     because: status,
     words: describeStatus(status),
     reasons: failureReasons(run, members),
+    ...(inCommon.length > 0 && { inCommon }),
     verbs: verbs.filter(({ blocker }) => blocker === null).map(({ verb }) => verb),
     notNow: verbs.flatMap(({ verb, blocker }) => (blocker === null ? [] : [{ verb, why: blocker }])),
     preview: preview === undefined ? null : previewView(preview, run),

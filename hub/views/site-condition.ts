@@ -13,6 +13,7 @@ import { isFinal } from "../rollout/run-order.ts";
 import { failureOf, isHealthy, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { type EstablishedRollout, establishedRollouts, missingBundle } from "./missing-bundles.ts";
+import { nodeProblem } from "./site-facts.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 import { wantedRefusals } from "./wanted-refusals.ts";
 
@@ -128,6 +129,7 @@ const CHECKS: readonly ((facts: Facts) => Finding)[] = [
   unfinishedUpdate,
   unhealthyObjects,
   lacksBundle,
+  troubledNode,
   delayedUpdate,
 ];
 
@@ -232,6 +234,12 @@ function lacksBundle({ member, context }: Facts): Finding {
   const missing = missingBundle(member, context.established);
   if (missing === null) return null;
   return missing.isComing ? ["moving", "updating", missing.message] : ["unhealthy", "missing", missing.message];
+}
+
+function troubledNode({ member }: Facts): Finding {
+  const facts = member.site.report?.body.facts;
+  const message = facts === undefined ? null : nodeProblem(facts);
+  return message === null ? null : ["unhealthy", "node", message];
 }
 
 function isMoving({ state }: ReportItem): boolean {

@@ -7,6 +7,7 @@ import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { type ConditionContext, siteCondition } from "./site-condition.ts";
+import { factsView } from "./site-facts.ts";
 import type { RunSnapshot } from "./snapshot.ts";
 import { hasRemoved } from "./version-traits.ts";
 import { isForOtherSites, wantedRefusals } from "./wanted-refusals.ts";
@@ -27,6 +28,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
   const body = site.report?.body;
   const heldAt = site.cloned?.since ?? site.hold?.at;
   const { displayName, address } = member.description ?? {};
+  const facts = factsView(member, context.now);
   return {
     id: member.id,
     ...(displayName && { displayName }),
@@ -48,6 +50,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     event: site.event,
     unproven: context.connections.get(member.id) === null,
     proxy: context.connections.get(member.id)?.proxy ?? null,
+    ...(facts && { facts }),
     bundles: bundlesOf(member, context),
   };
 }

@@ -14,10 +14,11 @@ import {
 import { uniqueBy } from "../documents/unique.ts";
 import { ERROR_CODES } from "../errors.ts";
 import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
+import { siteFacts } from "./facts.ts";
 
 /**
  * `skerry-report@v1`: what a site runs, and its health. Signed by the site. Each report has the
- * complete state.
+ * complete state, except for `facts`.
  */
 
 export const REPORTED_STATES = [
@@ -152,6 +153,8 @@ export const report = z.strictObject({
   images: z.optional(z.array(reportedImages).check(z.maxLength(MAX_IMAGE_ENTRIES))),
   /** For hubs from 0.3.0 on. */
   problem: z.optional(agentProblem),
+  /** For hubs from 0.4.0 on. Absent: the same as in the last report that the hub acknowledged. */
+  facts: z.optional(siteFacts),
   /** Prepared versions, at most one for each bundle. */
   prepared: z.optional(
     z.array(preparedRevision).check(uniqueBy<z.infer<typeof preparedRevision>>("entry for", ({ bundle }) => bundle)),

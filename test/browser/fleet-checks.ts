@@ -1,5 +1,6 @@
 import { strict as assert } from "node:assert";
 import { type Check, counts } from "./check.ts";
+import { MACHINES_CHECK } from "./machines-check.ts";
 import { calm, crowd, paused, rolling, SHOPS } from "./scenes.ts";
 import { letMachinesAsk } from "./waiting-scene.ts";
 import { ATTENTION_TEXTS, SITE_TEXTS, warnings } from "./warnings-scene.ts";
@@ -8,6 +9,7 @@ const AWAY =
   /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED|ERR_EMPTY_RESPONSE|ERR_CONNECTION_RESET|Failed to load resource/;
 
 export const FLEET_CHECKS: readonly Check[] = [
+  MACHINES_CHECK,
   {
     what: "the fleet shows what needs attention, the runs, a cell for each site, and why it waits",
     run: async (stage) => {

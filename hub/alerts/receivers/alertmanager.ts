@@ -5,7 +5,16 @@ import type { Notification } from "../notification.ts";
 export const REPEAT_MS = 60_000;
 const VALID_MS = 5 * REPEAT_MS;
 /** These can wait for working hours. All other kinds are critical. */
-const WARNINGS: ReadonlySet<string> = new Set(["approval", "refused", "offline", "stuck", "backup"]);
+const WARNINGS: ReadonlySet<string> = new Set([
+  "approval",
+  "refused",
+  "offline",
+  "stuck",
+  "backup",
+  "disk",
+  "clock",
+  "kubeCertificate",
+]);
 
 /** For `POST /api/v2/alerts`. The labels identify the alert, so they never change. */
 export function alertmanagerAlerts(

@@ -30,6 +30,7 @@ export function runDetails(run: RunView, revert: ReturnView | null, dryRun: read
     "",
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
     ...reasonLines(run),
+    ...(run.inCommon ?? []).map(({ words }) => `in common: ${words}`),
     ...left.map(({ site, why }) => `left out ${site}: ${why}`),
     ...(dryRun.length === 0 ? [] : ["", ...dryRun]),
     ...(revert === null ? [] : ["", ...revertLines(revert)]),

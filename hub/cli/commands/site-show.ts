@@ -10,6 +10,7 @@ import {
   siteDetails,
   siteObjectList,
 } from "../../contract/site.ts";
+import { diskText, nodeState, siteFactRows } from "../../texts/facts-text.ts";
 import { CONDITION, CONNECTION, flagText, headText, podText } from "../../texts/labels.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
@@ -42,7 +43,7 @@ export function siteShowCommand(context: CliContext): Command {
     const [{ events }, objects] = await Promise.all([hub.events({ site: id }), askForObjects(hub, id)]);
     const last = events.slice(0, SHOWN_EVENTS).toReversed();
     if (options.output === "json") return context.printJson({ ...site, objects, events: last });
-    context.printDetails([...siteRows(site), ...site.bundles.flatMap(bundleRows)]);
+    context.printDetails([...siteRows(site), ...machineRows(site), ...site.bundles.flatMap(bundleRows)]);
     if (objects !== null) {
       context.print("", objects.missing === null ? "objects:" : `no list of objects: ${objects.missing}`);
       context.printDetails(objectRows(objects));
@@ -123,6 +124,9 @@ function siteRows(site: Site): Cell[][] {
     ["labels", labelsOf(site) || "none"],
     ["condition", toned(condition, CONDITION[condition].tone)],
     ...(cause === null || cause === held ? [] : [["cause", cause]]),
+    ...(site.facts?.warnings ?? []).flatMap(({ message: text }) =>
+      text === cause ? [] : [["warning", { text, tone: "warn" as const }]],
+    ),
     ["connection", `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${lastHeard}`}`],
     ["agent", agent ?? "unknown"],
     ...(record === undefined
@@ -132,6 +136,15 @@ function siteRows(site: Site): Cell[][] {
     ...(barred === null ? [] : [["gets nothing new", barred]]),
     ...(head === null ? [] : [["versions", head]]),
   ];
+}
+
+function machineRows({ facts }: Site): Cell[][] {
+  if (facts === undefined) return [];
+  const nodes = facts.nodes.flatMap((node): Cell[][] => [
+    ["node", `${node.name}, ${nodeState(node)}, disk ${diskText(node.diskFree)}`],
+    ["", `Kubernetes ${node.kubernetes}, ${node.os}, kernel ${node.kernel}, ${node.architecture}`],
+  ]);
+  return [["", ""], ...nodes, ...siteFactRows(facts)];
 }
 
 function bundleRows(bundle: Bundle): Cell[][] {

@@ -5,6 +5,7 @@ import type { SiteRow } from "../../contract/site.ts";
 import { CONDITION, CONNECTION } from "../../texts/labels.ts";
 import { ownCause } from "../../texts/site-reason.ts";
 import type { CliContext } from "../context.ts";
+import { CSV_FACTS, factColumns, WIDE_FACTS } from "./fact-columns.ts";
 import { type Cell, formatTable } from "./table.ts";
 import { toned } from "./tone.ts";
 
@@ -39,29 +40,48 @@ function rowsOf(sites: readonly SiteRow[]): Cell[][] {
     site.id,
     toned(site.condition, CONDITION[site.condition].tone),
     bundlesOf(site),
-    reasonsOf(site) || "-",
+    problemsOf(site),
   ]);
   return [["SITE", "CONDITION", "BUNDLES", "WHY NOT"], ...rows];
 }
 
 function wideRows(sites: readonly SiteRow[]): Cell[][] {
+  const facts = factColumns(WIDE_FACTS, sites);
   const rows = sites.map((site) => [
     site.id,
     site.condition,
     CONNECTION[site.connection],
     site.lastHeard ?? "-",
     site.agent ?? "-",
+    ...facts.map(([, cell]) => (site.facts && cell(site.facts)) || "-"),
     labelsOf(site) || "-",
     bundlesOf(site),
-    reasonsOf(site) || "-",
+    problemsOf(site),
   ]);
-  return [["SITE", "CONDITION", "CONNECTION", "LAST HEARD", "AGENT", "LABELS", "BUNDLES", "WHY NOT"], ...rows];
+  return [
+    [
+      "SITE",
+      "CONDITION",
+      "CONNECTION",
+      "LAST HEARD",
+      "AGENT",
+      ...facts.map(([title]) => title),
+      "LABELS",
+      "BUNDLES",
+      "WHY NOT",
+    ],
+    ...rows,
+  ];
 }
 
-/** A column for each label and each bundle, so that a spreadsheet can filter by them. */
+/**
+ * A column for each label and each bundle, so that a spreadsheet can filter by them. New columns
+ * come last, because programs read the others by their place.
+ */
 function csvRows(sites: readonly SiteRow[]): string[][] {
   const labels = [...new Set(sites.flatMap((site) => Object.keys(site.labels)))].toSorted();
   const bundles = [...new Set(sites.flatMap((site) => site.bundles.map(({ bundle }) => bundle)))].toSorted();
+  const facts = factColumns(CSV_FACTS, sites);
   const details = (["displayName", "address"] as const).filter((key) => sites.some((site) => key in site));
   const rows = sites.map((site) => [
     site.id,
@@ -73,9 +93,21 @@ function csvRows(sites: readonly SiteRow[]): string[][] {
     ...labels.map((name) => ownValue(site.labels, name) ?? ""),
     ...bundles.map((name) => site.bundles.find(({ bundle }) => bundle === name)?.version ?? ""),
     reasonsOf(site),
+    ...facts.map(([, cell]) => (site.facts === undefined ? "" : cell(site.facts))),
   ]);
   return [
-    ["site", "condition", "connection", "last heard", "agent", ...details, ...labels, ...bundles, "why not"],
+    [
+      "site",
+      "condition",
+      "connection",
+      "last heard",
+      "agent",
+      ...details,
+      ...labels,
+      ...bundles,
+      "why not",
+      ...facts.map(([title]) => title),
+    ],
     ...rows,
   ];
 }
@@ -95,6 +127,13 @@ export function bundleText({ bundle, version, digest, wanted }: SiteRow["bundles
   const current = version ?? digest?.slice(0, 12) ?? "-";
   const next = wanted === null || wanted.digest === digest ? "" : ` -> ${wanted.version ?? wanted.digest.slice(0, 12)}`;
   return `${bundle} ${current}${next}`;
+}
+
+/** Warnings come first, because a narrow terminal cuts the end. */
+function problemsOf(site: SiteRow): string {
+  const reasons = reasonsOf(site);
+  const warnings = (site.facts?.warnings ?? []).map(({ message }) => message).filter((text) => !reasons.includes(text));
+  return [...warnings, reasons].filter(Boolean).join("; ") || "-";
 }
 
 /** With the name of the bundle where the site has several. */

@@ -1,5 +1,6 @@
 import { versionsWithImage } from "../../../shared/image-search.ts";
 import type { FleetView, SiteView } from "../../contract/fleet.ts";
+import { NODE_TRAITS } from "../../texts/facts-text.ts";
 import { CONDITION, WARNING } from "../../texts/labels.ts";
 import { type SiteState, sitesByState } from "../../texts/site-warnings.ts";
 import { queryValue, setQuery } from "../state/router.ts";
@@ -42,9 +43,9 @@ export function matchingSites(
 }
 
 /**
- * A term is a part of the id, name, address, `label=value` or `bundle@version`. A whole label or
- * version selects only that one: `region=south` does not find `region=southwest`. It may
- * also be an image: `withImage` has the digests of the versions with it.
+ * A term is a part of the id, name, address, `label=value`, `fact=value` or `bundle@version`. A
+ * whole label or version selects only that one: `region=south` does not find `region=southwest`.
+ * It may also be an image: `withImage` has the digests of the versions with it.
  */
 function withTerm(sites: readonly SiteView[], term: string, withImage: ReadonlySet<string>): readonly SiteView[] {
   if (/[=@]/.test(term)) {
@@ -63,7 +64,12 @@ function textOf(site: SiteView): string {
   if (known !== undefined) return known;
   const labels = Object.entries(site.labels).map(([key, value]) => `${key}=${value}`);
   const versions = site.bundles.map(({ bundle, version, digest }) => `${bundle}@${version ?? digest?.slice(0, 8)}`);
-  const text = `\n${[site.id, site.displayName, site.address, ...labels, ...versions].join("\n")}\n`.toLowerCase();
+  const facts = (site.facts?.nodes ?? []).flatMap((node) => [
+    `node=${node.name}`,
+    ...NODE_TRAITS.map((trait) => `${trait}=${node[trait]}`),
+  ]);
+  const text =
+    `\n${[site.id, site.displayName, site.address, ...labels, ...versions, ...facts].join("\n")}\n`.toLowerCase();
   texts.set(site, text);
   return text;
 }

@@ -71,6 +71,11 @@ function Run({ run }: { run: RunView }) {
       <RunActions run={run} />
       <p class="because">{run.words}</p>
       <Reasons reasons={run.reasons} />
+      {run.inCommon?.map(({ trait, words }) => (
+        <p key={trait} class="because">
+          <b>In common:</b> {words}
+        </p>
+      ))}
       <section aria-labelledby="waves-title">
         <h2 id="waves-title">Waves</h2>
         <WaveTrack run={run} />

@@ -15,6 +15,7 @@ import { fleetView, siteById } from "../state/hub-stream.ts";
 import { isLimitedFor } from "../state/person.ts";
 import { ConnectionStrip } from "./connection-strip.tsx";
 import { SiteBundle } from "./site-bundle.tsx";
+import { SiteMachines } from "./site-machines.tsx";
 
 const EVENTS = 30;
 const PROBLEMS: ReadonlySet<SiteView["condition"]> = new Set<SiteView["condition"]>(["failed", "unhealthy", "unknown"]);
@@ -57,6 +58,7 @@ export function SitePage({ id }: { id: string }) {
           />
         ))}
       </section>
+      {site.facts !== undefined && <SiteMachines facts={site.facts} />}
       {details !== null && <ConnectionStrip connections={details.connections} now={details.now} />}
       <section aria-labelledby="events">
         <div class="section-head">

@@ -36,24 +36,25 @@ function rights(...delegations: readonly Delegation[]): string[] {
 }
 
 const MANAGE = "get,list,watch,create,patch,delete";
+const NODES = ["cluster /nodes get,list,watch", "cluster /nodes/stats get"];
 const OWN = [
-  "cluster /nodes get,list",
+  ...NODES,
   "skerry-system /secrets[skerry-site] get,list,watch,create,patch",
   "skerry-system coordination.k8s.io/leases[skerry-hold] get,list,watch",
   "skerry-system coordination.k8s.io/leases[skerry-agent] get,create,patch",
 ];
 
 describe("the rights of an agent", () => {
-  it("without a delegation cover its backup, its hold and the images of nodes", () => {
+  it("without a delegation cover its backup, its hold and reading nodes", () => {
     expect(rights()).toEqual(OWN);
   });
 
   it("include reading Jobs where k3s charts are delegated", () => {
     expect(rights(of({ kinds: ["HelmChart.helm.cattle.io"] }))).toEqual([
-      OWN[0],
+      ...NODES,
       `shop helm.cattle.io/helmcharts ${MANAGE}`,
       "shop batch/jobs get,list,watch",
-      ...OWN.slice(1),
+      ...OWN.slice(NODES.length),
     ]);
   });
 
@@ -64,11 +65,11 @@ describe("the rights of an agent", () => {
         of({ pattern: "base", kinds: ["Till.example.com"] }),
       ),
     ).toEqual([
-      OWN[0],
+      ...NODES,
       `shop /configmaps ${MANAGE}`,
       `shop networking.k8s.io/networkpolicies ${MANAGE}`,
       `shop example.com/tills ${MANAGE}`,
-      ...OWN.slice(1),
+      ...OWN.slice(NODES.length),
     ]);
   });
 
@@ -91,15 +92,15 @@ describe("the rights of an agent", () => {
       "shop /resourcequotas list",
       "skerry-system apps/deployments get",
     ]);
-    expect(JSON.stringify(rbacFor([workloads], [], "required").objects)).not.toMatch(/pods|events|quotas/);
+    expect(JSON.stringify(rbacFor([workloads], [], "required").objects)).not.toMatch(/pods|events|quotas|stats/);
   });
 
   it("let it create and delete only the named namespaces", () => {
     expect(rights(of({ kinds: ["Namespace"], namespaces: ["shop", "bar"] }))).toEqual([
-      OWN[0],
+      ...NODES,
       "cluster /namespaces list,watch",
       "cluster /namespaces[shop,bar] get,create,patch,delete",
-      ...OWN.slice(1),
+      ...OWN.slice(NODES.length),
     ]);
   });
 
@@ -109,11 +110,11 @@ describe("the rights of an agent", () => {
       namespaces: ["shop-*"],
     });
     expect(rights(wide)).toEqual([
-      OWN[0],
+      ...NODES,
       `cluster scheduling.k8s.io/priorityclasses ${MANAGE}`,
       `cluster example.com/fleets ${MANAGE}`,
       `cluster /secrets ${MANAGE}`,
-      ...OWN.slice(1),
+      ...OWN.slice(NODES.length),
     ]);
     expect(rbacFor([wide], []).notes.join()).toContain("apply in all namespaces");
   });

@@ -20,7 +20,7 @@ it("names the rights that the agent lacks", async () => {
     "delete configmaps in shop",
     "watch leases.coordination.k8s.io in skerry-system",
   ]);
-  expect(asked).toContainEqual({ group: "", resource: "nodes", verb: "list" });
+  expect(asked).toContainEqual({ group: "", resource: "nodes", verb: "watch" });
 });
 
 it("an agent that follows gets a custom kind in the whole cluster, and other kinds in their namespace", () => {
@@ -28,7 +28,11 @@ it("an agent that follows gets a custom kind in the whole cluster, and other kin
   const { objects } = rbacToFollow(rootDocument().bundles.map((each) => ({ ...each, namespaces: ["shop"], kinds })));
   const resources = (found: KubeObject | undefined) =>
     objectsAt(found ?? {}, "rules").flatMap((rule) => rule["resources"]);
-  expect(resources(objects.find(({ kind }) => kind === "ClusterRole"))).toEqual(["nodes", "clusterissuers"]);
+  expect(resources(objects.find(({ kind }) => kind === "ClusterRole"))).toEqual([
+    "nodes",
+    "nodes/stats",
+    "clusterissuers",
+  ]);
   const role = objects.find(({ kind, metadata }) => kind === "Role" && metadata["namespace"] === "shop");
   expect(resources(role)).toEqual(["configmaps", "helmcharts", "jobs"]);
 });

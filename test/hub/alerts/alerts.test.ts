@@ -166,6 +166,10 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
   );
   const subjects = Object.fromEntries(Object.entries(found).map(([kind, entries]) => [kind, [...entries.keys()]]));
   expect(subjects).toEqual({
+    node: [],
+    disk: [],
+    clock: [],
+    kubeCertificate: [],
     paused: [],
     approval: [],
     refused: ["signature", "sender"],

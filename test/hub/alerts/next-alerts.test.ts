@@ -21,6 +21,10 @@ const NOTHING: Problems = {
   certificate: new Map(),
   database: new Map(),
   repository: new Map(),
+  node: new Map(),
+  disk: new Map(),
+  clock: new Map(),
+  kubeCertificate: new Map(),
 };
 
 function problems(kind: AlertKind, subjects: readonly string[], more: Partial<Problem> = {}): Problems {

@@ -50,6 +50,8 @@ export interface TlsFleet {
     root: SignedDocument,
     options: { sources: string; more?: string; now?: () => number; poll?: string; log?: Log },
   ): Promise<Agent>;
+  /** A request to the API server of the site. */
+  api(method: string, path: string, body?: unknown): Promise<Response>;
   /** What the site shows of the version that runs; null before the first one. */
   greeting(): Promise<string | null>;
 }
@@ -68,7 +70,7 @@ export async function tlsFleet(
   const bare = createRepository(served, "fleet.git");
   const git = await startGitServer({ root: served });
   undo.add(() => git.stop());
-  const cluster = await startLabCluster();
+  const cluster = await startLabCluster({ hasNodes: true });
   undo.add(() => cluster.stop());
   const api = async (method: string, path: string, body?: unknown) => {
     const headers = { authorization: `Bearer ${cluster.token}`, "content-type": "application/json" };
@@ -99,6 +101,7 @@ export async function tlsFleet(
     dir,
     gitUrl: `${git.url}/fleet.git`,
     hubPort,
+    api,
     publishRoot: (number, ...hubs) => {
       const root = signedRoot({ number, hubs });
       Object.assign(roots, signedFiles(`root/${number}.json`, root));

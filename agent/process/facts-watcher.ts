@@ -1,0 +1,156 @@
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatError } from "../../shared/errors.ts";
+import type { SiteFacts } from "../../shared/messages/facts.ts";
+import type { Clock, Log } from "../../shared/ports.ts";
+import { RateLimit } from "../hub-link/rate-limit.ts";
+import { type Kube, KubeError, type Rights, type Servers, type WatchEvent } from "../kube/kube.ts";
+import { diskStep, freeInStats, type ObservedNode, observeNode, withNodes } from "../observe/node-facts.ts";
+import { GRANT_COMMAND } from "../rights/missing-rights.ts";
+
+const MINUTE_MS = 60_000;
+const DISKS_EVERY_MS = 10 * MINUTE_MS;
+/** Each costs a report. A disk that gets fuller is always reported. */
+const RISES_A_DAY = 4;
+/** The key of the agent's volume among the names of nodes. */
+const VOLUME = "";
+
+export interface FactsWatcherDeps {
+  kube: Pick<Kube, "watch"> & Rights & Servers;
+  clock: Clock;
+  log: Log;
+  /** Percent that is free on the agent's volume. Null for an agent outside of the cluster. */
+  volumeFree: (() => number | null) | null;
+  onChange(): void;
+  /** The hub learns the error of the clock from the time in a report. */
+  onClockJump(): void;
+}
+
+/** Keeps the facts of the machines up to date. Without the rights for some, it has the others. */
+export class FactsWatcher {
+  private readonly deps: FactsWatcherDeps;
+  private readonly stopped = new AbortController();
+  private readonly rises: RateLimit;
+  private cancelTick = () => {};
+  private isWatching = false;
+  /** By name; null until the API server has answered. */
+  private nodes: Map<string, ObservedNode> | null = null;
+  private readonly disks = new Map<string, number>();
+  private disksReadAt = Number.NEGATIVE_INFINITY;
+  private mayListNodes = true;
+  private mayReadDisks: boolean | null = null;
+  private hasWarned = false;
+  private clockOffset: number;
+  private facts: SiteFacts | null = null;
+
+  constructor(deps: FactsWatcherDeps) {
+    this.deps = deps;
+    this.rises = new RateLimit(deps.clock, RISES_A_DAY, 1440 * MINUTE_MS);
+    this.clockOffset = deps.clock.now() - deps.clock.monotonic();
+  }
+
+  current(): SiteFacts | null {
+    return this.facts;
+  }
+
+  /** Repeats every minute, so an agent that may not watch nodes lists them again. */
+  start(): void {
+    const { clock, onClockJump } = this.deps;
+    this.cancelTick = clock.after(MINUTE_MS, () => this.start());
+    const offset = clock.now() - clock.monotonic();
+    if (Math.abs(offset - this.clockOffset) >= MINUTE_MS) {
+      this.clockOffset = offset;
+      onClockJump();
+    }
+    if (!this.isWatching) void this.watchNodes();
+    if (this.nodes !== null) void this.refresh();
+  }
+
+  stop(): void {
+    this.cancelTick();
+    this.stopped.abort();
+  }
+
+  private async watchNodes(): Promise<void> {
+    const { kube, log } = this.deps;
+    const nodes = new Map<string, ObservedNode>();
+    const onEvent = (event: WatchEvent): void => {
+      if (event.type === "synced") [this.nodes, this.mayListNodes] = [nodes, true];
+      else if (event.type === "deleted") nodes.delete(event.object.metadata.name);
+      else if (event.type !== "bookmark") nodes.set(event.object.metadata.name, observeNode(event.object));
+      if (this.nodes === nodes) void this.refresh();
+    };
+    this.isWatching = true;
+    try {
+      await kube.watch({ apiVersion: "v1", kind: "Node" }, { onEvent, signal: this.stopped.signal });
+    } catch (error) {
+      log.debug({ words: formatError(error) }, "cannot watch the nodes");
+      if (error instanceof KubeError && error.errorClass === "forbidden" && this.nodes !== nodes) {
+        [this.nodes, this.mayListNodes] = [new Map(), false];
+        void this.refresh();
+      }
+    }
+    this.isWatching = false;
+  }
+
+  private async refresh(): Promise<void> {
+    const { clock, volumeFree } = this.deps;
+    if (volumeFree !== null && clock.monotonic() - this.disksReadAt >= DISKS_EVERY_MS) {
+      this.disksReadAt = clock.monotonic();
+      this.setDisk(VOLUME, volumeFree());
+      await this.readNodeDisks();
+    }
+    if (!this.stopped.signal.aborted) this.publish();
+  }
+
+  /** A kubelet that does not answer keeps its last step: its disk may be the reason. */
+  private async readNodeDisks(): Promise<void> {
+    const { kube, log } = this.deps;
+    const nodes = [...(this.nodes ?? [])];
+    for (const name of this.disks.keys()) if (name !== VOLUME && !this.nodes?.has(name)) this.disks.delete(name);
+    for (const [name, { kubelet, facts }] of nodes) {
+      if (kubelet === null || facts.notReadySince !== undefined || this.stopped.signal.aborted) continue;
+      try {
+        this.mayReadDisks ||= await kube.mayI({ group: "", resource: "nodes/stats", verb: "get" });
+        if (!this.mayReadDisks) return;
+        this.setDisk(name, freeInStats(await kube.kubeletStats(kubelet.host, kubelet.port)));
+      } catch (error) {
+        log.debug({ node: name, words: formatError(error) }, "cannot read the disk of a node");
+      }
+    }
+  }
+
+  private setDisk(name: string, free: number | null): void {
+    if (free === null) return;
+    const last = this.disks.get(name);
+    const step = diskStep(free, last);
+    if (last === undefined || step <= last || this.rises.tryTake()) this.disks.set(name, step);
+  }
+
+  private publish(): void {
+    const { kube, log, onChange } = this.deps;
+    const diskOf = (name: string) => {
+      const diskFree = this.disks.get(name);
+      return diskFree === undefined ? {} : { diskFree };
+    };
+    const forbidden = this.mayListNodes ? (this.mayReadDisks === false ? "disks" : null) : "nodes";
+    if (forbidden !== null && !this.hasWarned) {
+      this.hasWarned = true;
+      log.warn(
+        { fix: GRANT_COMMAND },
+        `the agent lacks the right to read the ${forbidden}, so the hub cannot show them`,
+      );
+    }
+    const facts = withNodes(
+      {
+        ...diskOf(VOLUME),
+        ...(kube.certificateEndsAt !== null && { certificateEnds: formatTimestamp(kube.certificateEndsAt) }),
+        ...(forbidden !== null && { forbidden }),
+      },
+      [...(this.nodes ?? [])].map(([name, node]) => ({ ...node.facts, ...diskOf(name) })),
+    );
+    if (equalJson(facts, this.facts)) return;
+    this.facts = facts;
+    onChange();
+  }
+}

@@ -1,0 +1,37 @@
+import type { FactsView } from "../../contract/facts.ts";
+import { diskText, NODE_TRAITS, nodeState, siteFactRows } from "../../texts/facts-text.ts";
+import { sitesHref } from "../../texts/links.ts";
+import { Badge } from "../parts/icon.tsx";
+
+/** Each fact of a node is a link to all sites that have it. */
+export function SiteMachines({ facts }: { facts: FactsView }) {
+  return (
+    <section aria-labelledby="machines">
+      <h2 id="machines">Machines</h2>
+      <ul class="machines">
+        {facts.nodes.map((node) => {
+          const text = nodeState(node);
+          return (
+            <li key={node.name}>
+              <b>{node.name}</b>
+              <Badge
+                sign={text === "ready" ? { text, icon: "check", tone: "good" } : { text, icon: "cross", tone: "bad" }}
+              />
+              <span>disk {diskText(node.diskFree)}</span>
+              {NODE_TRAITS.filter((trait) => node[trait] !== "").map((trait) => (
+                <a key={trait} href={sitesHref({ find: `${trait}=${node[trait]}` })}>
+                  {trait}={node[trait]}
+                </a>
+              ))}
+            </li>
+          );
+        })}
+      </ul>
+      {siteFactRows(facts).map(([title, text]) => (
+        <p key={title} class="facts">
+          {title}: {text}
+        </p>
+      ))}
+    </section>
+  );
+}

@@ -1,0 +1,76 @@
+/** What the failed sites of a run have in common, and the others have not. */
+
+/** Such as `["kernel", "5.15"]`. */
+export type Trait = readonly [kind: string, value: string];
+
+export interface SiteResult {
+  hasFailed: boolean;
+  /** Each at most once. Of two that select the same sites, the first is named. */
+  traits: readonly Trait[];
+}
+
+export interface CommonTrait {
+  kind: string;
+  value: string;
+  /** Failed sites with it, and other sites with it. */
+  failed: number;
+  others: number;
+}
+
+/** At most this share of the fleets with random failures gets an answer. */
+const FALSE_ALARMS = 0.03;
+const MAX_TRAITS = 3;
+
+/**
+ * The trait that explains the failures best, and those that fit equally well; mostly none. It is
+ * Fisher's exact test for each trait, with Bonferroni's correction for their number.
+ */
+export function commonTraits(sites: readonly SiteResult[]): CommonTrait[] {
+  const failed = sites.filter(({ hasFailed }) => hasFailed).length;
+  // A trait of one site, such as its position, explains nothing.
+  const traits = countTraits(sites).filter((trait) => trait.failed + trait.others > 1);
+  const ranked = traits
+    .filter((trait) => trait.failed > 1 && 2 * trait.failed >= failed)
+    .map((trait) => ({ trait, chance: logChance(trait, failed, sites.length) }))
+    .toSorted((a, b) => a.chance - b.chance);
+  const [best] = ranked;
+  if (best === undefined || best.chance > Math.log(FALSE_ALARMS / traits.length)) return [];
+  const equal = ranked.flatMap(({ trait, chance }) => (chance === best.chance ? [trait] : []));
+  return equal.filter((trait) => trait === equal.find(({ kind }) => kind === trait.kind)).slice(0, MAX_TRAITS);
+}
+
+function countTraits(sites: readonly SiteResult[]): CommonTrait[] {
+  const byKind = new Map<string, Map<string, CommonTrait>>();
+  for (const { hasFailed, traits } of sites) {
+    for (const [kind, value] of traits) {
+      const byValue = byKind.get(kind) ?? new Map<string, CommonTrait>();
+      const counts = byValue.get(value) ?? { kind, value, failed: 0, others: 0 };
+      counts[hasFailed ? "failed" : "others"] += 1;
+      byKind.set(kind, byValue.set(value, counts));
+    }
+  }
+  return [...byKind.values()].flatMap((byValue) => [...byValue.values()]);
+}
+
+/**
+ * The chance that at least so many of `failed` random sites have the trait. As a logarithm, because
+ * it is too small for a number in a large fleet.
+ */
+function logChance(trait: CommonTrait, failed: number, all: number): number {
+  const having = trait.failed + trait.others;
+  if (trait.failed * all <= having * failed) return 0;
+  let [sum, term] = [1, 1];
+  for (let count = trait.failed; count < Math.min(having, failed); count += 1) {
+    term *= ((having - count) * (failed - count)) / ((count + 1) * (all - having - failed + count + 1));
+    sum += term;
+  }
+  const exactly =
+    logChoose(having, trait.failed) + logChoose(all - having, failed - trait.failed) - logChoose(all, failed);
+  return exactly + Math.log(sum);
+}
+
+function logChoose(from: number, count: number): number {
+  let sum = 0;
+  for (let index = 0; index < count; index += 1) sum += Math.log((from - index) / (index + 1));
+  return sum;
+}

@@ -1,0 +1,60 @@
+import { describeDisk, LOW_DISK, type SiteFacts } from "../../shared/messages/facts.ts";
+import type { FactsView, MachineWarning } from "../contract/facts.ts";
+import type { FleetMember, Site } from "../fleet/site.ts";
+import { clockText, nodeState } from "../texts/facts-text.ts";
+
+/** The error also has the time that a report was on its way. */
+const WRONG_CLOCK_SECONDS = 120;
+const CERTIFICATE_SOON_MS = 30 * 86_400_000;
+
+export interface Warning {
+  code: MachineWarning;
+  message: string;
+}
+
+/** Undefined where the site has reported none. `now`: the hub's clock, ms. */
+export function factsView(member: FleetMember, now: number): FactsView | undefined {
+  const { report } = member.site;
+  if (report?.body.facts === undefined) return undefined;
+  const { facts, root } = report.body;
+  return { ...facts, clockErrorSeconds: clockError(report), root, warnings: machineWarnings(member, now) };
+}
+
+/** Also of an offline site, by its last report. None for a retired one. */
+export function machineWarnings({ site: { report }, retired }: FleetMember, now: number): Warning[] {
+  if (report?.body.facts === undefined || retired === true) return [];
+  const { facts } = report.body;
+  const error = clockError(report);
+  const found: readonly (readonly [MachineWarning, string | null])[] = [
+    ["node", nodeProblem(facts)],
+    ["disk", diskProblem(facts)],
+    ["clock", Math.abs(error) >= WRONG_CLOCK_SECONDS ? `its clock is ${clockText(error)}` : null],
+    ["kubeCertificate", certificateProblem(facts, now)],
+  ];
+  return found.flatMap(([code, message]) => (message === null ? [] : [{ code, message }]));
+}
+
+export function nodeProblem({ nodes }: SiteFacts): string | null {
+  const troubled = nodes.filter(({ notReadySince, pressure }) => notReadySince !== undefined || pressure !== undefined);
+  return troubled.map((node) => `node ${node.name} is ${nodeState(node)}`).join(", ") || null;
+}
+
+/** The agent's volume is mostly on the disk of a node, and is then not named a second time. */
+export function diskProblem({ nodes, diskFree }: SiteFacts): string | null {
+  const ofDisk = (owner: string, free = 100) =>
+    free < LOW_DISK ? [`the disk of ${owner} is nearly full: ${describeDisk(free)}`] : [];
+  const ofNodes = nodes.flatMap((node) => ofDisk(`node ${node.name}`, node.diskFree));
+  return (ofNodes.length > 0 ? ofNodes : ofDisk("the agent", diskFree)).join(", ") || null;
+}
+
+function certificateProblem({ certificateEnds }: SiteFacts, now: number): string | null {
+  if (certificateEnds === undefined) return null;
+  const leftMs = Date.parse(certificateEnds) - now;
+  if (leftMs > CERTIFICATE_SOON_MS) return null;
+  return `the certificate of its API server ${leftMs > 0 ? "ends" : "ended"} at ${certificateEnds}`;
+}
+
+/** Seconds, in whole minutes. */
+function clockError({ body, at }: NonNullable<Site["report"]>): number {
+  return 60 * Math.trunc((Date.parse(body.at) - at) / 60_000) || 0;
+}

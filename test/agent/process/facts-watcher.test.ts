@@ -1,0 +1,120 @@
+import { setImmediate } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { KubeError, type WatchOptions } from "../../../agent/kube/kube.ts";
+import { FactsWatcher } from "../../../agent/process/facts-watcher.ts";
+import { validate } from "../../../shared/documents/validate.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { siteFacts } from "../../../shared/messages/facts.ts";
+import { FakeClock } from "../../support/clock.ts";
+import { nodeOf } from "../../support/facts.ts";
+import { quiet } from "../../support/quiet-log.ts";
+
+const SINCE = "2026-11-02T08:00:00Z";
+
+function node(name: string, ready = "True", osImage = "Ubuntu 24.04.3 LTS"): KubeObject {
+  const status = {
+    conditions: [{ type: "Ready", status: ready, lastTransitionTime: SINCE }],
+    addresses: [{ type: "InternalIP", address: "192.0.2.1" }],
+    daemonEndpoints: { kubeletEndpoint: { Port: 10250 } },
+    nodeInfo: { kubeletVersion: "v1.33.4+k3s1", osImage, kernelVersion: "6.8.0-79-generic", architecture: "amd64" },
+  };
+  return { apiVersion: "v1", kind: "Node", metadata: { name }, status };
+}
+
+async function watching(nodes: KubeObject[], rights = ["list", "watch", "stats"]) {
+  const clock = new FakeClock(Date.parse(SINCE));
+  const site = { nodes, rights, free: 60, changes: 0, jumps: 0, lists: 0, warnings: [] as string[] };
+  const watches: WatchOptions[] = [];
+  const need = (right: string) => {
+    if (!site.rights.includes(right))
+      throw new KubeError("forbidden", "forbidden", { status: 403, reason: "Forbidden" });
+  };
+  const watcher = new FactsWatcher({
+    clock,
+    log: { ...quiet, warn: (_, message) => void site.warnings.push(message) },
+    kube: {
+      certificateEndsAt: Date.parse("2027-03-01T00:00:00Z"),
+      mayI: async () => site.rights.includes("stats"),
+      kubeletStats: async () => ({ node: { fs: { availableBytes: site.free * 1e9, capacityBytes: 100e9 } } }),
+      watch: async (_, options) => {
+        need("list");
+        site.lists += 1;
+        for (const object of site.nodes) options.onEvent({ type: "added", object });
+        options.onEvent({ type: "synced", resourceVersion: "1" });
+        need("watch");
+        watches.push(options);
+        await new Promise(() => {});
+      },
+    },
+    volumeFree: () => site.free,
+    onChange: () => void (site.changes += 1),
+    onClockJump: () => void (site.jumps += 1),
+  });
+  watcher.start();
+  await setImmediate();
+  const pass = async (minutes: number) => {
+    for (let minute = 0; minute < minutes; minute += 1) {
+      clock.advance(60_000);
+      await setImmediate();
+    }
+  };
+  return { site, clock, watches, pass, facts: () => validate(siteFacts, watcher.current(), "facts") };
+}
+
+test("names a dead node at once, and a disk that fills within 10 minutes", async () => {
+  const { site, watches, pass, facts } = await watching([node("a"), node("b")]);
+  expect(facts()).toEqual({ nodes: [nodeOf("a"), nodeOf("b")], diskFree: 50, certificateEnds: "2027-03-01T00:00:00Z" });
+  watches[0]?.onEvent({ type: "modified", object: node("b", "Unknown") });
+  expect(facts().nodes[0]).toEqual(nodeOf("b", { notReadySince: SINCE }));
+  watches[0]?.onEvent({ type: "deleted", object: node("b", "Unknown") });
+  site.free = 9;
+  await pass(10);
+  expect(facts().nodes).toEqual([nodeOf("a", { diskFree: 5 })]);
+  expect([site.lists, site.warnings]).toEqual([1, []]);
+});
+
+test.each([
+  [[14.5, 16.5], 1],
+  [[8, 60], 9],
+])("a disk that changes between %j %% all day causes at most %i reports", async (values, reports) => {
+  const { site, pass, facts } = await watching([node("a")]);
+  site.changes = 0;
+  for (let round = 0; round < 143; round += 1) {
+    site.free = values[round % 2] ?? 0;
+    await pass(10);
+  }
+  expect(site.changes).toBeLessThanOrEqual(reports);
+  expect(facts().nodes[0]?.diskFree).toBeLessThan(15);
+});
+
+test("with the rights of 0.3.0 it sees nodes and its own disk, and says once what it lacks", async () => {
+  const { site, pass, facts } = await watching([node("a")], ["list"]);
+  site.nodes = [node("a", "False")];
+  await pass(1);
+  expect(facts()).toMatchObject({ nodes: [{ notReadySince: SINCE }], diskFree: 50, forbidden: "disks" });
+  [site.nodes, site.rights] = [[node("a")], ["list", "watch", "stats"]];
+  await pass(20);
+  expect([facts().nodes, facts().forbidden, site.warnings.length]).toEqual([[nodeOf("a")], undefined, 1]);
+});
+
+test("without any right to nodes it has the other facts", async () => {
+  const { site, pass, facts } = await watching([node("a")], []);
+  await pass(30);
+  expect(facts()).toMatchObject({ nodes: [], diskFree: 50, forbidden: "nodes" });
+  expect([site.changes, site.warnings.length]).toEqual([1, 1]);
+});
+
+test("a large cluster with long texts fits into a report, with its dead node", async () => {
+  const nodes = Array.from({ length: 40 }, (_, index) => node(`n-${index}`, "True", 'Grüße "'.repeat(50)));
+  const { facts } = await watching([...nodes, node("z", "Unknown")]);
+  const { nodes: named, moreNodes = 0 } = facts();
+  expect([named[0]?.name, named.length + moreNodes]).toEqual(["z", 41]);
+});
+
+test("notices a clock that is set", async () => {
+  const { site, clock, pass } = await watching([]);
+  await pass(5);
+  clock.step(-3_600_000);
+  await pass(5);
+  expect(site.jumps).toBe(1);
+});
