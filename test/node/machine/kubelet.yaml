@@ -1,5 +1,8 @@
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
+# Signed by the CA of the cluster, as in k3s.
+tlsCertFile: tls.crt
+tlsPrivateKeyFile: tls.key
 authentication: { x509: { clientCAFile: ca.crt } }
 port: 21250
 healthzPort: 0
