@@ -79,11 +79,13 @@ function retryOf(run: Run, { site, record }: FleetMember, { retriedAt, askedAgai
  * The site acknowledged the assignment and did not settle on it. If its update failed, or it loses
  * its disk, it would begin the assignment again.
  */
-function mayStillBegin({ id, target }: Run, { site, assigned }: FleetMember): boolean {
+function mayStillBegin({ id, target, takesBack }: Run, { site, assigned }: FleetMember): boolean {
   const assignment = ownValue(assigned, target.bundle);
   if (assignment?.run !== id || assignment.ended !== undefined) return false;
   const item = itemOf(site, target.bundle);
-  return item === undefined || !isSettled(item) || !isReportOf(item, assignment);
+  // A machine that has lost its disk gets again what its site had committed.
+  if (item === undefined) return assignment.repeatsReport !== true || takesBack === true;
+  return !isSettled(item) || !isReportOf(item, assignment);
 }
 
 /** The site neither acknowledged this run's assignment nor runs the same version anyway. */

@@ -16,7 +16,8 @@ import { completionOf, type VersionHistory, versionHistory } from "./version-his
 
 /** A new run, with what it takes over from the earlier runs of its rollout. */
 
-export interface RunOrder extends Omit<NewRun, "back" | "known" | "place" | "highest" | "takenBack" | "repeats"> {
+export interface RunOrder
+  extends Omit<NewRun, "back" | "known" | "place" | "highest" | "takenBack" | "aborted" | "repeats"> {
   /** The version is lower than that of the last run. */
   isLower: boolean;
   /** The versions of the bundle in the fleet repository, without values. */
@@ -41,6 +42,9 @@ export function startNextRun(
   const last = live.at(-1);
   const lowered = isLower && last !== undefined ? [versionKey(last.target)] : [];
   const takenBack = [...new Set([...history.takenBack.keys(), ...lowered])].filter((each) => each !== key);
+  const aborted = [...history.stopped].flatMap(([each, { phase }]) =>
+    phase.kind === "aborted" && each !== key ? each : [],
+  );
   const { highest } = history;
   const known = earlierTargets(target, runs, published, fleet);
   const course = { rollout, target, known, back: isLower, ...(highest && { highest }) };
@@ -48,7 +52,7 @@ export function startNextRun(
     (member) => matchesLabels(spec.sites, member.labels) && ineligibleReason(member, target) === null,
   );
   const continued = last !== undefined && versionKey(last.target) === key && isUnfinished(last) ? last : undefined;
-  const had = continued === undefined ? sitesWith(target, history, fleet) : continued.plan.had;
+  const had = continued === undefined ? sitesWith(target, history, live, fleet) : continued.plan.had;
   const repeats = continued === undefined ? repeatedFor(order, history, selected, had) : continued.repeats;
   const run = startRun(
     {
@@ -56,6 +60,7 @@ export function startNextRun(
       ...course,
       back: continued?.back ?? isReturn(course, history, selected),
       ...(takenBack.length > 0 && { takenBack: takenBack.slice(-MAX_TAKEN_BACK) }),
+      ...(aborted.length > 0 && { aborted: aborted.slice(-MAX_TAKEN_BACK) }),
       ...(repeats && { repeats }),
       ...inheritedPlace(live.filter((other) => !isFinal(other))),
     },
@@ -71,11 +76,21 @@ function isUnfinished({ milestones, phase, takesBack }: Run): boolean {
   return phase.kind !== "completed" && phase.kind !== "reverting" && phase.kind !== "reverted";
 }
 
-/** A site that could not leave a version which was taken back is not meant to have it. */
-function sitesWith(target: Target, { takenBack }: VersionHistory, fleet: readonly FleetMember[]): Run["plan"]["had"] {
+/**
+ * A site that could not leave a version which was taken back is not meant to have it. Nor is one
+ * that has it from a run that never completed.
+ */
+function sitesWith(
+  target: Target,
+  { takenBack, completed }: VersionHistory,
+  earlier: readonly Run[],
+  fleet: readonly FleetMember[],
+): Run["plan"]["had"] {
   const key = versionKey(target);
   if (takenBack.has(key)) return undefined;
+  const unfinished = completed.has(key) ? undefined : earlier.findLast((run) => versionKey(run.target) === key);
   const had = fleet.flatMap(({ id, site }) => {
+    if (unfinished?.sites.has(id) === true && !Object.hasOwn(unfinished.plan.had ?? {}, id)) return [];
     const commit = commitsOf(site, target.bundle).at(-1);
     return commit?.record !== undefined && versionKey(commit) === key ? [[id, commit.record] as const] : [];
   });

@@ -57,7 +57,11 @@ export function isUnselected(run: Run, scope: RollbackScope, member: FleetMember
  * these. The sites that went back do not decide alone: canaries may have been ahead of the fleet.
  */
 export function mostCommonTarget(run: Run, fleet: Fleet): number | null {
-  const avoided = new Set([...(run.takenBack ?? []), ...(run.repeats === "records" ? [] : [versionKey(run.target)])]);
+  const avoided = new Set([
+    ...(run.takenBack ?? []),
+    ...(run.aborted ?? []),
+    ...(run.repeats === "records" ? [] : [versionKey(run.target)]),
+  ]);
   const keys = returnTargets(run).map(versionKey);
   const counts = keys.map(() => 0);
   for (const [site, { returnTo }] of run.sites) {

@@ -36,6 +36,8 @@ export interface Run {
    * Versions that the rollout took back before this run, as `versionKey`. No site returns to them.
    */
   takenBack?: readonly string[];
+  /** The same of aborted ones. Sites may return to them, but a new site gets none of them. */
+  aborted?: readonly string[];
   /**
    * Set by its rollback. False: the version stays at some sites by intent, as with `revertWave`.
    */

@@ -16,6 +16,7 @@ type Given =
   | "back"
   | "highest"
   | "takenBack"
+  | "aborted"
   | "repeats"
   | "startedBy"
   | "author"

@@ -122,7 +122,10 @@ const TABLE = {
   "release with requires": rare(commit((people) => people.release({ requires: true }))),
   "disks are lost": rare({
     play: ({ world }) => {
-      for (const site of [CANARY.site, "last"]) world.site(site).agent.loseDisk(1_000);
+      for (const site of [CANARY.site, "last"]) {
+        world.site(site).agent.loseDisk(1_000);
+        world.note({ did: "lose disk", site });
+      }
       return world.pass(10_000);
     },
   }),

@@ -68,6 +68,28 @@ export const CASES: readonly Case[] = [
     ends: { spare: "v3 (crashed)", others: "v4 > v3" },
   },
   {
+    name: "revertAll takes back what an unfinished run of the same version has brought",
+    sequence: "completed, revertAll: release bad, release with requires, git revert",
+    ends: { canary: "v3 > v4 > v3", others: "v3" },
+  },
+  {
+    name: "a site that joins during a rollback gets no version that was aborted",
+    sequence: "half way, revertAll: abort, wait, release bad",
+    ends: { offline: "v2", held: "v2", last: "v2", late: "v2", others: "v3" },
+  },
+  {
+    name: "a site that a later rollback has given the version does not need a person",
+    sequence: "completed, revertAll: widen, release bad for slow, wait, comment",
+    ends: { spare: "v4", others: "v3" },
+    shows: /late +healthy/,
+  },
+  {
+    name: "a site that loses its disk gets the version that the file went back to",
+    sequence: "half way, pause: wait, git revert, release with requires, abort, disks are lost",
+    ends: { late: "nothing", others: "v2" },
+    shows: /canary +healthy +pos v2/,
+  },
+  {
     name: "revertAll puts no old programs on migrated data",
     sequence: "completed, revertAll: release bad with noReturn",
     ends: { frail: "v4 (crashed)", last: "v3", late: "v3", others: "v4" },

@@ -7,7 +7,7 @@ import { commitsOf, isUpToDate, versionKey } from "../../fleet/commits.ts";
 import type { Commit, FleetMember } from "../../fleet/site.ts";
 import { isAutomatic } from "../phase.ts";
 import type { ExcludedSite, Rollback, Run, Target } from "../run.ts";
-import { rolloutOf } from "../run-id.ts";
+import { rolloutOf, runNumber } from "../run-id.ts";
 import { ineligibleReason } from "./eligibility.ts";
 import { hasAcknowledged, itemOf } from "./evidence.ts";
 import { pendingProgress, type SiteProgress } from "./site-progress.ts";
@@ -65,11 +65,18 @@ export function returnOf(
   const keepsVersion = run.repeats === "records" || isAutomatic(rollback);
   const had = keepsVersion ? ownValue(run.plan.had, member.id) : undefined;
   if (had !== undefined) return returnToRecord(run, member, item, had, before);
+  if (run.repeats === "sites" && isAutomatic(rollback) && hasLaterAssignment(run, member)) return null;
   const runsIt = runsRevertedVersion(run, member);
   if (!runsIt && !hasAccepted(run, member, item)) return null;
   const found = returnToVersion(run, rollback, member, item, before);
   // A site that has not begun needs no way back.
   return runsIt || found.kind === "back" ? found : null;
+}
+
+/** The version has passed all waves before, so a later run may give it to further sites. */
+function hasLaterAssignment({ id, rollout, target }: Run, { assigned }: FleetMember): boolean {
+  const { run = id, isReturn } = ownValue(assigned, target.bundle) ?? {};
+  return isReturn === true && rolloutOf(run) === rollout && runNumber(run) > runNumber(id);
 }
 
 /** The site has the version that the run takes back, and not from another rollout. */

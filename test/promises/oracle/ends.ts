@@ -18,7 +18,8 @@ export function* judgeRest(past: Past): Generator<Breach> {
     if (!past.isStaged(wish) && detail.includes(`waiting for rollout ${wish.after}`)) continue;
     if (signed.get(wish.release.version)?.requires && detail.includes("deferred")) continue;
     if (!/ (completed|reverted|paused|aborted)\b/.test(detail)) yield { kind: "5: a run does not end", detail };
-    const isFleetPaused = past.fleetPausedAt !== null && !wish.passesFleet;
+    // A person lifts it for one run, so it may hold again after an edit.
+    const isFleetPaused = past.fleetPausedAt !== null && (!wish.passesFleet || detail.includes(" paused: by "));
     if (isFleetPaused || (wish.stop ?? wish.pause ?? wish.badFile) !== null) continue;
     if (detail.includes(" paused")) yield { kind: "5: a run stays paused, and nobody wants that", detail };
     for (const site of wish.sites) yield* judgeArrival(past, site, wish.release);

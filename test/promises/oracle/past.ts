@@ -57,7 +57,7 @@ export class Past {
     }
     const wish = "rollout" in deed ? this.wishes.get(deed.rollout) : undefined;
     if (wish === undefined) return;
-    if (deed.did === "delete") wish.badFile = { at, next: null };
+    if (deed.did === "delete") wish.badFile = { at: wish.stop === null ? at : null, next: null };
     if (deed.did === "pause") wish.pause = { isByPerson: true, at };
     if (deed.did === "resume" || deed.did === "retry")
       Object.assign(wish, { pause: null, passesFleet: true, badFile: wish.badFile && { ...wish.badFile, at: null } });
@@ -120,6 +120,9 @@ export class Past {
   private revert(wish: Wish, isByPerson: boolean): void {
     this.stop(wish, "revert");
     const { release } = wish;
+    // Failures at further sites do not take back what has passed all waves.
+    if (!isByPerson && this.wasThereBefore(release, 0))
+      for (const names of [this.stopped, this.doubted]) names.delete(name(release));
     for (const site of wish.sites) {
       const all = this.facts.clusters.get(site) ?? [];
       const history = all.filter((held) => held.at <= this.now + (isSame(held, release) ? ACCEPTED_MS : 0));

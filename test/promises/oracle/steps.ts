@@ -18,12 +18,16 @@ export function judgeStep(past: Past, site: string, held: Held): string | null {
   const wish = past.wishFor(site);
   if (wish === undefined) return "2: a site changes that no rollout selects";
   const isWanted = isSame(wish.release, held);
-  if (isRedeploy) return judgePause(past, wish, isWanted, "a redeploy");
+  // A machine without a disk can get only the newest record.
+  const isReplaced = past.facts.deeds.some((deed) => deed.did === "lose disk" && deed.site === site);
+  if (isRedeploy) return isReplaced ? null : judgePause(past, wish, isWanted, "a redeploy");
+  if (isWanted && isNamedAsFinishing(past, site)) return null;
   // The revert has left the other sites on what an earlier run had brought.
   const joinsOthers =
     from === undefined && wish.stop?.by === "revert" && isSame(past.history(CANARY.site).at(-1), held);
   if (joinsOthers && past.hasCompleted(held)) return null;
-  if (holds(past, past.stopped.get(name(held)))) return "3: a version that was stopped reaches a site";
+  if (!(isWanted && wish.stop === null) && holds(past, past.stopped.get(name(held))))
+    return "3: a version that was stopped reaches a site";
   if (isWanted && holds(past, wish.stop?.at)) return "3: an edit starts a version that was stopped";
   if (isUnaskedRetry(past, history, held)) return "5: a version that has failed runs again, and nobody has asked";
   const asked = [...past.asked];
@@ -51,6 +55,11 @@ function isWayBack(past: Past, earlier: readonly Held[], held: Held): boolean {
   if (isSame(last, held)) return heard.length < earlier.length && earlier.at(-1)?.version === held.version;
   const wasLeft = past.doubted.has(name(last)) && !past.stopped.has(name(last)) && isOlder(held.version, last.version);
   return wasLeft && past.waysBack(heard, last).some((release) => isSame(release, held));
+}
+
+/** A site that had accepted may finish, and is then named. */
+function isNamedAsFinishing(past: Past, site: string): boolean {
+  return past.lines(/^pos/).at(-1)?.split("may still finish:")[1]?.includes(`${site} (deferred)`) === true;
 }
 
 function holds({ now }: Past, since: number | null | undefined): boolean {

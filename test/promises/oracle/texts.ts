@@ -1,4 +1,4 @@
-import { type Breach, isOlder, isSame, type Shown } from "./facts.ts";
+import { type Breach, isOlder, isSame, name, type Shown } from "./facts.ts";
 import type { Past } from "./past.ts";
 
 /** Promise 6: what people are shown is true in the clusters whose reports arrive. */
@@ -34,7 +34,8 @@ function falseState(past: Past, site: string): string | null {
   const isBarred = wish !== undefined && past.cannotRun(site, wish.release);
   const isOutOfScope = past.facts.signed.get(wish?.release.version ?? "")?.notFor === site;
   const isThere = wish !== undefined && wish.stop === null && isSame(last, wish.release) && isHealthy;
-  const hasFailed = history.some((held) => held.hasFailed) || (isBarred && !isOutOfScope) || past.returns.has(site);
+  const isLeftBehind = past.returns.has(site) || (why.includes("cannot go back") && past.doubted.has(name(last)));
+  const hasFailed = history.some((held) => held.hasFailed) || (isBarred && !isOutOfScope) || isLeftBehind;
   const newerThan = /newer version than (v\d+)/.exec(why)?.[1];
   if (version !== last?.version) return "with a version";
   if (condition === "healthy" && !isHealthy) return "as healthy";
