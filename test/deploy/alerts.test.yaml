@@ -165,3 +165,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, state: failed }
             exp_annotations: { summary: "2 sites do not run what they should" }
+
+  - name: warnings about machines
+    interval: 1m
+    input_series:
+      - { series: 'skerry_hub_sites_with_warning{of="disk"}', values: 2x20 }
+      - { series: 'skerry_hub_sites_with_warning{of="node"}', values: 0x20 }
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: SkerryMachinesNeedAPerson
+        exp_alerts:
+          - exp_labels: { severity: warning, of: disk }
+            exp_annotations: { summary: "2 sites have a warning: disk" }
