@@ -8,7 +8,7 @@ import { healthOf } from "../observe/health.ts";
 const MANAGER = "skerry-restart";
 const ANNOTATION = "skerry.dev/restarted";
 
-/** The hub waits 20 s for the answer. It reuses a list of objects for 10 s, which is over by then. */
+/** Less than the hub waits for an answer (20 s), more than it reuses a list of objects (10 s). */
 const WAIT_MS = 12_000;
 const POLL_MS = 1_000;
 /** A container without a readiness probe is ready for a moment before it crashes. */
@@ -24,7 +24,7 @@ export function whyNoRestart(workload: KubeObject): string | null {
   return Number(objectAt(strategy, "rollingUpdate")["partition"] ?? 0) > 0 ? "its updates have a partition" : null;
 }
 
-/** As `kubectl rollout restart`: the controller replaces the Pods by the workload's own strategy. */
+/** As `kubectl rollout restart`: the controller replaces the Pods, as in an update. */
 export async function restartWorkload(live: KubeObject, ref: ObjectRef, kube: Pick<Kube, "apply">): Promise<void> {
   const { apiVersion, kind, namespace, name } = ref;
   // An object never has the same resource version twice, whatever the clock says.
