@@ -53,7 +53,9 @@ function isWayBack(past: Past, earlier: readonly Held[], held: Held): boolean {
   const last = heard.at(-1);
   if (last === undefined || past.stopped.has(name(held))) return false;
   if (isSame(last, held)) return heard.length < earlier.length && earlier.at(-1)?.version === held.version;
-  const wasLeft = past.doubted.has(name(last)) && !past.stopped.has(name(last)) && isOlder(held.version, last.version);
+  // As of its last report, it may still have to leave a reverted release.
+  const isOwed = heard.length < earlier.length || !past.stopped.has(name(last));
+  const wasLeft = isOwed && past.doubted.has(name(last)) && isOlder(held.version, last.version);
   return wasLeft && past.waysBack(heard, last).some((release) => isSame(release, held));
 }
 
