@@ -144,7 +144,7 @@ function checkDowngrade(desired: DesiredState, { bundleState, versionMarks }: St
   // floor is its own pair.
   const forbidsDowngrade = committed !== null && compareVersionOrder(versionMarks.floor, committed.pair) === 0;
   const isPrevious = bundleState?.previous?.digest === desired.digest;
-  if (isPrevious ? !forbidsDowngrade : compareVersionOrder(pair, versionMarks.floor) >= 0) return null;
+  if ((isPrevious && !forbidsDowngrade) || compareVersionOrder(pair, versionMarks.floor) >= 0) return null;
   const oldest = formatOrder(versionMarks.floor);
   return blocked("below-floor", `refusing downgrade to ${formatOrder(pair)}: the oldest allowed version is ${oldest}`);
 }

@@ -151,15 +151,6 @@ export const API_ROUTES: readonly ApiRoute[] = [
     verbs: ["logs"],
   },
   {
-    name: "revertSite",
-    method: "post",
-    path: "/api/v1/sites/{id}/revert",
-    summary: "Send one site back to its previous version of a bundle",
-    body: siteRevertRequest,
-    answer: siteVerbAnswer,
-    verbs: ["revert"],
-  },
-  {
     name: "restartWorkload",
     method: "post",
     path: "/api/v1/sites/{id}/restart",
@@ -194,5 +185,14 @@ export const API_ROUTES: readonly ApiRoute[] = [
     body: siteVerbRequest,
     answer: siteVerbAnswer,
     verbs: Object.keys(SITE_VERBS) as SiteVerb[],
+  },
+  {
+    name: "revertSite",
+    method: "post",
+    path: "/api/v1/sites/{id}/revert",
+    summary: "Send one site back to its previous version of a bundle",
+    body: siteRevertRequest,
+    answer: siteVerbAnswer,
+    verbs: ["revert"],
   },
 ];

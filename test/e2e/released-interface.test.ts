@@ -8,8 +8,11 @@ import { OPENED_AT, openStoredFleet, type Release, type StoredFleet } from "../l
 import { readHelp, useFleet } from "../lab/released/use-interface.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 
-/** No agent runs at that time. 0.2.0 still counted a site as healthy; counts have no zeros. */
-const CORRECTED = / > \.conditions: healthy:number$/;
+/**
+ * Counts have no zeros. No agent runs at that time, and 0.2.0 still counted a site as healthy.
+ * 0.3.0 sent a held site two versions back while it verified; now the hub waits for its commit.
+ */
+const CORRECTED = / > \.conditions: healthy:number$|^skerry rollout revert .*counts: held:number$/;
 
 const undo = new Undo();
 afterEach(() => undo.all());

@@ -45,7 +45,9 @@ export function withReturn(
     return before.why === why ? before : { ...reset, outcome: "ineligible", code, returnTo: null, why };
   }
   const { returnTo, record } = found;
-  return before.returnTo === returnTo && before.record === record ? before : { ...reset, returnTo, record };
+  // Hubs before 0.4.0 stored no record. Their assignment stays if it has the right version.
+  const isSame = before.returnTo === returnTo && (before.record ?? record) === record;
+  return isSame ? before : { ...reset, returnTo, record };
 }
 
 /** A newer run has the site, which no longer needs to go back. */

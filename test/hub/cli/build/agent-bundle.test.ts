@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { agentDeployment } from "../../../../shared/kubernetes/agent-deployment.ts";
+import { VERSION } from "../../../../shared/version.ts";
 import { readYamlDocuments } from "../../../../shared/yaml/yaml-documents.ts";
 import { type FleetFixture, fleetFixture } from "../fleet-fixture.ts";
 
@@ -54,6 +55,6 @@ test("`skerry agent bundle` refuses an image without a digest", async () => {
 test("deploy/agent.yaml has the same Deployment", () => {
   const file = join(import.meta.dirname, "../../../../deploy/agent.yaml");
   const objects = readYamlDocuments(readFileSync(file, "utf8"), file).map(({ value }) => value);
-  const deployment = agentDeployment({ name: "skerry-agent", image: "registry.example.com/skerry-agent:0.3.0" });
+  const deployment = agentDeployment({ name: "skerry-agent", image: `registry.example.com/skerry-agent:${VERSION}` });
   expect(objects).toContainEqual(deployment);
 });
