@@ -98,6 +98,7 @@ function wavesOf({ run, openWave }: RunSnapshot): WaveView[] {
 function stateOf(run: AnyRun, open: number | null, index: number, counts: WaveView["counts"]): WaveView["state"] {
   const { phase } = run;
   if (phase.kind === "completed" || (phase.kind === "paused" && phase.resume.to?.kind === "completed")) return "passed";
+  if (phase.kind === "superseded" && run.milestones?.completed !== undefined) return "passed";
   if (open !== null) return index < open ? "passed" : index === open ? "open" : "waiting";
   if (phase.kind === "preparing") return "waiting";
   return Object.keys(counts).some((outcome) => outcome !== "pending" && outcome !== "ineligible") ? "open" : "waiting";

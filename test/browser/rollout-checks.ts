@@ -207,6 +207,22 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "one site is sent back from its page",
+    run: async (stage) => {
+      stage.hub.show(paused(Date.now()));
+      const page = await stage.open({}, "sites/s-0001");
+      const dialog = page.getByRole("dialog");
+      await page.getByRole("button", { name: "Revert pos here" }).click();
+      await dialog.getByLabel("Your name").fill("Ann");
+      await dialog.getByLabel("Reason").fill("its printer fails");
+      await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
+      await stage.shot(page, "site-revert-light", false);
+      await dialog.getByRole("button", { name: "Revert" }).click();
+      await dialog.getByRole("status").getByText("s-0001: revert is done").waitFor();
+      assert.partialDeepStrictEqual(stage.hub.siteActs.at(-1), { site: "s-0001", verb: "revert", bundles: ["pos"] });
+    },
+  },
+  {
     what: "texts of sites and people stay texts",
     run: async (stage) => {
       const page = await stage.open({}, "events");

@@ -88,7 +88,7 @@ async function expectAllThatWasStored(): Promise<void> {
   expect(await run("skerry rollout history signage")).toMatch(
     /^signage-3 .*ada: the prices are wrong.*^signage-2 +1\.1\.0, completed.*^signage-1 +1\.0\.0, completed/ms,
   );
-  expect((await fleet.run("skerry rollout status pos --run pos-1")).out).toMatch(/^canary +\w+ +2 +2 succeeded/m);
+  expect((await fleet.run("skerry rollout status pos --run pos-1")).out).toMatch(/^canary +passed +2 +2 succeeded/m);
   const stored = JSON.parse(fleet.read("events.json")) as EventView[];
   expect((await get<EventList>("events?limit=1000")).events.slice(-stored.length)).toMatchObject(stored);
   expect(await run("skerry audit export")).toContain(fleet.read("audit.jsonl"));

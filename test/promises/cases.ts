@@ -13,6 +13,11 @@ export interface Case {
 
 export const CASES: readonly Case[] = [
   {
+    name: "a site goes up to its previous version from the oldest one that its floor allows",
+    sequence: "failed, revertAll: name v1, abort, sites return, name v2",
+    ends: { others: "v2" },
+  },
+  {
     name: "a site that verifies goes back one version, not two",
     sequence: "half way, pause: revert",
     ends: { slow: "v2 > v3 (not healthy) > v2", others: "v2" },

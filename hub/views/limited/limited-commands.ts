@@ -3,6 +3,8 @@ import { AppError } from "../../../shared/errors.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { covers, coversLabels, type Grant, grantsFor } from "../../people/grant.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
+import { isUnselected } from "../../rollout/rollback.ts";
+import { BY_PERSON } from "../../rollout/sites/site-return.ts";
 import type { LogCommand, RepairCommand, RunCommand, SiteCommand, Snapshot } from "../snapshot.ts";
 
 /**
@@ -21,6 +23,10 @@ export function checkRunCommand(command: RunCommand, snapshot: Snapshot, grants:
     allowing.some((grant) => covers(grant, { bundle, labels: member?.labels ?? null }));
   if (verb === "skip" && site !== undefined && !isAllowed(members.get(site), run.target.bundle))
     throw new AppError("not-found", `${run.id} has no site ${site}`);
+  // A revert also reaches the sites that an earlier run of the version selected.
+  const isForeign = (member: FleetMember) => !isAllowed(member, run.target.bundle);
+  if (verb === "revert" && snapshot.members.some((member) => isForeign(member) && isUnselected(run, BY_PERSON, member)))
+    throw forbidden("revert needs a role for all sites that have the version");
   // The file may select more sites than the last run had.
   const file = snapshot.rolloutFiles?.get(run.rollout);
   if (verb !== "start" || file?.kind !== "read") return;

@@ -72,3 +72,18 @@ test.each(["resume", "revert"] as const)(
     await expect(team().act({ run: "pos-1", verb, ...BY })).rejects.toMatchObject(refusal);
   },
 );
+
+test("a role for some sites cannot revert others that an earlier run of the version has updated", async () => {
+  await lab.pass(15);
+  lab.publish(2);
+  lab.deploy(rollout("1.1.0"));
+  await lab.pass(25);
+  lab.deploy(rollout("1.1.0").replace("sites: {}", "sites: { ring: lab }").replace("  - { name: rest }\n", ""));
+  await lab.pass(7);
+  const revert = { run: "pos-3", verb: "revert", ...BY } as const;
+  const labTeam = limitedHub(lab.hub, [{ roles: ["operator"], sites: { ring: "lab" } }]);
+  await expect(labTeam.act(revert)).rejects.toThrow("revert needs a role for all sites that have the version");
+  await lab.hub.act(revert);
+  await lab.pass(5);
+  expect(["s-1", "s-2"].map((site) => lab.site(site).version("pos"))).toEqual(["1.0.0", "1.0.0"]);
+});

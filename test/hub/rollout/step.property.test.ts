@@ -1,4 +1,4 @@
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import type { RunInput } from "../../../hub/rollout/run.ts";
 import { step } from "../../../hub/rollout/step.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../../../hub/rollout/stored-run.ts";
@@ -6,8 +6,6 @@ import { REPORTED_STATES, type ReportItem } from "../../../shared/messages/repor
 import { fc } from "../../support/property.ts";
 import { FakeHub } from "./fake-hub.ts";
 import { digestOf, memberOf, reportOf, runOf, specOf, targetOf, withReport } from "./samples.ts";
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const SITES = Array.from({ length: 7 }, (_, index) => `s-${index}`);
 const site = fc.constantFrom(...SITES);
