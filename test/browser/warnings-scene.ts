@@ -2,7 +2,7 @@ import type { FleetMember } from "../../hub/fleet/site.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { ReportItem } from "../../shared/messages/report.ts";
-import { sampleOf } from "../hub/rollout/samples.ts";
+import { digestOf, sampleOf } from "../hub/rollout/samples.ts";
 import { seen, siteOf } from "../hub/views/sample.ts";
 import { rootDocument } from "../support/fleet.ts";
 import { calm, runFor, short } from "./scenes.ts";
@@ -49,7 +49,9 @@ const CHANGES: Readonly<Record<string, (member: FleetMember, now: number) => Fle
     const refused = running(member, {}, now);
     const body = refused.site.report?.body;
     if (body !== undefined) body.refused = [{ bundle: "kiosk", digest: short(9), code: "threshold" }];
-    return { ...refused, site: { ...refused.site, refusals: [{ bundle: "kiosk", digest: short(9), words }] } };
+    const kiosk = { run: "kiosk-1", digest: digestOf(9), values: "", record: 1, introduced: [1, 1], at: now } as const;
+    const refusals = [{ bundle: "kiosk", digest: short(9), words }];
+    return { ...refused, assigned: { kiosk }, site: { ...refused.site, refusals } };
   },
 };
 

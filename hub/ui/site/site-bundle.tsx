@@ -6,11 +6,10 @@ import { bundleHref } from "../../texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
-import { openSiteRevert } from "../parts/verb-dialog.tsx";
 import { LastFailure, VersionHistory } from "./site-history.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 import { SiteObjects } from "./site-objects.tsx";
-import { SuspendButtons } from "./site-repair.tsx";
+import { RepairButtons } from "./site-repair.tsx";
 
 interface Props {
   site: string;
@@ -60,13 +59,6 @@ export function SiteBundle({ site, bundle, details, now, isHeld }: Props) {
           </div>
         )}
       </dl>
-      {isSame && (
-        <div class="verbs site-verbs">
-          <button type="button" class="verb" onClick={() => openSiteRevert(site, name)}>
-            Revert {name} here
-          </button>
-        </div>
-      )}
       {details !== null && (
         <>
           {details.why !== null && (
@@ -98,7 +90,7 @@ export function SiteBundle({ site, bundle, details, now, isHeld }: Props) {
         </>
       )}
       {objects !== null && <SiteObjects site={site} bundle={name} changed={JSON.stringify([digest, state, objects])} />}
-      {digest !== null && <SuspendButtons site={site} bundle={name} isHeld={isHeld} />}
+      {digest !== null && <RepairButtons site={site} bundle={name} isHeld={isHeld} canRevert={isSame} />}
     </article>
   );
 }

@@ -1,4 +1,4 @@
-import { openRepair } from "../parts/verb-dialog.tsx";
+import { openRepair, openSiteRevert } from "../parts/verb-dialog.tsx";
 
 const RESTARTABLE: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "DaemonSet"]);
 
@@ -22,13 +22,26 @@ export function RestartButton({ site, object }: { site: string; object: Workload
   );
 }
 
-/** A site reports a suspension as a hold. */
-export function SuspendButtons({ site, bundle, isHeld }: { site: string; bundle: string; isHeld: boolean }) {
+interface RepairProps {
+  site: string;
+  bundle: string;
+  /** A site reports a suspension as a hold. */
+  isHeld: boolean;
+  /** The site runs the version that it is assigned. */
+  canRevert: boolean;
+}
+
+export function RepairButtons({ site, bundle, isHeld, canRevert }: RepairProps) {
   return (
     <div class="site-logs">
       <button type="button" class="verb" onClick={() => openRepair({ site, repair: "suspend", bundle })}>
         Suspend {bundle}
       </button>
+      {canRevert && (
+        <button type="button" class="verb" onClick={() => openSiteRevert(site, bundle)}>
+          Revert {bundle} here
+        </button>
+      )}
       {isHeld && (
         <button type="button" class="verb" onClick={() => openRepair({ site, repair: "resume", bundle })}>
           End the suspension of {bundle}
