@@ -13,6 +13,11 @@ export interface Case {
 
 export const CASES: readonly Case[] = [
   {
+    name: "a site may return to a reverted version that a person has started again",
+    sequence: "failed, revertAll: wait, start, release bad",
+    ends: { canary: "v4 > v3", mute: "v3 > v4 > v3", others: "v2" },
+  },
+  {
     name: "a site goes up to its previous version from the oldest one that its floor allows",
     sequence: "failed, revertAll: name v1, abort, sites return, name v2",
     ends: { others: "v2" },

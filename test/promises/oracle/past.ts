@@ -107,6 +107,11 @@ export class Past {
     this.asked.add(name(wish.release));
     this.stopped.delete(name(wish.release));
     for (const owed of this.returns.values()) owed.mayStay ||= isSame(owed.from, wish.release);
+    // A site that has not gone back yet now has what a person wants.
+    for (const site of wish.sites) {
+      const held = this.history(site).at(-1);
+      if (held !== undefined && isSame(held, wish.release)) this.takenBack.delete(held);
+    }
   }
 
   private stop(wish: Wish, by: "revert" | "abort"): void {
