@@ -39,17 +39,17 @@ test.each(pages)("%s: the files of this repository that it names are there", (pa
   expect(named.flatMap(([, path = ""]) => (existsSync(join(ROOT, path)) ? [] : path))).toEqual([]);
 });
 
-test.each(Object.entries(LAYERS))("docs/architecture.md lists the rooms of %s in their order", (program, rooms) => {
-  const [, section = ""] = textOf("docs/architecture.md").split(`## Rooms of \`${program}/\``);
+test.each(Object.entries(LAYERS))("docs/develop/architecture.md lists the rooms of %s in their order", (program, rooms) => {
+  const [, section = ""] = textOf("docs/develop/architecture.md").split(`## Rooms of \`${program}/\``);
   const [table = ""] = section.split("\n## ");
   expect([...table.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, room]) => room)).toEqual(rooms);
 });
 
 /** Messages of the programs that the pages quote, without their variable parts. */
 const QUOTED: Readonly<Record<string, readonly string[]>> = {
-  "docs/build.md": ["left out:"],
-  "docs/drift.md": ["cannot be put back"],
-  "docs/hub.md": [
+  "docs/bundles/build.md": ["left out:"],
+  "docs/sites/drift.md": ["cannot be put back"],
+  "docs/hub/hub.md": [
     "signed by a key that the root no longer has; keeps running",
     "of its delegation; keeps running",
     "up to date (head ",
@@ -57,7 +57,7 @@ const QUOTED: Readonly<Record<string, readonly string[]>> = {
     "gets no new versions:",
     "newer than",
   ],
-  "docs/people.md": [
+  "docs/hub/people.md": [
     "(by the hub's token)",
     "the identity provider cannot be reached",
     "the clocks of the hub and the identity provider differ",
@@ -65,7 +65,7 @@ const QUOTED: Readonly<Record<string, readonly string[]>> = {
     "it was used before, or is too old",
     "audit log: ",
   ],
-  "docs/publish.md": ["left out:"],
+  "docs/bundles/publish.md": ["left out:"],
 };
 
 test("messages that the pages quote are those of the programs", () => {

@@ -1,4 +1,4 @@
-# Publishes the images, the npm package and a page with the archives of a tag: docs/release.md
+# Publishes the images, the npm package and a page with the archives of a tag: docs/develop/release.md
 name: Release
 on:
   push:

@@ -1,4 +1,4 @@
-# Tests each pull request and each commit on main: docs/testing.md
+# Tests each pull request and each commit on main: docs/develop/testing.md
 name: Test
 on:
   pull_request:
@@ -56,5 +56,5 @@ jobs:
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 24 }
       - run: npm install --global npm@11 && npm ci
-      - name: Run all commands of docs/first-shop.md
+      - name: Run all commands of docs/start/first-shop.md
         run: node test/node/on-k3s.ts --install-k3s

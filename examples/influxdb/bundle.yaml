@@ -4,5 +4,5 @@ name: influxdb
 version: 1.0.0
 content: { helm: influxdb2, values: values.yaml, namespace: influxdb }
 scope: [{ sites: {} }]
-# admin-password and admin-token, as sops encrypted them: docs/secrets.md.
+# admin-password and admin-token, as sops encrypted them: docs/bundles/secrets.md.
 secrets: [secrets/influxdb-admin.sops.yaml]

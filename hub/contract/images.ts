@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
 import { count, sha256, textPattern, timestamp } from "../../shared/documents/schema-types.ts";
 
-/** The files of images in the hub's mirror. Their paths are those of `docs/mirror.md`. */
+/** The files of images in the hub's mirror. Their paths are those of `docs/bundles/mirror.md`. */
 
 /** The default of nginx allows no larger body. */
 export const UPLOAD_PART_BYTES = 1024 * 1024;

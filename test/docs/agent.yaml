@@ -2,7 +2,7 @@ title: agent.yaml
 intro: |
   The configuration of an agent: `skerry-agent run --config agent.yaml`. Paths are relative to the
   folder of the file. `skerry-agent run --config agent.yaml --print-config` prints the configuration
-  with all defaults. How to run an agent: [agent.md](../agent.md).
+  with all defaults. How to run an agent: [agent.md](../sites/agent.md).
 examples:
   - title: A site with a hub, with the agent outside of the cluster
     text: |
@@ -50,7 +50,7 @@ keys:
   dataDir: The folder for the agent's database and keys. It must be on a local disk.
   root.digest: The SHA-256 digest of the root that the site trusts first. `skerry root show` prints it.
   poll: How often the agent looks for news in its sources. Each wait is up to 10% shorter or longer. With `5m` or more, a site skips polls for up to 6 hours while its hub has no news.
-  images.perSecond: The most bytes of [images from a mirror](../image-mirror.md#limit-the-downloads) in a second.
+  images.perSecond: The most bytes of [images from a mirror](../bundles/image-mirror.md#limit-the-downloads) in a second.
   images.perDay: The most of them on one date, in UTC. An emergency passes both limits.
   hub.url: The address of the hub, if it is not the one in the root, as with a tunnel or a relay.
   hub.caFile: The certificates (PEM) that must vouch for the hub, if not those of the root, as with a proxy that opens TLS.
@@ -67,7 +67,7 @@ keys:
   wire: "`plain` sends messages uncompressed, so that `mosquitto_sub` shows them. Both forms are signed."
   log: The lowest level of messages in the log.
   sources[].git: The HTTP(S) address of the fleet repository.
-  sources[].mirror: "`hub` for the [mirror of the hub](../mirror.md#the-hubs-own-mirror) that the root names, or the HTTP(S) address of another mirror."
+  sources[].mirror: "`hub` for the [mirror of the hub](../bundles/mirror.md#the-hubs-own-mirror) that the root names, or the HTTP(S) address of another mirror."
   sources[].directory: A folder with the files of a mirror, such as a USB stick. Takes no credentials.
   sources[].user: The user for HTTP basic authentication. Goes with `passwordFile`.
   sources[].passwordFile: The file with the password of `user`.
@@ -83,7 +83,7 @@ keys:
   join.url: "Without a join file: the address of the hub, as in `https://hub.example.com`. `site` is then the site that the machine asks to be."
   join.caFile: The certificates (PEM) whose keys the hub may have, instead of one of a public authority.
 defaults:
-  images.perSecond: The most bytes of [images from a mirror](../image-mirror.md#limit-the-downloads) in a second.
+  images.perSecond: The most bytes of [images from a mirror](../bundles/image-mirror.md#limit-the-downloads) in a second.
   images.perDay: The most of them on one date, in UTC. An emergency passes both limits.
   hub.url: from the root
   hub.caFile: from the root

@@ -2,7 +2,7 @@ title: bundle.yaml
 intro: |
   `bundles/<name>/bundle.yaml` says what a version of a bundle consists of. `skerry bundle build
   bundles/<name>` makes the signed form, `bundle.json`, from it. How to build a bundle:
-  [build.md](../build.md). Paths are relative to the folder of the file.
+  [build.md](../bundles/build.md). Paths are relative to the folder of the file.
 examples:
   - title: Plain manifests, with every policy
     text: |
@@ -126,7 +126,7 @@ keys:
   images[].tag: >-
     Replaces the tag of this image in all objects. `skerry release` writes it where it cannot change the manifests, as in
     a chart.
-  images[].semver: "`skerry release` takes the highest tag in this [range](../deploy.md#follow-new-images)."
+  images[].semver: "`skerry release` takes the highest tag in this [range](../operate/deploy.md#follow-new-images)."
   images[].pattern: >-
     `skerry release` takes the highest tag that matches. If the pattern has a group in brackets, only this part is
     compared.
@@ -137,17 +137,17 @@ keys:
   cosign[].issuer: The OIDC issuer of the identity.
   cosign[].transparencyLog: With `false`, a signature need not be in the transparency log of Sigstore.
   imageMirror.platforms: >-
-    The platforms of the sites. With this key, [the images travel with each version](../image-mirror.md).
+    The platforms of the sites. With this key, [the images travel with each version](../bundles/image-mirror.md).
   imageMirror.hub: With `false`, images go only to the folders of `--to`, and not to the hub's mirror.
   rollouts: >-
     The rollout files that `skerry release` changes. Needed only if several files name this bundle.
   overlays[].sites: The sites that get this patch, or these values.
   overlays[].patch: A file with strategic merge patches or JSON patches. Patches are applied in the order of the list.
   overlays[].values: >-
-    One more [values file](../site-values.md#helm-values-for-groups-of-sites) of the chart for these sites. Only with
+    One more [values file](../bundles/site-values.md#helm-values-for-groups-of-sites) of the chart for these sites. Only with
     `helm`.
   secretVariables: >-
-    Names of [variables that stand only in Secrets](../secrets.md). `skerry secret set` gives them their values.
+    Names of [variables that stand only in Secrets](../bundles/secrets.md). `skerry secret set` gives them their values.
   overlays[].releaseName: The chart that gets the `values`. Required if the bundle has several.
   secrets: The files that SOPS encrypted. `*` matches a part of a name.
   phases[].name: The name of the phase, unique in the file.
@@ -157,7 +157,7 @@ keys:
   phases[].noReturn: If `true`, a site that has completed this phase does not roll back automatically.
   requires[].bundle: Another bundle that a site must run before it starts this version.
   requires[].atLeast: The lowest version of that bundle.
-  restartOnChange: "If `true`, Pods [restart](../health.md#a-changed-configuration) when an update changes a ConfigMap or Secret that they read. Default: `true` with `secretVariables`, else `false`."
+  restartOnChange: "If `true`, Pods [restart](../bundles/health.md#a-changed-configuration) when an update changes a ConfigMap or Secret that they read. Default: `true` with `secretVariables`, else `false`."
   recreate: Objects that a site may delete and create again if the API server refuses to change a field.
   prune.share: The largest share of the bundle's objects that one version may delete.
   prune.allow: Namespaces, volumes, volume claims and CRDs that may be deleted. All others of these kinds stay.
@@ -172,11 +172,11 @@ keys:
   checks[].message: The message if the expression is not true.
   content.manifests: A folder with YAML or JSON manifests.
   content.kustomize: A folder with a `kustomization.yaml`.
-  content.helm: A folder with a Helm chart, or a [chart of a repository](../charts.md#a-chart-of-a-repository).
+  content.helm: A folder with a Helm chart, or a [chart of a repository](../bundles/charts.md#a-chart-of-a-repository).
   content.helm.repository: The address of the repository, with `https://` or `oci://`.
   content.helm.name: The name of the chart in the repository.
   content.helm.version: Its version, or a range in which each release takes the highest version.
-  content.charts[].helm: One of [several charts](../charts.md#charts-and-manifests), as `content.helm`.
+  content.charts[].helm: One of [several charts](../bundles/charts.md#charts-and-manifests), as `content.helm`.
   content.charts[].helm.repository: As `content.helm.repository`.
   content.charts[].helm.name: As `content.helm.name`.
   content.charts[].helm.version: As `content.helm.version`.
@@ -206,7 +206,7 @@ keys:
   health.rules[].kind: The kind. At most one rule for a kind, and 64 rules.
   health.rules[].cel: A CEL expression on the live object (`object`). The object is healthy if it is true.
   health.checks[].name: >-
-    The name of a [check of the application](../health.md#check-the-application). At most 16 checks. They need hub and
+    The name of a [check of the application](../bundles/health.md#check-the-application). At most 16 checks. They need hub and
     agent 0.3.0.
   health.checks[].service: The Service to ask. With `http`, it must be part of the bundle.
   health.checks[].port: The number or name of a port of the Service.
@@ -221,10 +221,10 @@ keys:
     An update fails after so many failed runs. A committed version is unhealthy after so many runs in a row that do not
     pass.
   logs.sites: >-
-    The sites that may [send the logs](../daily-work.md#what-does-the-application-say) of this version to the hub.
+    The sites that may [send the logs](../operate/daily-work.md#what-does-the-application-say) of this version to the hub.
     Without `logs`, no site does. It needs hub and agent 0.3.0.
   repair.sites: >-
-    The sites that the hub may ask for [repairs](../repair.md). Without `repair`, it may ask none. It needs hub and agent
+    The sites that the hub may ask for [repairs](../operate/repair.md). Without `repair`, it may ask none. It needs hub and agent
     0.4.0.
   repair.restart: The hub may restart the Deployments, StatefulSets and DaemonSets of this version.
   repair.suspendAtMost: The hub may suspend this version for so long within a day, in one piece or in several.
@@ -259,7 +259,7 @@ defaults:
 sections:
   overlays: Patches and Helm values for some sites.
   images: Which tags of its images the bundle uses.
-  cosign: Who must have [signed the images](../image-signatures.md). Each image gets the first rule that matches.
+  cosign: Who must have [signed the images](../bundles/image-signatures.md). Each image gets the first rule that matches.
   content: Where the objects come from. `manifests` or `kustomize`, `helm` or `charts`, or one of each pair.
   variables: >-
     Values that differ between sites. `${NAME}` in an object stands for the value of the variable `NAME`.

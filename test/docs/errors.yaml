@@ -34,7 +34,7 @@ codes:
     - cause: The agent is older than `minAgent` of the version.
       cure: Update the agent.
     - cause: A bundle has a Secret that is not encrypted.
-      cure: Encrypt it with `sops` ([secrets.md](../secrets.md)), or list it under `plainSecrets`.
+      cure: Encrypt it with `sops` ([secrets.md](../bundles/secrets.md)), or list it under `plainSecrets`.
   signature:
     - cause: A signature does not match the content, or was made for another kind of document.
       cure: Sign the file again with the `sign` command of `skerry`.

@@ -2,7 +2,7 @@ title: hub.yaml
 intro: |
   The configuration of a hub: `skerry-hub run --config hub.yaml`. Paths are relative to the folder of
   the file. `skerry-hub run --config hub.yaml --print-config` prints the configuration with all
-  defaults. How to run a hub: [hub.md](../hub.md).
+  defaults. How to run a hub: [hub.md](../hub/hub.md).
 examples:
   - title: A hub that reports to GitLab
     text: |
@@ -123,7 +123,7 @@ keys:
   fleet: The name of the fleet, as in `root.yaml`.
   dataDir: The folder for the hub's database and its clone of the fleet repository. It must be on a local disk.
   store.postgres: >-
-    The address of a database in PostgreSQL, for [hubs on several machines](../hub.md#postgresql). Without `store`,
+    The address of a database in PostgreSQL, for [hubs on several machines](../hub/hub.md#postgresql). Without `store`,
     the hub uses SQLite in `dataDir`.
   store.passwordFile: The file with the password for PostgreSQL.
   store.externalBackups: >-
@@ -170,7 +170,7 @@ keys:
   http.port: The port of the page and the API without TLS. `0` takes a free one. Required without `tls`.
   http.tokenFile: >-
     The file with a shared token for the API, at least 16 characters. It may do everything except approve. People can
-    have [tokens of their own](../hub.md#people-and-roles).
+    have [tokens of their own](../hub/hub.md#people-and-roles).
   http.hookSecretFile: The file with the secret of the Git server's webhook, at least 16 characters.
   http.names: Host names that people reach the page by. The hub refuses requests for other names.
   alerts.page: The address of the hub's page, for links in messages.
@@ -224,13 +224,13 @@ defaults:
   tls.certFile: the hub creates a certificate
   repository.status.page: no link
 sections:
-  alerts: Who is told of problems, and after which time. How it works, [monitoring.md](../monitoring.md#alerts).
+  alerts: Who is told of problems, and after which time. How it works, [monitoring.md](../operate/monitoring.md#alerts).
   repository: >-
     The fleet repository, and where the hub reports the state of each rollout as a commit status (`status`).
-  store: A database on a server. How to set it up, [hub.md](../hub.md#postgresql).
+  store: A database on a server. How to set it up, [hub.md](../hub/hub.md#postgresql).
   http: The page and the API. The token and the secret also count at `tls.https`.
-  login: How people sign in, and what they may do. How it works, [people.md](../people.md).
+  login: How people sign in, and what they may do. How it works, [people.md](../hub/people.md).
   broker: >-
     An MQTT broker or cluster outside of the hub, in place of `mqtt` or next to it. How to set it up,
-    [mqtt-cluster.md](../mqtt-cluster.md).
-  tls: One address for the open internet. How it works, [hub.md](../hub.md#over-the-internet).
+    [mqtt-cluster.md](../hub/mqtt-cluster.md).
+  tls: One address for the open internet. How it works, [hub.md](../hub/hub.md#over-the-internet).

@@ -1,7 +1,7 @@
 title: Rollout files
 intro: |
   `rollouts/<name>.yaml` on the branch `main` moves sites to a version of a bundle. A commit that
-  changes `version` starts a run. How a run works: [rollout.md](../rollout.md). `skerry rollout plan
+  changes `version` starts a run. How a run works: [rollout.md](../operate/rollout.md). `skerry rollout plan
   rollouts/<name>.yaml` shows which site is in which wave, and `skerry rollout schema` prints a JSON
   schema for editors.
 examples:

@@ -2,7 +2,7 @@ title: root.yaml
 intro: |
   `root.yaml` says who may sign what in a fleet. `skerry root init --from root.yaml` and
   `skerry root rotate --from root.yaml` write it to `root/<number>.json`, which is signed and which
-  every site and hub verifies. How roles and thresholds work: [trust.md](../trust.md). Paths are
+  every site and hub verifies. How roles and thresholds work: [trust.md](../security/trust.md). Paths are
   relative to the folder of `root.yaml`.
 examples:
   - title: A fleet with all roles
@@ -43,7 +43,7 @@ keys:
   hubs[].ca: The path of a certificate (PEM) that must vouch for the hub, or `""` for the usual ones. Its key counts, not its dates.
   rights: >-
     What `skerry-agent install` chooses. With `follow`, an agent grants itself the rights that a new root
-    asks for, and so is as powerful as `cluster-admin`: [agent.md](../agent.md#rights). Agents, hubs and
+    asks for, and so is as powerful as `cluster-admin`: [agent.md](../sites/agent.md#rights). Agents, hubs and
     commands before 0.3.0 refuse a root with this key.
   bundles[].pattern: The bundles of this delegation. If several match a bundle, the most specific one counts.
   bundles[].keys: The names of the keys that may sign these bundles.

@@ -45,7 +45,7 @@ keys:
     is no bundle: there `site accept` notes `HOSTNAME` and `SERIAL` of the machine, and the signed form has the display
     name and the address, so that agents of every version can read the record.
   box: The public key that the agent prints at its first start for secrets.
-  groups: Groups of sites. The site can decrypt the [secrets](../secrets.md) of these groups. Needs `box`.
+  groups: Groups of sites. The site can decrypt the [secrets](../bundles/secrets.md) of these groups. Needs `box`.
   floors: >-
     The lowest version of each bundle that the site may take, as epoch and sequence number. Set it when you replace a
     machine. `skerry bundle ls` shows both numbers.

@@ -8,7 +8,7 @@ import { join1, ROLLOUT } from "../lab/demo/story.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 
-/** The commands of `docs/daily-work.md`, with real programs. */
+/** The commands of `docs/operate/daily-work.md`, with real programs. */
 
 const SKERRY = join(import.meta.dirname, "../../dist/skerry.js");
 const run = promisify(execFile);

@@ -6,7 +6,7 @@ import { setStage, until } from "../lab/demo/stage.ts";
 import { join1, ROLLOUT } from "../lab/demo/story.ts";
 import { Undo } from "../lab/demo/undo.ts";
 
-/** The commands of `docs/deploy.md`, with a real hub and real agents. */
+/** The commands of `docs/operate/deploy.md`, with a real hub and real agents. */
 
 const LONG_MS = 600_000;
 const SCREEN = `apiVersion: v1

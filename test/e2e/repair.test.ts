@@ -10,7 +10,7 @@ import { ROLLOUT } from "../lab/demo/story.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { temporaryFile } from "../support/temporary-file.ts";
 
-/** The commands of `docs/repair.md`, with real programs. */
+/** The commands of `docs/operate/repair.md`, with real programs. */
 
 const DIST = join(import.meta.dirname, "../../dist");
 const CONFIG_MAP = "/api/v1/namespaces/shop/configmaps/till";

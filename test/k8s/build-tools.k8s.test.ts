@@ -53,7 +53,7 @@ async function build(files: Record<string, string>, tools: Record<string, string
 
 function exampleOf(section: string): Record<string, string> {
   const found = examplesOf("build.md").find((each) => each.section === section);
-  if (found === undefined) throw new Error(`docs/build.md has no section ${section}`);
+  if (found === undefined) throw new Error(`docs/bundles/build.md has no section ${section}`);
   return found.files;
 }
 
@@ -68,7 +68,7 @@ beforeEach(async ({ skip }) => {
 describe("kustomize", () => {
   const files = exampleOf("Kustomize");
 
-  test("docs/build.md, Kustomize: builds, with the version recorded", async () => {
+  test("docs/bundles/build.md, Kustomize: builds, with the version recorded", async () => {
     const { err, manifest, objects } = await build(files, { kustomize });
     expect(err).toEqual([]);
     expect(manifest.source.inputs).toEqual({ kustomize: "v5.8.1" });
@@ -110,7 +110,7 @@ describe("helm", () => {
   const files = exampleOf("Helm");
   const template = (text: string) => ({ ...files, "bundles/pos/chart/templates/more.yaml": text });
 
-  test("docs/build.md, Helm: builds, with the versions recorded", async () => {
+  test("docs/bundles/build.md, Helm: builds, with the versions recorded", async () => {
     const { err, manifest, objects } = await build(files, { helm });
     expect(err).toEqual([]);
     expect(manifest.source.inputs).toEqual({ helm: "v4.2.0+conda-forge", kubernetes: "v1.30.0" });
@@ -175,7 +175,7 @@ describe("helm", () => {
   });
 });
 
-describe("docs/migrate.md", { timeout: 180_000 }, () => {
+describe("docs/start/migrate.md", { timeout: 180_000 }, () => {
   const guide = Object.assign({}, ...examplesOf("migrate.md").map(({ files }) => files)) as Record<string, string>;
   const { drift } = parse(guide["bundles/pos/bundle.yaml"] ?? "") as Pick<BundleManifest, "drift">;
   const first = { drift: { ...drift, mode: "correct" as const } };
@@ -220,7 +220,7 @@ describe("docs/migrate.md", { timeout: 180_000 }, () => {
   }
 
   test("a release of Helm is taken over and retired, and keeps its Pods and volumes", async () => {
-    const page = await readFile(join(import.meta.dirname, "../../docs/migrate.md"), "utf8");
+    const page = await readFile(join(import.meta.dirname, "../../docs/start/migrate.md"), "utf8");
     const [getValues = "", retire = ""] = [...page.matchAll(/^```sh\n([^`]*)^```$/gm)].map(([, block]) => block);
     await cluster.write(chart);
     await cluster.sh("helm install board bundles/pos/chart --namespace shop --set testPayments=true");

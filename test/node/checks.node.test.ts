@@ -45,7 +45,7 @@ test.concurrent("a version whose metric is out of bounds is rolled back", async 
   await eventually(async () =>
     expect(JSON.stringify(await shop.status())).toContain("may not get Service monitoring/prometheus"),
   );
-  // The commands of docs/health.md.
+  // The commands of docs/bundles/health.md.
   const create = (args: string) => node.kubectl("-n", "monitoring", "create", ...args.split(" "));
   await create("role skerry-checks --verb get --resource services --resource-name prometheus");
   await create("rolebinding skerry-checks --role skerry-checks --serviceaccount skerry-system:skerry-agent");

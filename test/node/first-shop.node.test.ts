@@ -26,7 +26,7 @@ async function typeCommands(commands: string, git = ""): Promise<string> {
   return output;
 }
 
-test("docs/first-shop.md needs seven commands and one file until the application runs", () => {
+test("docs/start/first-shop.md needs seven commands and one file until the application runs", () => {
   const [before = ""] = COMMANDS.split(/(?<=^skerry release .*$)/m);
   expect(before.match(/^(?:git|skerry|kubectl|sudo|openssl|ssh-keygen)\b/gm)).toHaveLength(7);
   expect(before.match(/^cat > \S+/gm)).toEqual(["cat > bundles/pos/pos.yaml"]);

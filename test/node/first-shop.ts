@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../docs/first-shop.md"), "utf8");
+const PAGE = readFileSync(join(import.meta.dirname, "../../docs/start/first-shop.md"), "utf8");
 
-/** The commands of `docs/first-shop.md`, by the titles of its sections. */
+/** The commands of `docs/start/first-shop.md`, by the titles of its sections. */
 export const SECTIONS: ReadonlyMap<string, string> = new Map(
   PAGE.split(/^## /m)
     .slice(1)

@@ -43,7 +43,7 @@ test("a site that reaches no registry installs, and updates by a delta", async (
 });
 
 test("the holders allow the drain of the manual", async () => {
-  const page = readFileSync(join(CHECKOUT, "docs/site-images.md"), "utf8");
+  const page = readFileSync(join(CHECKOUT, "docs/sites/site-images.md"), "utf8");
   const [, flags = ""] = /^kubectl drain NODE (.*)$/m.exec(page) ?? [];
   const dryRun = ["--dry-run=server", "--pod-selector=skerry.dev/holder"];
   expect(await node.kubectl("drain", "box", ...flags.split(" "), ...dryRun)).toMatch(

@@ -1,5 +1,5 @@
 /**
- * `node test/node/on-k3s.ts --install-k3s`: runs all commands of `docs/first-shop.md` on this
+ * `node test/node/on-k3s.ts --install-k3s`: runs all commands of `docs/start/first-shop.md` on this
  * machine. They install k3s and leave it there, so use a machine that you throw away afterwards.
  */
 import { execFileSync, spawn } from "node:child_process";

@@ -6,7 +6,7 @@ export interface Counts {
   skipped: number;
 }
 
-const NO_NOTE = "something that it needs is missing or not enabled here, see docs/testing.md";
+const NO_NOTE = "something that it needs is missing or not enabled here, see docs/develop/testing.md";
 
 /** Runs the tests of a configuration. Filters are parts of paths. No projects means all. */
 export async function runVitest(config: string, filters: readonly string[], projects: string[] = []): Promise<Counts> {

@@ -66,7 +66,7 @@ function addRabbitRoutes(app: Hono, access: BrokerQuestions["access"]): void {
   });
 }
 
-const SEND_BODY = "configure the body as in docs/mqtt-cluster.md";
+const SEND_BODY = "configure the body as in docs/hub/mqtt-cluster.md";
 /** Not strict: a broker may be configured to send more. */
 const emqxClient = z.object({ clientid: z.string(), username: z.string(), password: z.string() });
 const emqxTopic = z.object({ username: z.string(), topic: z.string(), action: z.enum(["publish", "subscribe"]) });

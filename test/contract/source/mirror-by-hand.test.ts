@@ -9,9 +9,9 @@ import { compressZstd } from "../../../shared/files/zstd.ts";
 import { buildAndSign, type FleetFixture, fleetFixture } from "../../hub/cli/fleet-fixture.ts";
 import { type StaticServer, startStaticServer } from "../../lab/mirror/server.ts";
 
-/** Runs the commands of `docs/mirror.md` against a mirror over HTTP. */
+/** Runs the commands of `docs/bundles/mirror.md` against a mirror over HTTP. */
 
-const page = readFileSync(join(import.meta.dirname, "../../../docs/mirror.md"), "utf8");
+const page = readFileSync(join(import.meta.dirname, "../../../docs/bundles/mirror.md"), "utf8");
 const section = page.split(/^## /m).find((text) => text.startsWith("Follow it by hand\n")) ?? "";
 const script = [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, commands = ""]) => commands).join("");
 const tools = ["curl", "zstd", "jq", "sha256sum", "ssh-keygen", "cmp"];

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { dailyFleet } from "./daily-fleet.ts";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/daily-work.md"), "utf8");
+const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/operate/daily-work.md"), "utf8");
 /** Each begins with its command. */
 const EXAMPLES = [...PAGE.matchAll(/^```console\n\$ skerry (.*)\n([\s\S]*?)^```$/gm)].map(
   ([, command = "", answer = ""]) => ({ command, answer }),

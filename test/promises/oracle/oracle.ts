@@ -1,4 +1,4 @@
-/** The six promises of docs/rollout.md. Nothing in this folder imports anything from outside it. */
+/** The six promises of docs/operate/rollout.md. Nothing in this folder imports anything from outside it. */
 import { judgeRecovery, judgeRest } from "./ends.ts";
 import { type Breach, type Facts, name } from "./facts.ts";
 import { Past } from "./past.ts";

@@ -10,9 +10,9 @@ import { type PublicKey, parsePublicKey, publicKeyOf } from "../../../shared/cry
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { buildAndSign, fleetFixture } from "../../hub/cli/fleet-fixture.ts";
 
-/** Runs the commands of `docs/verify-by-hand.md`, section by section, in one folder. */
+/** Runs the commands of `docs/security/verify-by-hand.md`, section by section, in one folder. */
 
-const page = readFileSync(join(import.meta.dirname, "../../../docs/verify-by-hand.md"), "utf8");
+const page = readFileSync(join(import.meta.dirname, "../../../docs/security/verify-by-hand.md"), "utf8");
 const sections = page.split(/^## /m).map((text) => ({
   title: text.split("\n", 1)[0] ?? "",
   blocks: [...text.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, commands = ""]) => commands),

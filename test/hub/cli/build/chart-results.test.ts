@@ -145,7 +145,7 @@ describe("charts with other content", () => {
     ]);
   });
 
-  test("the example of docs/charts.md builds", async () => {
+  test("the example of docs/bundles/charts.md builds", async () => {
     const example = examplesOf("charts.md").find(({ section }) => section === "Charts and manifests")?.files ?? {};
     const inBundle = Object.entries(example).map(([path, text]) => [path.replace("bundles/pos/", ""), text]);
     const charts = ["till", "db"].flatMap((name) => [

@@ -203,7 +203,7 @@ overlays:
     expect(err).toEqual([expect.stringMatching(message)]);
   });
 
-  test("the example of docs/site-values.md builds", async () => {
+  test("the example of docs/bundles/site-values.md builds", async () => {
     const example = examplesOf("site-values.md").find(({ section }) => section.startsWith("Helm"))?.files ?? {};
     const inBundle = Object.entries(example).map(([path, text]) => [path.replace("bundles/pos/", ""), text]);
     expect(await build(Object.fromEntries(inBundle))).toMatchObject({ code: 0, err: [] });

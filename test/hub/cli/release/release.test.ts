@@ -36,7 +36,7 @@ test("a release raises the version, shows what it signs, and does nothing the se
   const before = [fleet.refs(), fleet.git("status", "--short")];
   expect(await fleet.ok("release", "pos", "--dry-run")).toEqual([...plan, "dry run: nothing was changed"]);
   expect([fleet.refs(), fleet.git("status", "--short")]).toEqual(before);
-  const page = readFileSync(join(import.meta.dirname, "../../../../docs/deploy.md"), "utf8");
+  const page = readFileSync(join(import.meta.dirname, "../../../../docs/operate/deploy.md"), "utf8");
   const [, shown = ""] = /^\$ skerry release pos\n(.*?)\n```/ms.exec(page) ?? [];
   expect(withoutIds(await fleet.ok("release", "pos", ...ADA))).toEqual(withoutIds(shown.split("\n")));
   expect(fleet.pushed("main", "bundles/pos/bundle.yaml")).toBe(BUNDLE_YAML.replace("1.4.2", "1.4.3"));
