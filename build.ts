@@ -39,7 +39,7 @@ const lean: Plugin = {
 const commands = {
   ...(only !== "hub" && { "skerry-agent": "agent/main.ts" }),
   ...(only !== "agent" && { "skerry-hub": "hub/main.ts" }),
-  ...(only === undefined && { skerry: "hub/cli/main.ts" }),
+  ...(only === undefined && { skerry: "cli/main.ts" }),
 };
 
 const programs: BuildOptions = {

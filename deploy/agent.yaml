@@ -1,4 +1,4 @@
-# One agent in a cluster, of one node or of several. Change the image, and the ConfigMap to the configuration of the site (docs/agent.md).
+# One agent in a cluster, of one node or of several. Change the image, and the ConfigMap to the configuration of the site (docs/sites/agent.md).
 # Its rights come from the root: `skerry-agent rbac --root root/1.json | kubectl apply -f -`; agent-rbac.yaml is an example.
 apiVersion: v1
 kind: Namespace
@@ -72,11 +72,11 @@ spec:
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           env:
-            - { name: SKERRY_DEPLOYMENT, value: skerry-agent } # for upgrades by a bundle (docs/upgrade.md)
+            - { name: SKERRY_DEPLOYMENT, value: skerry-agent } # for upgrades by a bundle (docs/sites/upgrade.md)
             - { name: SKERRY_NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
           envFrom:
             - configMapRef: { name: skerry-proxy, optional: true } # HTTPS_PROXY and the like
-            - configMapRef: { name: skerry-dns, optional: true } # SKERRY_CLUSTER_DNS (docs/agent.md)
+            - configMapRef: { name: skerry-dns, optional: true } # SKERRY_CLUSTER_DNS (docs/sites/agent.md)
           ports: [{ name: page, containerPort: 9464 }]
           livenessProbe:
             httpGet: { path: /livez, port: page }

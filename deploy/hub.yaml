@@ -1,4 +1,4 @@
-# One hub in a cluster (docs/hub.md). Change the image, and both ports if `tls.https.port` is not 8443.
+# One hub in a cluster (docs/hub/hub.md). Change the image, and both ports if `tls.https.port` is not 8443.
 # The Secret has the folder that `skerry init` wrote:
 # kubectl -n skerry-hub create secret generic skerry-hub --from-file ~/.config/skerry/fleets/shops/hub
 apiVersion: v1

@@ -1,4 +1,4 @@
-# The delegations of these bundles: copy the lines that you need into your root.yaml (docs/publish.md).
+# The delegations of these bundles: copy the lines that you need into your root.yaml (docs/bundles/publish.md).
 # A kind is named where `*` does not mean it: the cluster-wide ones and those that give power over the
 # cluster. The latter take two signatures.
 fleet: examples

@@ -6,7 +6,7 @@ import { breaches, type Source, WHY } from "./support/import-rules.ts";
 const ROOT = join(import.meta.dirname, "..");
 
 function tree(): Source[] {
-  const paths = globSync("{agent,hub,shared}/**/*.{ts,tsx}", { cwd: ROOT });
+  const paths = globSync("{agent,cli,hub,shared}/**/*.{ts,tsx}", { cwd: ROOT });
   return paths.map((path) => ({ path: path.replaceAll("\\", "/"), text: readFileSync(join(ROOT, path), "utf8") }));
 }
 
@@ -27,6 +27,8 @@ describe("the tree", () => {
 /** One violation of each rule. */
 const VIOLATIONS: Readonly<Record<keyof typeof WHY, Source[]>> = {
   "two-programs": [{ path: "agent/plan/plan.ts", text: 'import type { Run } from "../../hub/rollout/run.ts";\n' }],
+  "hub-never-signs": [{ path: "hub/main.ts", text: 'import { signFile } from "../cli/sign/sign-file.ts";\n' }],
+  "common-only": [{ path: "cli/program.ts", text: 'import type { Store } from "../hub/store/store.ts";\n' }],
   "shared-alone": [
     { path: "shared/verify/root.ts", text: 'import type { Store } from "../../agent/store/store.ts";\n' },
   ],
@@ -77,7 +79,7 @@ describe("a violation", () => {
       { path: "agent/plan/plan.ts", text: 'import { place } from "../store/store.ts";\n// Date.now() in words\n' },
       { path: "agent/main.ts", text: 'import { sqliteStore } from "./store/sqlite.ts";\n' },
       { path: "shared/render/render.ts", text: 'import { sha256Hex } from "../crypto/sha256.ts";\n' },
-      { path: "hub/ui/app.tsx", text: 'import type { FleetView } from "../contract/fleet.ts";\n' },
+      { path: "hub/ui/app.tsx", text: 'import type { FleetView } from "../common/contract/fleet.ts";\n' },
     ];
     expect(breaches(allowed)).toEqual([]);
   });

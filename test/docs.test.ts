@@ -35,15 +35,18 @@ test.each(pages)("%s: its links lead somewhere", (page) => {
 });
 
 test.each(pages)("%s: the files of this repository that it names are there", (page) => {
-  const named = [...textOf(page).matchAll(/`((?:agent|hub|shared|test|deploy|examples)\/[\w./-]+)`/g)];
+  const named = [...textOf(page).matchAll(/`((?:agent|cli|hub|shared|test|deploy|examples)\/[\w./-]+)`/g)];
   expect(named.flatMap(([, path = ""]) => (existsSync(join(ROOT, path)) ? [] : path))).toEqual([]);
 });
 
-test.each(Object.entries(LAYERS))("docs/develop/architecture.md lists the rooms of %s in their order", (program, rooms) => {
-  const [, section = ""] = textOf("docs/develop/architecture.md").split(`## Rooms of \`${program}/\``);
-  const [table = ""] = section.split("\n## ");
-  expect([...table.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, room]) => room)).toEqual(rooms);
-});
+test.each(Object.entries(LAYERS))(
+  "docs/develop/architecture.md lists the rooms of %s in their order",
+  (program, rooms) => {
+    const [, section = ""] = textOf("docs/develop/architecture.md").split(`## Rooms of \`${program}/\``);
+    const [table = ""] = section.split("\n## ");
+    expect([...table.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, room]) => room)).toEqual(rooms);
+  },
+);
 
 /** Messages of the programs that the pages quote, without their variable parts. */
 const QUOTED: Readonly<Record<string, readonly string[]>> = {
@@ -69,7 +72,7 @@ const QUOTED: Readonly<Record<string, readonly string[]>> = {
 };
 
 test("messages that the pages quote are those of the programs", () => {
-  const messages = globSync("{agent,hub,shared}/**/*.{ts,tsx}", { cwd: ROOT })
+  const messages = globSync("{agent,cli,hub,shared}/**/*.{ts,tsx}", { cwd: ROOT })
     .flatMap((path) => messagesIn(path, readFileSync(join(ROOT, path), "utf8")))
     .map(({ text }) => text)
     .join("\n");

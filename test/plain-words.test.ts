@@ -6,7 +6,7 @@ const ROOT = join(import.meta.dirname, "..");
 
 const COMMENT_WIDTH = 100;
 
-const sources = globSync("{agent,hub,shared}/**/*.{ts,tsx}", { cwd: ROOT }).map((path) => ({
+const sources = globSync("{agent,cli,hub,shared}/**/*.{ts,tsx}", { cwd: ROOT }).map((path) => ({
   path,
   text: readFileSync(join(ROOT, path), "utf8"),
 }));

@@ -7,12 +7,12 @@ const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet}.tes
 const STORIES = [
   "test/{applications,attacks,deploy,e2e,faults,sim}/**/*.test.ts",
   "test/hub/*.test.ts",
-  "test/hub/{admin,cli/build,cli/publish,cli/release}/**/*.test.ts",
+  "test/{hub/admin,cli/build,cli/publish,cli/release}/**/*.test.ts",
   "test/{contract/bus,contract/source,shared/source}/**/*.test.ts",
   "test/agent/{adopt/adopt,cli/once,cli/plan,drift/killed,hold/site,status/site}.test.ts",
 ];
 /** It is slow to start processes from one with much memory, so each of these files has its own. */
-const STARTING = ["test/hub/cli/**/*.test.ts", "test/shared/crypto/ssh*.test.ts"];
+const STARTING = ["test/cli/**/*.test.ts", "test/shared/crypto/ssh*.test.ts"];
 
 function project(name: string, include: string[], others: string[], isolate: boolean): TestProjectConfiguration {
   return { extends: true, test: { name, include, exclude: [...NEED_MORE, ...others], isolate } };

@@ -5,7 +5,7 @@ import { parseSelector } from "../../shared/documents/parse-selector.ts";
 import { bundlePattern, dnsLabel, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { USER_ROLES, type UserRole } from "../../shared/user-roles.ts";
-import { describeLimits } from "../people/grant.ts";
+import { describeLimits } from "../common/grants/grant.ts";
 import { notice } from "../store/notice.ts";
 import type { Store } from "../store/store.ts";
 import { commandEntry } from "./command-entry.ts";

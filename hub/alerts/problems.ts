@@ -1,6 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import type { HubCause, SiteCause } from "../contract/fleet.ts";
+import type { HubCause, SiteCause } from "../common/contract/fleet.ts";
 import { phaseSince } from "../rollout/phase.ts";
 import type { PauseReason, Run } from "../rollout/run.ts";
 import { describePause, describeStatus } from "../rollout/run-status.ts";

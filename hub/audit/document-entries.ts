@@ -3,7 +3,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { RootDocument } from "../../shared/documents/root.ts";
 import { descriptionOf } from "../../shared/documents/site-details.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import type { AuditEntry } from "./entry.ts";
+import type { AuditEntry } from "../common/audit/entry.ts";
 
 /** Rows of the audit log for signed documents that the hub has accepted. */
 

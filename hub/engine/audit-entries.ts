@@ -5,7 +5,7 @@ import { roleSigners } from "../../shared/verify/root.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { requireThreshold } from "../../shared/verify/threshold.ts";
 import { recordEntry, rootEntry } from "../audit/document-entries.ts";
-import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../audit/entry.ts";
+import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../common/audit/entry.ts";
 import type { AcceptedRecord } from "../repository/repository-state.ts";
 import type { Run } from "../rollout/run.ts";
 import type { LogCommand, RepairCommand } from "../views/snapshot.ts";

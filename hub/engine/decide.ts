@@ -1,6 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts";
-import type { AuditEntry } from "../audit/entry.ts";
+import type { AuditEntry } from "../common/audit/entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { withLocation } from "../repository/with-location.ts";
 import { pauseInputs, suspendSettled } from "../rollout/after-restore.ts";

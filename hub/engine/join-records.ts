@@ -1,5 +1,5 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../audit/entry.ts";
+import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../common/audit/entry.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
 

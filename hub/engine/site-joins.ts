@@ -7,8 +7,8 @@ import { toRelay } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { TurnQueue } from "../../shared/process/turn-queue.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
-import type { Origin } from "../audit/entry.ts";
-import type { JoinBatchView, JoinList, NewJoinBatch } from "../contract/joins.ts";
+import type { Origin } from "../common/audit/entry.ts";
+import type { JoinBatchView, JoinList, NewJoinBatch } from "../common/contract/joins.ts";
 import type { JoinBatch, JoinToken, StoredJoinRequest } from "../joins/join-batch.ts";
 import {
   type JoinContext,

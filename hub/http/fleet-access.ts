@@ -1,5 +1,5 @@
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { type Grant, isLimited } from "../people/grant.ts";
+import { type Grant, isLimited } from "../common/grants/grant.ts";
 import { limitedHub, limitedJoins } from "../views/limited/limited-hub.ts";
 import type { ApiOptions } from "./options.ts";
 import type { FleetStream } from "./stream/fleet-stream.ts";

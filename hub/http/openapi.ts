@@ -1,8 +1,8 @@
 import * as z from "zod/mini";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import { VERSION } from "../../shared/version.ts";
-import { eventView, fleetView, rolloutView, runView, siteView } from "../contract/fleet.ts";
-import { problem } from "../contract/verb.ts";
+import { eventView, fleetView, rolloutView, runView, siteView } from "../common/contract/fleet.ts";
+import { problem } from "../common/contract/verb.ts";
 import type { ApiRoute } from "./route-table.ts";
 
 /** Schemas that several answers have, by their names in the document. */

@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 import { type Credential } from "../../shared/files/follow-files.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import type { BrokerQuestions } from "../broker/bus.ts";
-import type { Grant } from "../people/grant.ts";
+import type { Grant } from "../common/grants/grant.ts";
 import type { IdentityProvider } from "../people/identity-provider.ts";
 import type { Sessions } from "../people/sessions.ts";
 import type { Store } from "../store/store.ts";

@@ -1,5 +1,5 @@
 import { AppError } from "../../shared/errors.ts";
-import type { Problem, ProblemCode } from "../contract/verb.ts";
+import type { Problem, ProblemCode } from "../common/contract/verb.ts";
 import type { JoinRefusal } from "../joins/join-refusal.ts";
 
 const STATUS = {

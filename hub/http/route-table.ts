@@ -2,12 +2,12 @@ import * as z from "zod/mini";
 import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, type SiteVerb, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Action } from "../../shared/user-roles.ts";
-import { fleetView, returnView, runView } from "../contract/fleet.ts";
-import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../contract/images.ts";
-import { joinBatchView, joinList, newJoinBatch } from "../contract/joins.ts";
-import { logList, logRequest } from "../contract/logs.ts";
-import { auditList, peopleList } from "../contract/people.ts";
-import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../contract/repair.ts";
+import { fleetView, returnView, runView } from "../common/contract/fleet.ts";
+import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../common/contract/images.ts";
+import { joinBatchView, joinList, newJoinBatch } from "../common/contract/joins.ts";
+import { logList, logRequest } from "../common/contract/logs.ts";
+import { auditList, peopleList } from "../common/contract/people.ts";
+import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../common/contract/repair.ts";
 import {
   claimedName,
   fleetVerbAnswer,
@@ -17,7 +17,7 @@ import {
   siteVerbAnswer,
   siteVerbRequest,
   verbRequest,
-} from "../contract/verb.ts";
+} from "../common/contract/verb.ts";
 import { fleetExport } from "../views/fleet-export.ts";
 import type { ReadRoute } from "./api-route.ts";
 import { BUNDLE_ROUTES } from "./routes/bundle-routes.ts";

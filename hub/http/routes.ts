@@ -3,7 +3,7 @@ import { compress } from "hono/compress";
 import { etag } from "hono/etag";
 import { stream } from "hono/streaming";
 import { formatError } from "../../shared/errors.ts";
-import type { ReturnView } from "../contract/fleet.ts";
+import type { ReturnView } from "../common/contract/fleet.ts";
 import { rollbackPreview } from "../rollout/available-verbs.ts";
 import { exportFleet } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";

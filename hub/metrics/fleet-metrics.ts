@@ -1,7 +1,7 @@
 import { SITE_OUTCOMES, type SiteOutcome } from "../../shared/documents/rollout.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
-import { MACHINE_WARNINGS } from "../contract/facts.ts";
-import { CONDITIONS, SITE_CAUSES } from "../contract/fleet.ts";
+import { MACHINE_WARNINGS } from "../common/contract/facts.ts";
+import { CONDITIONS, SITE_CAUSES } from "../common/contract/fleet.ts";
 import { phaseSince } from "../rollout/phase.ts";
 import type { RunStatus } from "../rollout/run-status.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";

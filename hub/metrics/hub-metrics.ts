@@ -1,6 +1,6 @@
 import { histogramText, type Sample } from "../../shared/prometheus-text.ts";
 import { VERSION } from "../../shared/version.ts";
-import { HUB_CAUSES } from "../contract/fleet.ts";
+import { HUB_CAUSES } from "../common/contract/fleet.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 import type { HubCounters } from "./counters.ts";
 import { deliveryMetrics } from "./delivery-metrics.ts";

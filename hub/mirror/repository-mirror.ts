@@ -9,13 +9,13 @@ import { TurnQueue } from "../../shared/process/turn-queue.ts";
 import { type MirrorIndex, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
 import type { Source } from "../../shared/source/source.ts";
 import { addChunk, finishFile, startFile } from "../../shared/verify/bundle-file.ts";
+import type { CompleteVersion } from "../common/mirror/deltas.ts";
+import type { TrustDocument } from "../common/mirror/document-files.ts";
+import { recordGroup, writeDocuments, writeIndex, writePacked } from "../common/mirror/mirror-documents.ts";
+import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
+import { listVersions, writeVersion } from "../common/mirror/mirror-version.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import type { BundleVersion, RepositoryState } from "../repository/repository-state.ts";
-import type { CompleteVersion } from "./deltas.ts";
-import type { TrustDocument } from "./document-files.ts";
-import { recordGroup, writeDocuments, writeIndex, writePacked } from "./mirror-documents.ts";
-import { MirrorFolder } from "./mirror-folder.ts";
-import { listVersions, writeVersion } from "./mirror-version.ts";
 
 type AcceptedVersion = Extract<BundleVersion, { kind: "accepted" }>;
 

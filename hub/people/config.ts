@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
 import { webAddress } from "../../shared/http/credential-files.ts";
+import { grant } from "../common/grants/grant.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
-import { grant } from "./grant.ts";
 
 const text = z.string().check(z.minLength(1));
 

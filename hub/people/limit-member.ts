@@ -1,6 +1,6 @@
 import { matchesPattern } from "../../shared/documents/schema-types.ts";
+import { coversLabels, type Grant } from "../common/grants/grant.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { coversLabels, type Grant } from "./grant.ts";
 
 /** The site as a person with these grants may see it; null where they may not know of it. */
 export function limitMember(member: FleetMember, grants: readonly Grant[]): FleetMember | null {

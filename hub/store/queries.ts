@@ -1,8 +1,8 @@
 import { bytesOf, type SignedDocumentRow, signedDocumentOf } from "../../shared/database/rows.ts";
 import type { Diff } from "../../shared/messages/diff.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
-import type { AuditHead } from "../audit/chain.ts";
-import type { AuditEntry } from "../audit/entry.ts";
+import type { AuditHead } from "../common/audit/chain.ts";
+import type { AuditEntry } from "../common/audit/entry.ts";
 import { withStoredBlockCodes } from "../fleet/blocked.ts";
 import type { Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";

@@ -6,7 +6,7 @@ import type { SiteEvent } from "../../shared/messages/event.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { UserRole } from "../../shared/user-roles.ts";
 import type { AuthorizedContent } from "../../shared/verify/rollout-authorization.ts";
-import type { AuditEntry, AuditRow } from "../audit/entry.ts";
+import type { AuditEntry, AuditRow } from "../common/audit/entry.ts";
 import type { Assigned, Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";

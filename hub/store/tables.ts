@@ -1,6 +1,6 @@
 import { signedDocumentColumns } from "../../shared/database/rows.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
-import { chainRows } from "../audit/chain.ts";
+import { chainRows } from "../common/audit/chain.ts";
 import type { Changes, Table, Value } from "./table.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { render } from "preact";
-import type { FleetView } from "../contract/fleet.ts";
+import type { FleetView } from "../common/contract/fleet.ts";
 import { BundlePage } from "./bundles/bundle-page.tsx";
 import { BundlesPage } from "./bundles/bundles-page.tsx";
 import { AuditPage } from "./events/audit-page.tsx";

@@ -1,7 +1,7 @@
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import type { BundleDetails, BundleList, BundleVersionView } from "../contract/bundle.ts";
+import type { BundleDetails, BundleList, BundleVersionView } from "../common/contract/bundle.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { BundleVersion } from "../repository/repository-state.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";

@@ -1,5 +1,5 @@
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
-import type { BundleDetails } from "../contract/bundle.ts";
+import type { BundleDetails } from "../common/contract/bundle.ts";
 import type { Run } from "../rollout/run.ts";
 
 /** More would not be seen in a plot. */

@@ -1,6 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { Connection } from "../contract/fleet.ts";
-import type { SiteDetails } from "../contract/site.ts";
+import type { Connection } from "../common/contract/fleet.ts";
+import type { SiteDetails } from "../common/contract/site.ts";
 import type { ConnectionChange } from "../store/store.ts";
 
 type Span = SiteDetails["connections"][number];

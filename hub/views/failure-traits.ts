@@ -1,5 +1,5 @@
 import type { NodeFacts } from "../../shared/messages/facts.ts";
-import type { RunView } from "../contract/fleet.ts";
+import type { RunView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Run } from "../rollout/run.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";

@@ -1,6 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { FleetChange, RunChange, SiteChange } from "../contract/change.ts";
-import type { FleetView, RunView, SiteView, WaveView } from "../contract/fleet.ts";
+import type { FleetChange, RunChange, SiteChange } from "../common/contract/change.ts";
+import type { FleetView, RunView, SiteView, WaveView } from "../common/contract/fleet.ts";
 
 const HOUR_SECONDS = 3600;
 

@@ -1,5 +1,5 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { FleetPauseView } from "../contract/fleet.ts";
+import type { FleetPauseView } from "../common/contract/fleet.ts";
 import type { Run } from "../rollout/run.ts";
 import type { FleetPause, Freeze, PauseEntry } from "../store/store.ts";
 import type { Snapshot } from "./snapshot.ts";

@@ -1,4 +1,4 @@
-import type { HubCause } from "../contract/fleet.ts";
+import type { HubCause } from "../common/contract/fleet.ts";
 
 /** Each failure is in the words of whoever refused; null where the last attempt worked. */
 export interface HubFacts {

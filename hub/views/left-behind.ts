@@ -2,7 +2,7 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
-import type { BundleView } from "../contract/fleet.ts";
+import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Snapshot } from "./snapshot.ts";
 

@@ -1,7 +1,7 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { RolloutView, RunView } from "../contract/fleet.ts";
-import type { RolloutDetails, RunDetails, RunSummary } from "../contract/rollout.ts";
+import type { RolloutView, RunView } from "../common/contract/fleet.ts";
+import type { RolloutDetails, RunDetails, RunSummary } from "../common/contract/rollout.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 
 /** `runs`: of this rollout, oldest first, each with its view. */

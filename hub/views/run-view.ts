@@ -1,5 +1,5 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { PreviewView, RunView, WaveView } from "../contract/fleet.ts";
+import type { PreviewView, RunView, WaveView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Preview } from "../preview/preview.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../rollout/archived-run.ts";

@@ -3,7 +3,7 @@ import { durationMs, shortenDigest } from "../../shared/documents/schema-types.t
 import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
 import { describeProblem, isReportOf, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import type { Condition, Connection, SiteCause } from "../contract/fleet.ts";
+import type { Condition, Connection, SiteCause } from "../common/contract/fleet.ts";
 import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
 import type { Assigned, FleetMember, Site } from "../fleet/site.ts";

@@ -1,7 +1,7 @@
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { SITE_VERBS, type SiteVerb } from "../../shared/run-verbs.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
-import type { SiteDetails, SiteRow } from "../contract/site.ts";
+import type { SiteDetails, SiteRow } from "../common/contract/site.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { ConnectionChange, StoredEvent } from "../store/store.ts";
 import { connectionSpans } from "./connection-spans.ts";

@@ -1,7 +1,7 @@
 import { describeDisk, LOW_DISK, type SiteFacts } from "../../shared/messages/facts.ts";
-import type { FactsView, MachineWarning } from "../contract/facts.ts";
+import type { FactsView, MachineWarning } from "../common/contract/facts.ts";
+import { clockText, nodeState } from "../common/texts/facts-text.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
-import { clockText, nodeState } from "../texts/facts-text.ts";
 
 /** The error also has the time that a report was on its way. */
 const WRONG_CLOCK_SECONDS = 120;

@@ -1,4 +1,4 @@
-import type { SiteDetails } from "../contract/site.ts";
+import type { SiteDetails } from "../common/contract/site.ts";
 import { obstacleKindOf } from "../fleet/blocked.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { StoredEvent } from "../store/store.ts";

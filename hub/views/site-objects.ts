@@ -1,6 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteObject, SitePod } from "../../shared/messages/site-objects.ts";
-import type { SiteObjectList } from "../contract/site.ts";
+import type { SiteObjectList } from "../common/contract/site.ts";
 import type { ObjectsAnswer } from "./snapshot.ts";
 
 type ObjectView = SiteObjectList["bundles"][number]["objects"][number];

@@ -1,14 +1,14 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { describeBlocked } from "../../shared/messages/blocked.ts";
-import type { BundleView, SiteView } from "../contract/fleet.ts";
+import type { BundleView, SiteView } from "../common/contract/fleet.ts";
+import { CODE_TEXT } from "../common/texts/code-text.ts";
+import { hasWantedFailed } from "../common/texts/labels.ts";
 import type { Run } from "../rollout/run.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import { isHealthy } from "../rollout/sites/evidence.ts";
 import { targetFor } from "../rollout/sites/outcome.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
-import { CODE_TEXT } from "../texts/code-text.ts";
-import { hasWantedFailed } from "../texts/labels.ts";
 import type { RunSnapshot } from "./snapshot.ts";
 
 /**

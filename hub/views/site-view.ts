@@ -2,7 +2,7 @@ import { delegationFor, type RootDocument } from "../../shared/documents/root.ts
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { SiteConnection } from "../broker/bus.ts";
-import type { BundleView, SiteView } from "../contract/fleet.ts";
+import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";

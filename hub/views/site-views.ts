@@ -1,4 +1,4 @@
-import type { SiteView } from "../contract/fleet.ts";
+import type { SiteView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { type SiteContext, siteView } from "./site-view.ts";
 

@@ -4,7 +4,7 @@ import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
-import type { Origin } from "../audit/entry.ts";
+import type { Origin } from "../common/audit/entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Preview } from "../preview/preview.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";

@@ -1,7 +1,7 @@
 /** What follows for the lists of the hub from the content of published versions. */
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import type { BundleView } from "../contract/fleet.ts";
+import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import type { Snapshot } from "./snapshot.ts";

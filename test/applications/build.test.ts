@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { healthOf } from "../../agent/observe/health.ts";
-import { readBundleSource } from "../../hub/cli/build/bundle-source.ts";
+import { readBundleSource } from "../../cli/build/bundle-source.ts";
 import { rolloutFile } from "../../shared/documents/rollout.ts";
 import { compileCel } from "../../shared/kubernetes/cel.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
-import type { FleetFixture } from "../hub/cli/fleet-fixture.ts";
+import type { FleetFixture } from "../cli/fleet-fixture.ts";
 import { pathWithBuiltTools } from "../k8s/build-tools.ts";
 import { APPLICATIONS, fleetOfApplications } from "./fleet.ts";
 

@@ -1,6 +1,6 @@
 import { cpSync, existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type FleetFixture, fleetFixture } from "../hub/cli/fleet-fixture.ts";
+import { type FleetFixture, fleetFixture } from "../cli/fleet-fixture.ts";
 
 const EXAMPLES = join(import.meta.dirname, "../../examples");
 /**

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SiteIdentity } from "../../agent/sources/trust.ts";
-import { runSkerry } from "../../hub/cli/program.ts";
+import { runSkerry } from "../../cli/program.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed, formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey } from "../../shared/crypto/ssh-public-key.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { EXAMPLES } from "../../hub/cli/examples.ts";
-import { emptyProgram, leafCommands } from "../hub/cli/program-tree.ts";
+import { EXAMPLES } from "../../cli/examples.ts";
+import { emptyProgram, leafCommands } from "../cli/program-tree.ts";
 import { markdown, table } from "./reference.ts";
 
 export const COMMANDS_TITLE = "Commands of skerry";

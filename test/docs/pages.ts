@@ -1,7 +1,7 @@
 import { config as agentConfig } from "../../agent/config.ts";
-import { bundleSource, readBundleSource } from "../../hub/cli/build/bundle-source.ts";
-import { rootDraft } from "../../hub/cli/sign/write-root.ts";
-import { siteDraft } from "../../hub/cli/sign/write-site-records.ts";
+import { bundleSource, readBundleSource } from "../../cli/build/bundle-source.ts";
+import { rootDraft } from "../../cli/sign/write-root.ts";
+import { siteDraft } from "../../cli/sign/write-site-records.ts";
 import { config as hubConfig } from "../../hub/config.ts";
 import { bundleManifest, maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { rolloutFile, withRolloutDefaults } from "../../shared/documents/rollout.ts";

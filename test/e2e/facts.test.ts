@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import type { SiteDetails } from "../../hub/contract/site.ts";
+import type { SiteDetails } from "../../hub/common/contract/site.ts";
 import { selfSigned } from "../../hub/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";

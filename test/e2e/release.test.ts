@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { runSkerry } from "../../hub/cli/program.ts";
+import { runSkerry } from "../../cli/program.ts";
 import { labClusters } from "../lab/demo/clusters.ts";
 import { setStage, until } from "../lab/demo/stage.ts";
 import { join1, ROLLOUT } from "../lab/demo/story.ts";

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
-import type { EventList, EventView, FleetView } from "../../hub/contract/fleet.ts";
+import type { EventList, EventView, FleetView } from "../../hub/common/contract/fleet.ts";
 import { type JsonObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { runSkerry } from "../../hub/cli/program.ts";
+import { runSkerry } from "../../cli/program.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { Interface } from "../lab/released/interface.ts";
 import { OPENED_AT, openStoredFleet, type Release, type StoredFleet } from "../lab/released/stored-fleet.ts";

@@ -55,7 +55,7 @@ export function neverTried(places: Iterable<string>): string[] {
 }
 
 export function sourceFiles(): string[] {
-  return ["agent", "hub", "shared"].flatMap((folder) =>
+  return ["agent", "cli", "hub", "shared"].flatMap((folder) =>
     readdirSync(join(TREE, folder), { recursive: true, encoding: "utf8" })
       .filter((path) => /\.tsx?$/.test(path))
       .map((path) => `${folder}/${path}`),

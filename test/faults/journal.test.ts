@@ -55,22 +55,22 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "hub/process/open-broker.ts": "port bus: passes on messages to each broker",
   "hub/broker/deliveries.ts": "port bus: passes on messages of embedded-broker.ts",
   "hub/broker/embedded-broker.ts": "port bus: outbox.ts, ack-sender.ts, trust-relay.ts, ask-site.ts",
-  "hub/cli/build/images/registry-client.ts": "requests a token, which changes nothing",
-  "hub/cli/join/join-files.ts": "each file is written whole, and `join create` goes on with those that exist",
-  "hub/cli/sign/sign-file.ts": "temporary files for ssh-keygen",
-  "hub/cli/sign/signed-files.ts": "the commands that write signed files",
-  "hub/cli/commands/login.ts": "one file, written whole: without it, the person signs in again",
-  "hub/cli/git/write-commit.ts": "temporary files",
-  "hub/cli/build/content/helm.ts": "temporary files",
-  "hub/cli/build/content/files-above.ts": "temporary files",
-  "hub/cli/release/pull-chart.ts": "temporary files",
-  "hub/cli/build/content/workspace.ts": "temporary files",
-  "hub/cli/hub-client.ts": "a request to the hub, which stores it before it answers",
-  "hub/cli/images/hub-images.ts": "an upload, which goes on where the hub's copy ends",
-  "hub/cli/images/publish-images.ts": "temporary files",
+  "cli/build/images/registry-client.ts": "requests a token, which changes nothing",
+  "cli/join/join-files.ts": "each file is written whole, and `join create` goes on with those that exist",
+  "cli/sign/sign-file.ts": "temporary files for ssh-keygen",
+  "cli/sign/signed-files.ts": "the commands that write signed files",
+  "cli/commands/login.ts": "one file, written whole: without it, the person signs in again",
+  "cli/git/write-commit.ts": "temporary files",
+  "cli/build/content/helm.ts": "temporary files",
+  "cli/build/content/files-above.ts": "temporary files",
+  "cli/release/pull-chart.ts": "temporary files",
+  "cli/build/content/workspace.ts": "temporary files",
+  "cli/hub-client.ts": "a request to the hub, which stores it before it answers",
+  "cli/images/hub-images.ts": "an upload, which goes on where the hub's copy ends",
+  "cli/images/publish-images.ts": "temporary files",
   "hub/http/routes/image-routes.ts": "deletes one file that no kept version needs",
-  "hub/mirror/image-files.ts": "an upload gets its name when it is whole and has its hash",
-  "hub/mirror/make-layer-delta.ts": "temporary files",
+  "hub/common/mirror/image-files.ts": "an upload gets its name when it is whole and has its hash",
+  "hub/common/mirror/make-layer-delta.ts": "temporary files",
   "hub/store/fill-store.ts": "a new file, which is made again; its transactions have the journal of the database",
   "hub/store/move-store.ts": "test/hub/store/move-store.test.ts kills it around the mark of the old store",
   "hub/store/postgres-copy.ts": "passes a copy to fill-store.ts",
@@ -88,7 +88,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
 };
 
 /** Files whose journal calls are more than `NEAR` lines away from the effects. */
-const IN_HELPERS = ["hub/mirror/mirror-folder.ts", "hub/assignments/outbox.ts"];
+const IN_HELPERS = ["hub/common/mirror/mirror-folder.ts", "hub/assignments/outbox.ts"];
 const NEAR = 4;
 
 const JOURNAL = /[jJ]ournal(?:ed)?\(/;

@@ -4,15 +4,8 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } fr
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startFakeRegistry } from "../hub/cli/build/fake-registry.ts";
-import {
-  BUNDLE_YAML,
-  type FleetFixture,
-  fleetFixture,
-  fleetIn,
-  SITE_YAML,
-  TILL_YAML,
-} from "../hub/cli/fleet-fixture.ts";
+import { startFakeRegistry } from "../cli/build/fake-registry.ts";
+import { BUNDLE_YAML, type FleetFixture, fleetFixture, fleetIn, SITE_YAML, TILL_YAML } from "../cli/fleet-fixture.ts";
 import { shownSoFar } from "../lab/mirror/shown.ts";
 import { type Point, placeOf, type Tally } from "./killing-journal.ts";
 import type { Played, Scenario } from "./scenario.ts";

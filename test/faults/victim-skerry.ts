@@ -1,5 +1,5 @@
 /** `skerry` with the killing journal: `victim-skerry FOLDER NOW ARGS...`. */
-import { runSkerry } from "../../hub/cli/program.ts";
+import { runSkerry } from "../../cli/program.ts";
 import { killingJournal } from "./killing-journal.ts";
 
 const [folder = ".", now = "0", ...args] = process.argv.slice(2);

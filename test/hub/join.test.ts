@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { type JoinList, joinBatchView, joinList } from "../../hub/common/contract/joins.ts";
+import { problem } from "../../hub/common/contract/verb.ts";
 import type { HubConfig } from "../../hub/config.ts";
-import { type JoinList, joinBatchView, joinList } from "../../hub/contract/joins.ts";
-import { problem } from "../../hub/contract/verb.ts";
 import { type RunningHub, runHub } from "../../hub/process/run-hub.ts";
 import { joinRequestFor, joinToken, joinTokenHash, openJoinRequest } from "../../shared/crypto/join-secret.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";

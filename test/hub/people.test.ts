@@ -12,8 +12,8 @@ import {
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { CliEnvironment } from "../../hub/cli/context.ts";
-import { runSkerry } from "../../hub/cli/program.ts";
+import type { CliEnvironment } from "../../cli/context.ts";
+import { runSkerry } from "../../cli/program.ts";
 import type { HubConfig } from "../../hub/config.ts";
 import { type RunningHub, runHub } from "../../hub/process/run-hub.ts";
 import { notice } from "../../hub/store/notice.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { rbacFor } from "../../agent/rights/rbac-rules.ts";
-import type { BundleView } from "../../hub/contract/fleet.ts";
+import type { BundleView } from "../../hub/common/contract/fleet.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
 import { AGENT_DELEGATION, type AgentVersion, rollOutAgent } from "../lab/demo/agent-version.ts";

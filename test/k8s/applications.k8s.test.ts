@@ -8,7 +8,7 @@ import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import type { RootDocument } from "../../shared/documents/root.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { APPLICATIONS, fleetOfApplications } from "../applications/fleet.ts";
-import type { FleetFixture } from "../hub/cli/fleet-fixture.ts";
+import type { FleetFixture } from "../cli/fleet-fixture.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { clustersOf } from "../lab/demo/clusters.ts";
 import { startProgram } from "../lab/demo/program.ts";

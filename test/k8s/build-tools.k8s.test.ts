@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { parse } from "yaml";
-import { setDefaultNamespace } from "../../hub/cli/build/content/default-namespace.ts";
-import type { ObjectFile } from "../../hub/cli/build/content/manifests.ts";
+import { setDefaultNamespace } from "../../cli/build/content/default-namespace.ts";
+import type { ObjectFile } from "../../cli/build/content/manifests.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import { type FleetFixture, fleetFixture } from "../hub/cli/fleet-fixture.ts";
+import { type FleetFixture, fleetFixture } from "../cli/fleet-fixture.ts";
 import { DIGEST, IMAGE } from "../shared/render/sample.ts";
 import { examplesOf } from "../support/doc-examples.ts";
 import { findBinaries } from "./binaries.ts";
@@ -52,7 +52,7 @@ async function build(files: Record<string, string>, tools: Record<string, string
 }
 
 function exampleOf(section: string): Record<string, string> {
-  const found = examplesOf("build.md").find((each) => each.section === section);
+  const found = examplesOf("bundles/build.md").find((each) => each.section === section);
   if (found === undefined) throw new Error(`docs/bundles/build.md has no section ${section}`);
   return found.files;
 }
@@ -176,7 +176,10 @@ describe("helm", () => {
 });
 
 describe("docs/start/migrate.md", { timeout: 180_000 }, () => {
-  const guide = Object.assign({}, ...examplesOf("migrate.md").map(({ files }) => files)) as Record<string, string>;
+  const guide = Object.assign({}, ...examplesOf("start/migrate.md").map(({ files }) => files)) as Record<
+    string,
+    string
+  >;
   const { drift } = parse(guide["bundles/pos/bundle.yaml"] ?? "") as Pick<BundleManifest, "drift">;
   const first = { drift: { ...drift, mode: "correct" as const } };
   const chart = {

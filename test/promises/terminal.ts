@@ -1,10 +1,10 @@
-import { fleetStatusCommand } from "../../hub/cli/commands/fleet-status.ts";
-import { runDetails, runLine } from "../../hub/cli/commands/rollout-output.ts";
-import type { CliContext } from "../../hub/cli/context.ts";
-import { HubClient } from "../../hub/cli/hub-client.ts";
-import { printSites } from "../../hub/cli/output/site-table.ts";
-import { formatDetails, formatTable } from "../../hub/cli/output/table.ts";
-import type { RunView } from "../../hub/contract/fleet.ts";
+import { fleetStatusCommand } from "../../cli/commands/fleet-status.ts";
+import { runDetails, runLine } from "../../cli/commands/rollout-output.ts";
+import type { CliContext } from "../../cli/context.ts";
+import { HubClient } from "../../cli/hub-client.ts";
+import { printSites } from "../../cli/output/site-table.ts";
+import { formatDetails, formatTable } from "../../cli/output/table.ts";
+import type { RunView } from "../../hub/common/contract/fleet.ts";
 import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet-view.ts";
 import { siteList } from "../../hub/views/site-list.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";

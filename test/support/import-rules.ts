@@ -13,6 +13,8 @@ export interface Breach {
 
 export const WHY = {
   "two-programs": "agent and hub share only protocols; common code is in shared/",
+  "hub-never-signs": "cli/ holds the signer, and the hub cannot author content",
+  "common-only": "cli/ and hub/common/ know nothing of the hub but hub/common/",
   "shared-alone": "shared/ is used by both programs and depends on neither",
   "browser-safe": "the web page bundles these files of shared/",
   layers: "a room imports only rooms before it, so that it can be read without the later ones",
@@ -34,8 +36,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "join repair reconcile process upgrade install cli"
   ).split(" "),
   hub: (
-    "tls broker fleet joins preview rollout audit people store sending commit-status admin repository mirror " +
-    "assignments contract texts views messages metrics engine alerts http process cli ui"
+    "common tls broker fleet joins preview rollout audit people store sending commit-status admin repository " +
+    "mirror assignments views messages metrics engine alerts http process ui"
   ).split(" "),
 };
 
@@ -43,15 +45,17 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 const ADAPTER =
   /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!(?:store|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
 
+const NOT_YET_COMMON = /^hub\/(?:repository|rollout|fleet\/site|tls\/certificate|views\/fleet-export)/;
+
 /** Files that connect ports with adapters. */
-const WIRING = /^(?:(?:agent|hub)\/(?:main\.ts$|cli\/)|hub\/process\/|agent\/[^/]+\/open-[^/]+$)/;
+const WIRING = /^(?:(?:agent|hub)\/main\.ts$|(?:agent\/)?cli\/|hub\/process\/|agent\/[^/]+\/open-[^/]+$)/;
 
 /** Files that the web page may import. */
 const BROWSER_SAFE = /^shared\/(?:[^/]+\.ts$|documents\/|messages\/|kubernetes\/)/;
 
 /** Files whose functions depend on their arguments only. */
 const PURE =
-  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/checks\/[a-z]+-result\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|preview)\/|hub\/audit\/|hub\/people\/(?:grant|limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/(?:contract|texts)\/|hub\/views\/(?:limited\/(?!limited-hub\.ts)|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|delivery)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
+  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/checks\/[a-z]+-result\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|delivery)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],
@@ -81,8 +85,12 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     const other = placeOf(to);
     if (program === "shared" && other.program !== "shared") say("shared-alone", to);
     if ([program, other.program].toSorted().join() === "agent,hub") say("two-programs", to);
+    if (other.program === "cli" && program !== "cli") say("hub-never-signs", to);
+    if (program === "cli" && other.program === "agent") say("two-programs", to);
+    if (program === "cli" && other.program === "hub" && other.room !== "common" && !NOT_YET_COMMON.test(to))
+      say("common-only", to);
     if (BROWSER_SAFE.test(path) && !BROWSER_SAFE.test(to)) say("browser-safe", to);
-    if ((room === "ui" || room === "texts") && !isForPage(to)) say("ui-is-light", to);
+    if ((room === "ui" || path.startsWith("hub/common/texts/")) && !isForPage(to)) say("ui-is-light", to);
     if (ADAPTER.test(to) && !WIRING.test(path) && folderOf(path) !== folderOf(to)) say("adapters-at-the-edge", to);
     if (program === other.program && room !== "" && other.room !== room) {
       if (other.room === "" ? to.endsWith("/main.ts") : layers.indexOf(other.room) > layers.indexOf(room))
@@ -90,7 +98,7 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     }
   }
   const isTopFile = program === "shared" || /\/(?:main|config)\.ts$/.test(path);
-  if (room === "" ? !isTopFile : !layers.includes(room)) say("layers", "in no room of LAYERS");
+  if (program !== "cli" && (room === "" ? !isTopFile : !layers.includes(room))) say("layers", "in no room of LAYERS");
   if (PURE.test(path)) {
     const code = withoutComments(text);
     for (const [pattern, words] of IMPURE) if (pattern.test(code)) say("pure-is-pure", words);
@@ -107,7 +115,7 @@ function placeOf(path: string): { program: string; room: string } {
 }
 
 function isForPage(to: string): boolean {
-  return /^hub\/(?:ui|contract|texts)\//.test(to) || BROWSER_SAFE.test(to);
+  return /^hub\/(?:ui|common\/(?:contract|texts))\//.test(to) || BROWSER_SAFE.test(to);
 }
 
 function folderOf(path: string): string {

@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
-import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../contract/bundle.ts";
+import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../common/contract/bundle.ts";
 import { bundleDetails, bundleList } from "../../views/bundle-details.ts";
 import { addReadRoute, type ReadRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";

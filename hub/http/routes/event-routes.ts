@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { siteId, timestamp } from "../../../shared/documents/schema-types.ts";
-import { eventList } from "../../contract/fleet.ts";
+import { eventList } from "../../common/contract/fleet.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import { eventView } from "../../views/fleet-view.ts";
 import { knownVersions } from "../../views/known-versions.ts";

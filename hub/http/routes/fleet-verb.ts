@@ -3,7 +3,7 @@ import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { FLEET_VERBS } from "../../../shared/run-verbs.ts";
-import { type FleetVerbAnswer, fleetVerbRequest } from "../../contract/verb.ts";
+import { type FleetVerbAnswer, fleetVerbRequest } from "../../common/contract/verb.ts";
 import { fleetPauseView } from "../../views/fleet-pause.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";

@@ -1,8 +1,8 @@
 import type { Context, Hono } from "hono";
 import * as z from "zod/mini";
 import { textPattern } from "../../../shared/documents/schema-types.ts";
-import type { AuditList, PeopleList } from "../../contract/people.ts";
-import { isLimited } from "../../people/grant.ts";
+import type { AuditList, PeopleList } from "../../common/contract/people.ts";
+import { isLimited } from "../../common/grants/grant.ts";
 import { grantsOf } from "../../people/token-owner.ts";
 import { rolesOf, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";

@@ -1,8 +1,8 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { textPattern } from "../../../shared/documents/schema-types.ts";
-import { rolloutList as listSchema } from "../../contract/fleet.ts";
-import { rolloutDetails as detailsSchema, runDetails as runSchema } from "../../contract/rollout.ts";
+import { rolloutList as listSchema } from "../../common/contract/fleet.ts";
+import { rolloutDetails as detailsSchema, runDetails as runSchema } from "../../common/contract/rollout.ts";
 import type { AnyRun } from "../../rollout/archived-run.ts";
 import type { Run } from "../../rollout/run.ts";
 import { rolloutList, rolloutViews, runViews } from "../../views/fleet-view.ts";

@@ -7,7 +7,7 @@ import {
   restartRequest,
   resumeRequest,
   suspendRequest,
-} from "../../contract/repair.ts";
+} from "../../common/contract/repair.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import { originOf } from "../origin.ts";
 import { problemResponse } from "../problem-response.ts";

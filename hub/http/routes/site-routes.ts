@@ -4,12 +4,12 @@ import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import { dnsLabel, labelKey, siteId, textPattern, version } from "../../../shared/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
-import { CONDITIONS } from "../../contract/fleet.ts";
+import { CONDITIONS } from "../../common/contract/fleet.ts";
 import {
   siteDetails as detailsSchema,
   siteList as listSchema,
   siteObjectList as objectsSchema,
-} from "../../contract/site.ts";
+} from "../../common/contract/site.ts";
 import { isFinal } from "../../rollout/run-order.ts";
 import { knownVersions } from "../../views/known-versions.ts";
 import { siteDetails } from "../../views/site-details.ts";

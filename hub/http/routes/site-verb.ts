@@ -2,7 +2,7 @@ import type { Context } from "hono";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
-import { type SiteVerbAnswer, siteRevertRequest, siteVerbRequest } from "../../contract/verb.ts";
+import { type SiteVerbAnswer, siteRevertRequest, siteVerbRequest } from "../../common/contract/verb.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { originOf } from "../origin.ts";

@@ -1,6 +1,6 @@
 import { formatError } from "../../../shared/errors.ts";
 import type { Clock, Log } from "../../../shared/ports.ts";
-import type { FleetView } from "../../contract/fleet.ts";
+import type { FleetView } from "../../common/contract/fleet.ts";
 import { fleetChange } from "../../views/fleet-change.ts";
 import { type Received, type StreamEvent, StreamListener } from "./stream-listener.ts";
 

@@ -1,4 +1,4 @@
-import type { FleetView } from "../../contract/fleet.ts";
+import type { FleetView } from "../../common/contract/fleet.ts";
 
 /** The last view and heartbeat that a listener was sent. */
 export interface Received {

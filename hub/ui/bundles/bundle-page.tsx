@@ -1,6 +1,6 @@
-import type { BundleDetails, BundleVersionView } from "../../contract/bundle.ts";
-import { formatCount, PHASE } from "../../texts/labels.ts";
-import { runHref, sitesHref } from "../../texts/links.ts";
+import type { BundleDetails, BundleVersionView } from "../../common/contract/bundle.ts";
+import { formatCount, PHASE } from "../../common/texts/labels.ts";
+import { runHref, sitesHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";

@@ -1,6 +1,6 @@
-import type { BundleList } from "../../contract/bundle.ts";
-import { formatCount } from "../../texts/labels.ts";
-import { bundleHref, sitesHref } from "../../texts/links.ts";
+import type { BundleList } from "../../common/contract/bundle.ts";
+import { formatCount } from "../../common/texts/labels.ts";
+import { bundleHref, sitesHref } from "../../common/texts/links.ts";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { useHub } from "../state/hub-answer.ts";

@@ -1,5 +1,5 @@
-import type { AuditList } from "../../contract/people.ts";
-import { siteHref } from "../../texts/links.ts";
+import type { AuditList } from "../../common/contract/people.ts";
+import { siteHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Refused } from "../parts/states.tsx";

@@ -1,6 +1,6 @@
 import { useMemo } from "preact/hooks";
 import type { EventKind } from "../../../shared/messages/event.ts";
-import type { EventList as Events, EventView } from "../../contract/fleet.ts";
+import type { EventList as Events, EventView } from "../../common/contract/fleet.ts";
 import { EVENT_STYLE, EventList } from "../parts/event-list.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";

@@ -1,6 +1,6 @@
-import type { FleetView } from "../../contract/fleet.ts";
-import { attentionItems } from "../../texts/attention.ts";
-import { formatCount } from "../../texts/labels.ts";
+import type { FleetView } from "../../common/contract/fleet.ts";
+import { attentionItems } from "../../common/texts/attention.ts";
+import { formatCount } from "../../common/texts/labels.ts";
 import { AttentionRow } from "../parts/attention-row.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";

@@ -1,5 +1,5 @@
 import { ownValue } from "../../../shared/own-value.ts";
-import type { SiteView } from "../../contract/fleet.ts";
+import type { SiteView } from "../../common/contract/fleet.ts";
 
 const MAX_GROUPS = 12;
 

@@ -1,4 +1,4 @@
-import type { SiteView } from "../../contract/fleet.ts";
+import type { SiteView } from "../../common/contract/fleet.ts";
 import { type Area, positionOf } from "./position.ts";
 
 /** Sites that are near each other on the map. */

@@ -1,4 +1,4 @@
-import type { SiteView } from "../../contract/fleet.ts";
+import type { SiteView } from "../../common/contract/fleet.ts";
 
 /** Degrees: north and east are positive. */
 export interface Position {

@@ -1,6 +1,6 @@
-import type { SiteView } from "../../contract/fleet.ts";
-import { CONDITION, formatCount } from "../../texts/labels.ts";
-import { siteHref } from "../../texts/links.ts";
+import type { SiteView } from "../../common/contract/fleet.ts";
+import { CONDITION, formatCount } from "../../common/texts/labels.ts";
+import { siteHref } from "../../common/texts/links.ts";
 import { Icon } from "../parts/icon.tsx";
 import { hrefWith } from "../state/router.ts";
 import { groupSites } from "./grouping.ts";

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { SiteView } from "../../contract/fleet.ts";
-import { CONDITION, formatCount, type Tone } from "../../texts/labels.ts";
-import { siteHref } from "../../texts/links.ts";
+import type { SiteView } from "../../common/contract/fleet.ts";
+import { CONDITION, formatCount, type Tone } from "../../common/texts/labels.ts";
+import { siteHref } from "../../common/texts/links.ts";
 import { hrefWith } from "../state/router.ts";
 import { areaAround, gridLines, type MapCell, mapCells, type Projection, projectionFor } from "./map-cells.ts";
 import { landPath, type Outline } from "./outlines.ts";

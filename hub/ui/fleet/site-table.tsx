@@ -1,8 +1,8 @@
-import type { BundleView, SiteView } from "../../contract/fleet.ts";
-import { CONDITION, CONNECTION, formatCount } from "../../texts/labels.ts";
-import { siteHref } from "../../texts/links.ts";
-import { reasonsOf } from "../../texts/site-reason.ts";
-import { warningsOf } from "../../texts/site-warnings.ts";
+import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
+import { CONDITION, CONNECTION, formatCount } from "../../common/texts/labels.ts";
+import { siteHref } from "../../common/texts/links.ts";
+import { reasonsOf } from "../../common/texts/site-reason.ts";
+import { warningsOf } from "../../common/texts/site-warnings.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { hrefWith, queryValue } from "../state/router.ts";

@@ -1,5 +1,5 @@
-import type { SiteView } from "../../contract/fleet.ts";
-import { CONDITION } from "../../texts/labels.ts";
+import type { SiteView } from "../../common/contract/fleet.ts";
+import { CONDITION } from "../../common/texts/labels.ts";
 import { hrefWith } from "../state/router.ts";
 
 const CONDITIONS = Object.keys(CONDITION) as (keyof typeof CONDITION)[];

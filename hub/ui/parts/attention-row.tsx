@@ -1,4 +1,4 @@
-import type { AttentionItem } from "../../texts/attention.ts";
+import type { AttentionItem } from "../../common/texts/attention.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 

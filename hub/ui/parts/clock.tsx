@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { ago } from "../../texts/labels.ts";
+import { ago } from "../../common/texts/labels.ts";
 
 /** The time of the hub, because the clock of this machine may be wrong. */
 const now = signal(Date.now());

@@ -1,5 +1,5 @@
 import type { Diff, DiffEntry } from "../../../shared/messages/diff.ts";
-import { formatCount } from "../../texts/labels.ts";
+import { formatCount } from "../../common/texts/labels.ts";
 import { useHub } from "../state/hub-answer.ts";
 import { Loading } from "./states.tsx";
 

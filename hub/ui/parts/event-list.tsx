@@ -1,8 +1,8 @@
 import type { EventKind } from "../../../shared/messages/event.ts";
-import type { EventView } from "../../contract/fleet.ts";
-import { CODE_TEXT } from "../../texts/code-text.ts";
-import { eventText, type IconName, type Tone } from "../../texts/labels.ts";
-import { bundleHref, siteHref } from "../../texts/links.ts";
+import type { EventView } from "../../common/contract/fleet.ts";
+import { CODE_TEXT } from "../../common/texts/code-text.ts";
+import { eventText, type IconName, type Tone } from "../../common/texts/labels.ts";
+import { bundleHref, siteHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 

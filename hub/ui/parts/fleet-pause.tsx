@@ -1,5 +1,5 @@
-import type { FleetView } from "../../contract/fleet.ts";
-import { freezeText, pauseText } from "../../texts/freeze-text.ts";
+import type { FleetView } from "../../common/contract/fleet.ts";
+import { freezeText, pauseText } from "../../common/texts/freeze-text.ts";
 import { isLimitedFor } from "../state/person.ts";
 import { TimeAgo } from "./clock.tsx";
 import { openFleetVerb, openFreeze } from "./verb-dialog.tsx";

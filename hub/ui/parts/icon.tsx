@@ -1,4 +1,4 @@
-import type { IconName, Label } from "../../texts/labels.ts";
+import type { IconName, Label } from "../../common/texts/labels.ts";
 
 /** On a grid of 12 by 12. A state must be recognizable without its colour. */
 const PATHS: Readonly<Record<IconName, string>> = {

@@ -1,5 +1,5 @@
 import uPlot from "uplot";
-import type { BundleDetails } from "../../contract/bundle.ts";
+import type { BundleDetails } from "../../common/contract/bundle.ts";
 
 const HEIGHT_PX = 200;
 const DAY_SECONDS = 86_400;

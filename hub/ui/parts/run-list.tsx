@@ -1,6 +1,6 @@
-import type { FleetView, RunView } from "../../contract/fleet.ts";
-import { PHASE } from "../../texts/labels.ts";
-import { runHref } from "../../texts/links.ts";
+import type { FleetView, RunView } from "../../common/contract/fleet.ts";
+import { PHASE } from "../../common/texts/labels.ts";
+import { runHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "./clock.tsx";
 import { FleetPauses, PauseButtons } from "./fleet-pause.tsx";
 import { Badge } from "./icon.tsx";

@@ -1,10 +1,10 @@
 import { signal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import type { FreezeView, ReturnView, RunView } from "../../contract/fleet.ts";
-import { freezeText } from "../../texts/freeze-text.ts";
-import { formatCount, SITE_VERB, VERB } from "../../texts/labels.ts";
-import { fleetVerbEffect, migrationWarning, verbEffect } from "../../texts/verb-effect.ts";
+import type { FreezeView, ReturnView, RunView } from "../../common/contract/fleet.ts";
+import { freezeText } from "../../common/texts/freeze-text.ts";
+import { formatCount, SITE_VERB, VERB } from "../../common/texts/labels.ts";
+import { fleetVerbEffect, migrationWarning, verbEffect } from "../../common/texts/verb-effect.ts";
 import { type Answer, askHub } from "../state/hub-answer.ts";
 import { fleetView } from "../state/hub-stream.ts";
 import { clearResult, VerbForm } from "./verb-form.tsx";

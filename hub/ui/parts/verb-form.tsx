@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { SiteVerbAnswer } from "../../contract/verb.ts";
+import type { SiteVerbAnswer } from "../../common/contract/verb.ts";
 import { type Refusal, refusalOf } from "../state/hub-answer.ts";
 import { me } from "../state/person.ts";
 

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { BundleDetails } from "../../contract/bundle.ts";
-import { formatCount } from "../../texts/labels.ts";
+import type { BundleDetails } from "../../common/contract/bundle.ts";
+import { formatCount } from "../../common/texts/labels.ts";
 import { fleetView } from "../state/hub-stream.ts";
 import type { drawPlot } from "./plot.ts";
 

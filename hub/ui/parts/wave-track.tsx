@@ -1,7 +1,7 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import type { RunView, WaveView } from "../../contract/fleet.ts";
-import { waveState } from "../../texts/gate-text.ts";
-import { formatCount, formatDuration, type Tone } from "../../texts/labels.ts";
+import type { RunView, WaveView } from "../../common/contract/fleet.ts";
+import { waveState } from "../../common/texts/gate-text.ts";
+import { formatCount, formatDuration, type Tone } from "../../common/texts/labels.ts";
 
 /** How a wave is filled, from left to right. What is left is pending. */
 const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome[] }[] = [

@@ -1,9 +1,9 @@
-import type { BundleDetails } from "../../contract/bundle.ts";
-import type { FleetView, RunView } from "../../contract/fleet.ts";
-import type { RolloutDetails } from "../../contract/rollout.ts";
-import { gateSentences } from "../../texts/gate-text.ts";
-import { formatCount, PHASE, VERB } from "../../texts/labels.ts";
-import { bundleHref, rolloutHref } from "../../texts/links.ts";
+import type { BundleDetails } from "../../common/contract/bundle.ts";
+import type { FleetView, RunView } from "../../common/contract/fleet.ts";
+import type { RolloutDetails } from "../../common/contract/rollout.ts";
+import { gateSentences } from "../../common/texts/gate-text.ts";
+import { formatCount, PHASE, VERB } from "../../common/texts/labels.ts";
+import { bundleHref, rolloutHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Badge } from "../parts/icon.tsx";

@@ -1,5 +1,5 @@
-import type { FleetView } from "../../contract/fleet.ts";
-import { refusedRollouts } from "../../texts/attention.ts";
+import type { FleetView } from "../../common/contract/fleet.ts";
+import { refusedRollouts } from "../../common/texts/attention.ts";
 import { AttentionRow } from "../parts/attention-row.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";

@@ -1,9 +1,9 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import type { RunView } from "../../contract/fleet.ts";
-import { CODE_TEXT } from "../../texts/code-text.ts";
-import { formatCount, outcomeLabel } from "../../texts/labels.ts";
-import { siteHref } from "../../texts/links.ts";
-import { reasonsOf } from "../../texts/site-reason.ts";
+import type { RunView } from "../../common/contract/fleet.ts";
+import { CODE_TEXT } from "../../common/texts/code-text.ts";
+import { formatCount, outcomeLabel } from "../../common/texts/labels.ts";
+import { siteHref } from "../../common/texts/links.ts";
+import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { siteById } from "../state/hub-stream.ts";

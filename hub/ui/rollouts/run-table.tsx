@@ -1,6 +1,6 @@
-import type { RolloutDetails } from "../../contract/rollout.ts";
-import { formatCount, PHASE } from "../../texts/labels.ts";
-import { runHref } from "../../texts/links.ts";
+import type { RolloutDetails } from "../../common/contract/rollout.ts";
+import { formatCount, PHASE } from "../../common/texts/labels.ts";
+import { runHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { hrefWith, queryValue } from "../state/router.ts";

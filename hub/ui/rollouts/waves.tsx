@@ -1,8 +1,8 @@
-import type { RunView, WaveView } from "../../contract/fleet.ts";
-import { CODE_TEXT } from "../../texts/code-text.ts";
-import { waveState } from "../../texts/gate-text.ts";
-import { outcomeLabel, STAGES } from "../../texts/labels.ts";
-import { siteHref } from "../../texts/links.ts";
+import type { RunView, WaveView } from "../../common/contract/fleet.ts";
+import { CODE_TEXT } from "../../common/texts/code-text.ts";
+import { waveState } from "../../common/texts/gate-text.ts";
+import { outcomeLabel, STAGES } from "../../common/texts/labels.ts";
+import { siteHref } from "../../common/texts/links.ts";
 import { Icon } from "../parts/icon.tsx";
 
 /** A larger wave shows only numbers, and so does one that has not begun. */

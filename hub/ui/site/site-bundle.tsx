@@ -1,8 +1,8 @@
 import { describeImages } from "../../../shared/messages/report.ts";
-import type { BundleView } from "../../contract/fleet.ts";
-import type { SiteDetails } from "../../contract/site.ts";
-import { isPresentFailure, STATE } from "../../texts/labels.ts";
-import { bundleHref } from "../../texts/links.ts";
+import type { BundleView } from "../../common/contract/fleet.ts";
+import type { SiteDetails } from "../../common/contract/site.ts";
+import { isPresentFailure, STATE } from "../../common/texts/labels.ts";
+import { bundleHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";

@@ -1,6 +1,6 @@
-import type { SiteDetails } from "../../contract/site.ts";
-import { CODE_TEXT } from "../../texts/code-text.ts";
-import { formatDuration } from "../../texts/labels.ts";
+import type { SiteDetails } from "../../common/contract/site.ts";
+import { CODE_TEXT } from "../../common/texts/code-text.ts";
+import { formatDuration } from "../../common/texts/labels.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 
 type Bundle = SiteDetails["bundles"][number];

@@ -1,6 +1,6 @@
-import type { FactsView } from "../../contract/facts.ts";
-import { diskText, NODE_TRAITS, nodeState, siteFactRows } from "../../texts/facts-text.ts";
-import { sitesHref } from "../../texts/links.ts";
+import type { FactsView } from "../../common/contract/facts.ts";
+import { diskText, NODE_TRAITS, nodeState, siteFactRows } from "../../common/texts/facts-text.ts";
+import { sitesHref } from "../../common/texts/links.ts";
 import { Badge } from "../parts/icon.tsx";
 
 /** Each fact of a node is a link to all sites that have it. */

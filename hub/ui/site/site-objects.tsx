@@ -1,5 +1,5 @@
-import type { SiteObjectList } from "../../contract/site.ts";
-import { formatCount, type Label, podText } from "../../texts/labels.ts";
+import type { SiteObjectList } from "../../common/contract/site.ts";
+import { formatCount, type Label, podText } from "../../common/texts/labels.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Icon } from "../parts/icon.tsx";

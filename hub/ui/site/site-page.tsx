@@ -1,9 +1,9 @@
 import type { SiteVerb } from "../../../shared/run-verbs.ts";
-import type { EventList as Events, SiteView } from "../../contract/fleet.ts";
-import type { SiteDetails } from "../../contract/site.ts";
-import { CONDITION, CONNECTION, headText, SITE_VERB } from "../../texts/labels.ts";
-import { sitesHref } from "../../texts/links.ts";
-import { reasonsOf } from "../../texts/site-reason.ts";
+import type { EventList as Events, SiteView } from "../../common/contract/fleet.ts";
+import type { SiteDetails } from "../../common/contract/site.ts";
+import { CONDITION, CONNECTION, headText, SITE_VERB } from "../../common/texts/labels.ts";
+import { sitesHref } from "../../common/texts/links.ts";
+import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Badge } from "../parts/icon.tsx";

@@ -1,5 +1,5 @@
-import type { FleetChange, RunChange } from "../../contract/change.ts";
-import type { FleetView, RunView } from "../../contract/fleet.ts";
+import type { FleetChange, RunChange } from "../../common/contract/change.ts";
+import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 
 /** The view after a change. What has not changed stays the same object. */
 export function applyChange(fleet: FleetView, { sites, removed, runs, ...fields }: FleetChange): FleetView {

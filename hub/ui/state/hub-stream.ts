@@ -1,6 +1,6 @@
 import { computed, signal } from "@preact/signals";
-import type { FleetChange } from "../../contract/change.ts";
-import type { FleetView, SiteView } from "../../contract/fleet.ts";
+import type { FleetChange } from "../../common/contract/change.ts";
+import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
 import { setHubTime } from "../parts/clock.tsx";
 import { applyChange } from "./apply-change.ts";
 

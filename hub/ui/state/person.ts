@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import { type Action, isPermitted } from "../../../shared/user-roles.ts";
-import type { MeView } from "../../contract/verb.ts";
+import type { MeView } from "../../common/contract/verb.ts";
 import { askHub } from "./hub-answer.ts";
 
 /** Who is signed in; null for somebody who may at most look. */

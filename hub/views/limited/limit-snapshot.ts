@@ -1,6 +1,6 @@
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { covers, coversBundle, type Grant } from "../../common/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import { covers, coversBundle, type Grant } from "../../people/grant.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { isVisibleRun, limitRun } from "../../people/limit-run.ts";
 import type { Snapshot } from "../snapshot.ts";

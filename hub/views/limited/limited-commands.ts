@@ -1,7 +1,7 @@
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { covers, coversLabels, type Grant, grantsFor } from "../../common/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import { covers, coversLabels, type Grant, grantsFor } from "../../people/grant.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
 import { isUnselected } from "../../rollout/rollback.ts";
 import { BY_PERSON } from "../../rollout/sites/site-return.ts";

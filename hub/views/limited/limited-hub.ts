@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { AppError } from "../../../shared/errors.ts";
 import type { Action } from "../../../shared/user-roles.ts";
-import { covers, type Grant, grantsFor, isLimited } from "../../people/grant.ts";
+import { covers, type Grant, grantsFor, isLimited } from "../../common/grants/grant.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { rollbackPreview } from "../../rollout/available-verbs.ts";
 import type { StoredEvent } from "../../store/store.ts";

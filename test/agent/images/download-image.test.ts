@@ -8,7 +8,7 @@ import { zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type DownloadDeps, downloadImage } from "../../../agent/images/download-image.ts";
 import { ImageStore, nameOf } from "../../../agent/images/image-store.ts";
-import { makeLayerDelta } from "../../../hub/mirror/make-layer-delta.ts";
+import { makeLayerDelta } from "../../../hub/common/mirror/make-layer-delta.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import { DELTA_MAGIC, SEGMENT_BYTES, segmentHeader } from "../../../shared/images/layer-delta.ts";

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { ImageDownloader, type ImageRequest } from "../../../agent/images/image-downloader.ts";
 import { ImageStore } from "../../../agent/images/image-store.ts";
 import { TransferLimit } from "../../../agent/images/transfer-limit.ts";
-import { makeLayerDelta } from "../../../hub/mirror/make-layer-delta.ts";
+import { makeLayerDelta } from "../../../hub/common/mirror/make-layer-delta.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import type { Clock, Log } from "../../../shared/ports.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compressZstd } from "../../../shared/files/zstd.ts";
-import { buildAndSign, type FleetFixture, fleetFixture } from "../../hub/cli/fleet-fixture.ts";
+import { buildAndSign, type FleetFixture, fleetFixture } from "../../cli/fleet-fixture.ts";
 import { type StaticServer, startStaticServer } from "../../lab/mirror/server.ts";
 
 /** Runs the commands of `docs/bundles/mirror.md` against a mirror over HTTP. */

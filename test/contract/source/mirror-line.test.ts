@@ -7,7 +7,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { changedFiles, readDeltaFiles, readDeltaManifest } from "../../../shared/source/bundle-delta.ts";
 import { httpMirrorSource } from "../../../shared/source/http-mirror.ts";
 import type { Source } from "../../../shared/source/source.ts";
-import { BUNDLE_YAML, buildAndSign, type FleetFixture, fleetFixture, TILL_YAML } from "../../hub/cli/fleet-fixture.ts";
+import { BUNDLE_YAML, buildAndSign, type FleetFixture, fleetFixture, TILL_YAML } from "../../cli/fleet-fixture.ts";
 import { type Line, openLine } from "../../lab/git/line.ts";
 import { commitToMirror } from "../../lab/mirror/folder.ts";
 import { type StaticServer, startStaticServer } from "../../lab/mirror/server.ts";

@@ -1,4 +1,4 @@
-import type { AuditEntry } from "../../../hub/audit/entry.ts";
+import type { AuditEntry } from "../../../hub/common/audit/entry.ts";
 import { newSite } from "../../../hub/fleet/apply-message.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";

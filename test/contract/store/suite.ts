@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { findBreak } from "../../../hub/audit/chain.ts";
+import { findBreak } from "../../../hub/common/audit/chain.ts";
 import type { Batch, Person, Store, Writer } from "../../../hub/store/store.ts";
 import type { Journal } from "../../../shared/ports.ts";
 import type { ProcessIdentity } from "../../../shared/process/process-identity.ts";

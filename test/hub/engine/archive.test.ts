@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { bundleDetails } from "../../../hub/contract/bundle.ts";
-import { returnView, rolloutList } from "../../../hub/contract/fleet.ts";
-import { rolloutDetails, runDetails } from "../../../hub/contract/rollout.ts";
+import { bundleDetails } from "../../../hub/common/contract/bundle.ts";
+import { returnView, rolloutList } from "../../../hub/common/contract/fleet.ts";
+import { rolloutDetails, runDetails } from "../../../hub/common/contract/rollout.ts";
 import { ArchiveReader } from "../../../hub/engine/archive-reader.ts";
 import { earlierTargets } from "../../../hub/rollout/earlier-targets.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";

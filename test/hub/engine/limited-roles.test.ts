@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { Grant } from "../../../hub/people/grant.ts";
+import type { Grant } from "../../../hub/common/grants/grant.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
 import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";

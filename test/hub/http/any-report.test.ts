@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
+import { runSkerry } from "../../../cli/program.ts";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { runSkerry } from "../../../hub/cli/program.ts";
 import { API_ROUTES } from "../../../hub/http/route-table.ts";
 import { deliveryMetrics } from "../../../hub/metrics/delivery-metrics.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";

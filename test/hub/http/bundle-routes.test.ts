@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { bundleDetails, bundleList } from "../../../hub/contract/bundle.ts";
-import { rolloutDetails, runDetails } from "../../../hub/contract/rollout.ts";
+import { bundleDetails, bundleList } from "../../../hub/common/contract/bundle.ts";
+import { rolloutDetails, runDetails } from "../../../hub/common/contract/rollout.ts";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { digestOf, targetOf } from "../rollout/samples.ts";

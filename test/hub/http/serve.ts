@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import type * as z from "zod/mini";
-import { problem } from "../../../hub/contract/verb.ts";
+import { problem } from "../../../hub/common/contract/verb.ts";
 import { type ApiOptions } from "../../../hub/http/options.ts";
 import { apiServer } from "../../../hub/http/server.ts";
 import type { HubPort } from "../../../hub/views/snapshot.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { siteDetails, siteList, siteObjectList } from "../../../hub/contract/site.ts";
+import { siteDetails, siteList, siteObjectList } from "../../../hub/common/contract/site.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
 import { ALL_COUNTED, digestOf, sampleOf } from "../rollout/samples.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { MirrorFolder } from "../../../hub/mirror/mirror-folder.ts";
+import { MirrorFolder } from "../../../hub/common/mirror/mirror-folder.ts";
 import { RepositoryMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { beforeEach, expect, it } from "vitest";
-import type { Origin } from "../../../hub/audit/entry.ts";
+import type { Origin } from "../../../hub/common/audit/entry.ts";
 import type { ProviderUser } from "../../../hub/people/provider-claims.ts";
 import type { Session } from "../../../hub/people/session.ts";
 import { Sessions, type SessionsOptions } from "../../../hub/people/sessions.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { eventText } from "../../../hub/common/texts/labels.ts";
 import { problemFromError } from "../../../hub/http/problem-response.ts";
-import { eventText } from "../../../hub/texts/labels.ts";
 import { AppError } from "../../../shared/errors.ts";
 
 test("the detail of a problem repeats neither its code nor its fix", async () => {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import type { RunView } from "../../../hub/contract/fleet.ts";
-import { gateSentences, waveState } from "../../../hub/texts/gate-text.ts";
-import { fleetVerbEffect, verbEffect } from "../../../hub/texts/verb-effect.ts";
+import type { RunView } from "../../../hub/common/contract/fleet.ts";
+import { gateSentences, waveState } from "../../../hub/common/texts/gate-text.ts";
+import { fleetVerbEffect, verbEffect } from "../../../hub/common/texts/verb-effect.ts";
 import { ALL_COUNTED, sampleOf } from "../rollout/samples.ts";
 
 const waves = [

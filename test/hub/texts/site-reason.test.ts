@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { isPresentFailure } from "../../../hub/texts/labels.ts";
-import { reasonsOf } from "../../../hub/texts/site-reason.ts";
+import { isPresentFailure } from "../../../hub/common/texts/labels.ts";
+import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { digestOf } from "../rollout/samples.ts";

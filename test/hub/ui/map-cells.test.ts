@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { SiteView } from "../../../hub/contract/fleet.ts";
+import type { SiteView } from "../../../hub/common/contract/fleet.ts";
 import { areaAround, gridLines, mapCells, projectionFor } from "../../../hub/ui/fleet/map-cells.ts";
 import { areaOf, areaText, isInside, positionOf } from "../../../hub/ui/fleet/position.ts";
 

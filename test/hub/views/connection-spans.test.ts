@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Connection } from "../../../hub/contract/fleet.ts";
+import type { Connection } from "../../../hub/common/contract/fleet.ts";
 import { connectionSpans } from "../../../hub/views/connection-spans.ts";
 import { NOW } from "./sample.ts";
 

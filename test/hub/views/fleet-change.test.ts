@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { fleetChange as schema } from "../../../hub/contract/change.ts";
-import type { FleetView } from "../../../hub/contract/fleet.ts";
+import { fleetChange as schema } from "../../../hub/common/contract/change.ts";
+import type { FleetView } from "../../../hub/common/contract/fleet.ts";
 import { applyChange } from "../../../hub/ui/state/apply-change.ts";
 import { fleetChange } from "../../../hub/views/fleet-change.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Grant } from "../../../hub/people/grant.ts";
+import type { Grant } from "../../../hub/common/grants/grant.ts";
 import type { PauseReason, Run } from "../../../hub/rollout/run.ts";
 import type { RunStatus } from "../../../hub/rollout/run-status.ts";
 import { exportFleet } from "../../../hub/views/fleet-export.ts";

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { gateSentences } from "../../../hub/texts/gate-text.ts";
+import { gateSentences } from "../../../hub/common/texts/gate-text.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
 import { HubLab, rollout } from "../engine/hub-lab.ts";

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { attentionItems } from "../../../hub/common/texts/attention.ts";
+import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
-import { attentionItems } from "../../../hub/texts/attention.ts";
-import { reasonsOf } from "../../../hub/texts/site-reason.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { hubProblems } from "../../../hub/views/hub-problems.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";

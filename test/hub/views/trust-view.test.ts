@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { fleetView as schema } from "../../../hub/contract/fleet.ts";
+import { fleetView as schema } from "../../../hub/common/contract/fleet.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { verifyDsse } from "../../../shared/crypto/dsse.ts";
 import { type PublicKey, parsePublicKey, publicKeyOf } from "../../../shared/crypto/ssh-public-key.ts";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
-import { buildAndSign, fleetFixture } from "../../hub/cli/fleet-fixture.ts";
+import { buildAndSign, fleetFixture } from "../../cli/fleet-fixture.ts";
 
 /** Runs the commands of `docs/security/verify-by-hand.md`, section by section, in one folder. */
 

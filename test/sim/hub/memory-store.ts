@@ -1,6 +1,6 @@
 import { markRestored } from "../../../hub/admin/restore-command.ts";
-import { chainRows, NO_ROWS } from "../../../hub/audit/chain.ts";
-import type { AuditEntry, AuditRow } from "../../../hub/audit/entry.ts";
+import { chainRows, NO_ROWS } from "../../../hub/common/audit/chain.ts";
+import type { AuditEntry, AuditRow } from "../../../hub/common/audit/entry.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
 import type { Session } from "../../../hub/people/session.ts";

@@ -1,0 +1,260 @@
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../shared/documents/canonical-json.ts";
+import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { schemaError, validationIssues } from "../../shared/documents/validate.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { SignedHistory } from "../git/bundle-history.ts";
+import {
+  type BundleFolder,
+  type Repository,
+  readCommittedText,
+  repositoryName,
+  requireClean,
+} from "../git/repository.ts";
+import { writeWorkTree } from "../git/write-commit.ts";
+import { type BundleSource, readBundleSource } from "./bundle-source.ts";
+import { refuseSubmodule, withFilesOutsideGit } from "./checks/files-outside-git.ts";
+import { healthCheckErrors, withPortNumbers } from "./checks/health-checks.ts";
+import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
+import { dataWarnings, storageVersionWarnings } from "./checks/lasting-effects.ts";
+import { MissingRights } from "./checks/missing-rights.ts";
+import { checkMarksOfOtherTools } from "./checks/other-tools.ts";
+import { minAgentForPhases, phaseErrors } from "./checks/phases.ts";
+import { checkPlainSecrets, mayBePublic } from "./checks/plain-secrets.ts";
+import { checkRenderedObjects } from "./checks/rendered-objects.ts";
+import { refuseRequirementCycle, versionWarnings } from "./checks/requirements.ts";
+import { compileVariables } from "./compile-variables.ts";
+import { addPruneAnnotation } from "./content/keep-annotation.ts";
+import type { ObjectFile } from "./content/manifests.ts";
+import { readContent } from "./content/read-content.ts";
+import { addRestartAnnotations } from "./content/restart-annotation.ts";
+import { type Variant, variantsToPatches } from "./content/variants.ts";
+import { combineErrors, ErrorList } from "./error-list.ts";
+import { positionInHistory, requireDelegation } from "./history-position.ts";
+import { phasesWithHooks } from "./hook-phases.ts";
+import { pinImages, readLock, setImageTags } from "./images/lock-file.ts";
+import { highestMinAgent, minAgentForKeys, minAgentForPatches } from "./min-agent.ts";
+import { readOverlays } from "./overlays.ts";
+import { withPortPatches } from "./port-patches.ts";
+import { checkCiphertext } from "./secrets/ciphertext.ts";
+import { plaintextWarnings, readableParts, readEncryptedFiles } from "./secrets/encrypted-files.ts";
+import { type SeparatedObjects, separateEncrypted } from "./secrets/encrypted-objects.ts";
+import { decodeSecretVariables } from "./secrets/secret-variables.ts";
+
+export interface BuiltBundle {
+  manifest: BundleManifest;
+  /** The exact bytes of `bundle.json`. */
+  body: Uint8Array;
+  digest: string;
+  files: { path: string; bytes: Uint8Array }[];
+  /** Each begins with `file:line`. */
+  warnings: string[];
+}
+
+type ReadHistory = (name: string) => Promise<SignedHistory>;
+
+/**
+ * Builds the folder `path` of the repository's current commit. The same commit, root, history and
+ * tool versions give the same bytes. Throws all errors that `checkBundle` finds.
+ */
+export async function buildBundle(
+  repository: Repository,
+  path: string,
+  root: RootDocument,
+  readHistory: ReadHistory,
+): Promise<BuiltBundle> {
+  await requireClean(repository, path);
+  const folder = { folder: repository.folder, treeish: repository.commit, path };
+  const { built, faults } = await tryBuild(repository, folder, root, readHistory);
+  if (built === null) throw combineErrors(faults);
+  return built;
+}
+
+/** Finds all errors and warnings of a build in the work tree, committed or not. */
+export async function checkBundle(
+  repository: Repository,
+  path: string,
+  root: RootDocument,
+  readHistory: ReadHistory,
+): Promise<{ faults: AppError[]; warnings: string[] }> {
+  const folder = { folder: repository.folder, treeish: await writeWorkTree(repository, path), path };
+  const { faults, warnings } = await tryBuild(repository, folder, root, readHistory);
+  return { faults, warnings };
+}
+
+interface BuildResult {
+  /** Null if there are errors. */
+  built: BuiltBundle | null;
+  faults: AppError[];
+  warnings: string[];
+}
+
+/** Builds any tree. `repository` has the commit that the manifest names. */
+export async function tryBuild(
+  repository: Repository,
+  folder: BundleFolder,
+  root: RootDocument,
+  readHistory: ReadHistory,
+): Promise<BuildResult> {
+  const errors = new ErrorList();
+  const bundle = await errors.attempt(() => readBundle(folder, root), null);
+  if (bundle === null) return { built: null, faults: errors.sorted(), warnings: [] };
+  const { source } = bundle;
+  errors.add(bundle.faults);
+  const delegation = await errors.attempt(() => requireDelegation(root, source.name, source.where("/name")), null);
+  const pinned = pinImages(bundle.files, await errors.attempt(() => readLock(folder), NO_LOCK));
+  errors.add(pinned.faults);
+  const { open, encrypted, minAgent } = await separateSecrets(folder, source, pinned.files, errors);
+  // The schemas of Kubernetes are large, and only a build needs them.
+  const { Validator } = await import("./schema/validator.ts");
+  const validator = new Validator(open.map(({ object }) => object));
+  const annotated = source.restartOnChange ? addRestartAnnotations(open, bundle.overlays) : open;
+  const compiled = compileVariables(
+    annotated.map(addPruneAnnotation),
+    source.policy.variables,
+    bundle.overlays,
+    (...field) => validator.typeAt(...field),
+    source.policy.secretVariables,
+  );
+  const patched = variantsToPatches(compiled.files, bundle.variants ?? []);
+  const files = [...patched.files, ...encrypted];
+  const overlays = [...patched.overlays, ...bundle.overlays];
+  const ciphertext = await checkCiphertext(folder, { open, encrypted }, (file) =>
+    mayBePublic(file, source.plainSecrets),
+  );
+  const plainSecrets = checkPlainSecrets([...open, ...readableParts(encrypted)], source, ciphertext.refused);
+  const marks = checkMarksOfOtherTools(open);
+  errors.add([...ciphertext.faults, ...plainSecrets.faults, ...marks.faults]);
+  const phases = phasesWithHooks({ ...source.policy, overlays }, files);
+  const policy = {
+    name: source.name,
+    ...source.policy,
+    health: withPortNumbers(source.policy.health, files),
+    ...(Object.keys(compiled.variables).length > 0 && { variables: compiled.variables }),
+    ...(phases !== undefined && { phases }),
+    ...highestMinAgent(
+      source.policy.minAgent,
+      minAgentForKeys(source.policy),
+      minAgentForPatches(files),
+      minAgentForPhases(phases ?? source.policy.phases),
+      compiled.minAgent,
+      minAgent,
+    ),
+    ...(overlays.length > 0 && { overlays }),
+    ...(encrypted.length > 0 && { secrets: encrypted.map(({ path }) => path) }),
+  };
+  await errors.attempt(() => checkHealthRules(policy.health, files, source.where), undefined);
+  errors.add(healthCheckErrors(policy.health, files, source.where));
+  errors.add(phaseErrors({ ...source.policy, overlays }, files, source.where));
+  await errors.attempt(() => refuseRequirementCycle(folder, source, readHistory), undefined);
+  const found = [
+    ...bundle.warnings,
+    ...pinned.warnings,
+    ...compiled.warnings,
+    ...plainSecrets.warnings,
+    ...marks.warnings,
+    // After an error, files may be missing only because of it.
+    ...(errors.sorted().length === 0 ? ciphertext.warnings : []),
+    ...plaintextWarnings(encrypted),
+    ...dataWarnings(policy, files),
+    ...kindsWithoutRule(policy.health, files, source.where),
+    ...(await versionWarnings(folder, source, readHistory)),
+  ];
+  const warnings = [...new Set(found)];
+  const unsigned = { manifest: policy, delegation: delegation ?? NO_DELEGATION, files };
+  const rendered = await errors.attempt(() => checkRenderedObjects(unsigned, validator, source.where), NOT_RENDERED);
+  errors.add(rendered.faults.filter(({ code }) => delegation !== null || code !== "privilege"));
+  if (delegation === null) return { built: null, faults: errors.sorted(), warnings };
+  if (rendered.needed !== null) errors.add([new MissingRights(rendered.needed, root, folder.path)]);
+  warnings.push(...rendered.warnings);
+  const history = await readHistory(source.name);
+  warnings.push(...(await storageVersionWarnings(repository, history.versions[0], files)));
+  const { commit } = repository;
+  const manifest: BundleManifest = {
+    fleet: root.fleet,
+    version: source.version,
+    ...(await errors.attempt(() => positionInHistory(source, delegation, history), NO_POSITION)),
+    createdAt: formatTimestamp(repository.committedAt * 1000),
+    ...policy,
+    images: rendered.images,
+    source: { repo: repositoryName(repository.origin), commit, path: folder.path, inputs: bundle.inputs },
+    files: files.map(({ path, bytes }) => ({ path, sha256: sha256Hex(bytes), size: bytes.byteLength })),
+  };
+  // Without this condition, a bundle whose files have errors would get one more: that it has no
+  // files.
+  if (files.length > 0 || source.policy.remove === true) errors.add(manifestErrors(manifest, source));
+  const faults = errors.sorted();
+  if (faults.length > 0) return { built: null, faults, warnings };
+  const body = Buffer.from(canonicalJson(manifest));
+  const content = files.map(({ path, bytes }) => ({ path, bytes }));
+  return { built: { manifest, body, digest: sha256Hex(body), files: content, warnings }, faults, warnings };
+}
+
+/** Results that stand in for a part with errors, so that the other parts can still be checked. */
+const NOT_RENDERED = { images: [], faults: [], warnings: [], needed: null };
+const NO_DELEGATION = { pattern: "*", keys: [], threshold: 1, epoch: 1, namespaces: ["*"], kinds: [] };
+const NO_LOCK = { file: "lock.yaml", images: {}, charts: {}, where: () => "lock.yaml" };
+const NO_POSITION: ReturnType<typeof positionInHistory> = { epoch: 1, seq: 1, floor: [1, 1], prev: null };
+
+/** Encrypted Secrets come from `secrets` of bundle.yaml, and from the objects themselves. */
+async function separateSecrets(
+  folder: BundleFolder,
+  source: BundleSource,
+  files: readonly ObjectFile[],
+  errors: ErrorList,
+): Promise<SeparatedObjects> {
+  const fallback = { open: files.filter(({ object }) => object["sops"] === undefined), encrypted: [] };
+  const separated = await errors.attempt(() => separateEncrypted(folder, files), fallback);
+  const listed = await errors.attempt(() => readEncryptedFiles(folder, source), []);
+  const isNew = ({ path }: ObjectFile) => separated.encrypted.every((other) => other.path !== path);
+  return { ...separated, encrypted: [...separated.encrypted, ...listed.filter(isNew)] };
+}
+
+/** Checks the manifest as the sites will parse it. */
+function manifestErrors(manifest: BundleManifest, source: BundleSource): AppError[] {
+  const result = bundleManifest.safeParse(manifest, { reportInput: true });
+  if (result.success) return [];
+  return validationIssues(result.error.issues).map((issue) =>
+    schemaError([issue], (path) => source.where(path).split(" ")[0] ?? ""),
+  );
+}
+
+export interface ParsedBundle {
+  source: BundleSource;
+  /** Objects, then the patches of overlays; images are not pinned yet. */
+  files: ObjectFile[];
+  faults: AppError[];
+  overlays: NonNullable<BundleManifest["overlays"]>;
+  variants?: readonly Variant[];
+  /** Tools that took part, with their versions. */
+  inputs: Record<string, string>;
+  warnings: string[];
+}
+
+/** Reads bundle.yaml and its files. `root` tells which custom kinds are cluster-wide. */
+export async function readBundle(folder: BundleFolder, root?: RootDocument): Promise<ParsedBundle> {
+  const file = `${folder.path}/bundle.yaml`;
+  const text = await readCommittedText(folder, file);
+  if (text === null) {
+    await refuseSubmodule(folder);
+    const fix = "name the folder of a bundle, or create one with `skerry bundle init NAME`";
+    throw new AppError("config", "there is no bundle.yaml", { where: file, fix });
+  }
+  const source = readBundleSource(text, file);
+  const delegatedKinds = root === undefined ? [] : (delegationFor(root, source.name)?.kinds ?? []);
+  const content = await withFilesOutsideGit(folder, source, () => readContent(folder, source, delegatedKinds));
+  const { overlays, files, faults, warnings } = withPortPatches(await readOverlays(folder, source), content.files);
+  return {
+    ...content,
+    source,
+    overlays,
+    files: setImageTags(
+      decodeSecretVariables([...content.files, ...files], source.policy.secretVariables),
+      source.images,
+    ),
+    faults: [...content.faults, ...faults],
+    warnings: [...content.warnings, ...warnings],
+  };
+}

@@ -1,0 +1,276 @@
+import validRange from "semver/ranges/valid.js";
+import * as z from "zod/mini";
+import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import {
+  dnsLabel,
+  duration,
+  type LabelSelector,
+  labelSelector,
+  percent,
+  positiveInteger,
+  textPattern,
+  version,
+} from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
+import { chartKeys, chartsOf, type HelmContent, pathInBundle, releaseName } from "./content/chart-source.ts";
+import { type CosignRule, cosignRule } from "./images/cosign-rules.ts";
+
+const { scope, logs, repair, requires, variables, phases, recreate, hold, checks, minAgent, health, drift, prune } =
+  bundleManifest.shape;
+
+/** `monitoring.coreos.com/v1`, or one kind of it. */
+const apiVersion = textPattern("must be an API as in monitoring.coreos.com/v1", /^[a-z0-9.-]+(?:\/[A-Za-z0-9]+){0,2}$/);
+const kubeVersion = textPattern('must be a version of Kubernetes as in "1.31"', /^v?1\.\d+(?:\.\d+)?$/);
+
+const platform = textPattern("must be a platform as in linux/amd64 or linux/arm/v7", /^[a-z]+\/[a-z0-9]+(?:\/v\d+)?$/);
+
+const imageRule = z.strictObject({
+  name: textPattern("must be an image without a tag, as in ghcr.io/shops/till", /^(?:[^\s@/]+\/)*[^\s@/:]+$/),
+  tag: z.optional(textPattern("must be a tag such as 1.4.2", /^\w[\w.-]{0,127}(?:@sha256:[0-9a-f]{64})?$/)),
+  semver: z.optional(z.string().check(z.refine((text) => validRange(text) !== null, "must be a range such as 1.x"))),
+  pattern: z.optional(z.string().check(z.refine(isRegExp, "must be a regular expression"))),
+});
+
+export type ImageRule = z.infer<typeof imageRule>;
+
+function isRegExp(text: string): boolean {
+  try {
+    return new RegExp(text) instanceof RegExp;
+  } catch {
+    return false;
+  }
+}
+
+/** `bundles/<name>/bundle.yaml`. Keys that the manifest has too have the same schema there. */
+export const bundleSource = z.strictObject({
+  kind: z.literal("BundleSource/v1"),
+  name: dnsLabel,
+  version,
+  /** Not allowed if `remove` is true. */
+  content: z.optional(
+    z.strictObject({
+      manifests: z.optional(z.string()),
+      kustomize: z.optional(z.string()),
+      ...z.partial(chartKeys).shape,
+      charts: z.optional(z.array(chartKeys).check(z.minLength(1))),
+      /** `.Capabilities` of the chart: custom APIs, and the oldest Kubernetes of the sites. */
+      apiVersions: z.optional(z.array(apiVersion)),
+      kubeVersion: z.optional(kubeVersion),
+    }),
+  ),
+  scope,
+  images: z.optional(z.array(imageRule)),
+  cosign: z.optional(z.array(cosignRule)),
+  /**
+   * A version is published with its images. `hub`: they go to the hub with a version for origin.
+   */
+  imageMirror: z.optional(
+    z.strictObject({ platforms: z.array(platform).check(z.minLength(1)), hub: z.optional(z.boolean()) }),
+  ),
+  /** The rollout files that `skerry release` changes. */
+  rollouts: z.optional(z.array(dnsLabel)),
+  variables,
+  secretVariables: bundleManifest.shape.secretVariables,
+  overlays: z.optional(
+    z.array(
+      z.strictObject({
+        sites: labelSelector,
+        patch: z.optional(z.string()),
+        values: z.optional(z.string()),
+        releaseName: z.optional(releaseName),
+      }),
+    ),
+  ),
+  /** Paths of files that SOPS encrypted; `*` matches any part of a name. */
+  secrets: z.optional(
+    z.array(
+      textPattern(
+        "must be a path inside the folder of bundle.yaml, as in secrets/*.yaml",
+        /^[A-Za-z0-9_*][A-Za-z0-9_.*/-]*$/,
+      ),
+    ),
+  ),
+  restartOnChange: z.optional(z.boolean()),
+  phases,
+  health: z.optional(
+    z.strictObject({
+      holdFor: z.optional(duration),
+      deadline: z.optional(duration),
+      rules: health.shape.rules,
+      checks: health.shape.checks,
+    }),
+  ),
+  drift: z.optional(z.strictObject({ mode: z.optional(drift.shape.mode), ignore: drift.shape.ignore })),
+  requires,
+  recreate,
+  prune: z.optional(z.strictObject({ share: z.optional(percent), allow: prune.shape.allow })),
+  hold,
+  logs,
+  repair,
+  /** `previous`, `this`, or a version. */
+  floor: z.optional(version),
+  from: z.optional(version),
+  epoch: z.optional(positiveInteger),
+  remove: z.optional(z.boolean()),
+  minAgent,
+  /** `namespace/name`, or a name in any namespace. */
+  plainSecrets: z.optional(
+    z.array(textPattern("must be the name of a Secret as in shop/db or db", /^(?:[a-z0-9-]+\/)?[a-z0-9.-]+$/)),
+  ),
+  checks,
+});
+
+type BundleYaml = z.infer<typeof bundleSource>;
+
+/** Folders are relative to bundle.yaml. `nothing` is a version that removes the bundle. */
+export type ContentSource =
+  | FolderContent
+  | { by: "helm"; charts: readonly HelmContent[]; others: FolderContent | undefined }
+  | { by: "nothing" };
+
+export interface FolderContent {
+  by: "manifests" | "kustomize";
+  folder: string;
+}
+
+interface OverlayFile {
+  sites: LabelSelector;
+  file: string;
+  /** Where bundle.yaml names the file. */
+  where: string;
+  /** The chart of a values file. */
+  releaseName?: string;
+}
+
+export interface BundleSource {
+  name: string;
+  version: string;
+  content: ContentSource;
+  images: readonly ImageRule[];
+  cosign: readonly CosignRule[];
+  imageMirror: BundleYaml["imageMirror"];
+  rollouts: readonly string[] | undefined;
+  /** Patch files relative to bundle.yaml, in the order in which they are applied. */
+  overlays: readonly OverlayFile[];
+  /** Files relative to bundle.yaml; `*` matches any part of a name. */
+  secrets: readonly string[];
+  plainSecrets: readonly string[];
+  restartOnChange: boolean;
+  floor: string;
+  from: string | undefined;
+  /** Default: the epoch of the delegation. */
+  epoch: number | undefined;
+  /** Keys that go into the manifest unchanged. */
+  policy: Policy;
+  /** `file:line /pointer`. */
+  where(pointer: string): string;
+}
+
+type Policy = Pick<
+  BundleManifest,
+  | "scope"
+  | "health"
+  | "drift"
+  | "prune"
+  | "requires"
+  | "variables"
+  | "secretVariables"
+  | "checks"
+  | "minAgent"
+  | "remove"
+  | "recreate"
+  | "hold"
+  | "logs"
+  | "repair"
+  | "phases"
+>;
+
+export function readBundleSource(text: string, file: string): BundleSource {
+  const { value, where } = readYamlWithLines(text, file, bundleSource);
+  const { requires, variables, checks, minAgent, remove, hold, recreate, phases, drift, logs, repair } = value;
+  const policy = {
+    scope: value.scope,
+    health: {
+      holdFor: value.health?.holdFor ?? "10s",
+      deadline: value.health?.deadline ?? "10m",
+      ...(value.health?.rules !== undefined && { rules: value.health.rules }),
+      ...(value.health?.checks?.[0] !== undefined && { checks: value.health.checks }),
+    },
+    drift: { mode: drift?.mode ?? "correct", ...(drift?.ignore !== undefined && { ignore: drift.ignore }) },
+    prune: {
+      share: value.prune?.share ?? "50%",
+      ...(value.prune?.allow !== undefined && { allow: value.prune.allow }),
+    },
+    ...(value.secretVariables?.[0] !== undefined && { secretVariables: value.secretVariables }),
+    ...Object.fromEntries(
+      Object.entries({ requires, variables, checks, minAgent, remove, hold, recreate, phases, logs, repair }).filter(
+        ([, part]) => part !== undefined,
+      ),
+    ),
+  };
+  return {
+    name: value.name,
+    version: value.version,
+    content: contentSource(value, where),
+    images: value.images ?? [],
+    cosign: value.cosign ?? [],
+    imageMirror: value.imageMirror,
+    rollouts: value.rollouts,
+    overlays: overlayFiles(value, "patch", where),
+    secrets: value.secrets ?? [],
+    plainSecrets: value.plainSecrets ?? [],
+    restartOnChange: value.restartOnChange ?? value.secretVariables !== undefined,
+    floor: value.floor ?? "previous",
+    from: value.from,
+    epoch: value.epoch,
+    policy,
+    where,
+  };
+}
+
+function overlayFiles(
+  { overlays = [] }: BundleYaml,
+  key: "patch" | "values",
+  where: BundleSource["where"],
+): OverlayFile[] {
+  return overlays.flatMap((overlay, index) => {
+    if (overlay.patch === undefined && overlay.values === undefined) {
+      throw new AppError("schema", "needs `patch` or `values`", { where: where(`/overlays/${index}`) });
+    }
+    const { sites, releaseName, [key]: file } = overlay;
+    if (releaseName !== undefined && overlay.values === undefined) {
+      throw new AppError("schema", "is allowed with `values` only", { where: where(`/overlays/${index}/releaseName`) });
+    }
+    const at = where(`/overlays/${index}/${key}`);
+    if (file === undefined) return [];
+    return [{ sites, file: pathInBundle(file, at), where: at, ...(releaseName !== undefined && { releaseName }) }];
+  });
+}
+
+function contentSource(yaml: BundleYaml, where: BundleSource["where"]): ContentSource {
+  const { content = {}, remove = false } = yaml;
+  const { manifests, kustomize, ...helmKeys } = content;
+  const hasChart = content.helm !== undefined || content.charts !== undefined;
+  const refuse = (message: string, pointer: string) => new AppError("schema", message, { where: where(pointer) });
+  const groupValues = overlayFiles(yaml, "values", where);
+  if (!hasChart && groupValues[0] !== undefined) {
+    throw new AppError("schema", "is allowed with helm only", { where: groupValues[0].where });
+  }
+  if (remove) {
+    if (Object.keys(content).length === 0) return { by: "nothing" };
+    throw refuse("must be left out: a version with `remove: true` has no content", "/content");
+  }
+  const by = manifests === undefined ? "kustomize" : "manifests";
+  const folder = manifests ?? kustomize;
+  if (manifests !== undefined && kustomize !== undefined) {
+    throw refuse("must have manifests or kustomize, not both: list the manifests in the kustomization", "/content");
+  }
+  const others: FolderContent | undefined =
+    folder === undefined ? undefined : { by, folder: pathInBundle(folder, where(`/content/${by}`)) };
+  if (hasChart) return { by: "helm", charts: chartsOf(helmKeys, yaml.name, groupValues, where), others };
+  if (others === undefined) throw refuse("must be one of manifests, kustomize and helm, with its folder", "/content");
+  const [misplaced] = Object.keys(helmKeys);
+  if (misplaced !== undefined) throw refuse("is allowed with helm only", `/content/${misplaced}`);
+  return others;
+}

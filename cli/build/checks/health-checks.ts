@@ -1,0 +1,71 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { initialDelayMs, lookBackMs } from "../../../shared/documents/health-check.ts";
+import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { servicePort } from "../../../shared/kubernetes/service-port.ts";
+import type { ObjectFile } from "../content/manifests.ts";
+
+type Health = BundleManifest["health"];
+
+/** `port: "9090"` is the number, unless the Service in the bundle has a port of this name. */
+export function withPortNumbers(health: Health, files: readonly ObjectFile[]): Health {
+  const isName = (service: string, port: string): boolean =>
+    files.some(
+      ({ object }) =>
+        serviceNameOf(object) === service &&
+        objectsAt(objectAt(object, "spec"), "ports").some(({ name }) => name === port),
+    );
+  const checks = health.checks?.map((check) => {
+    const { service, port } = check;
+    const isNumber = typeof port === "string" && /^\d+$/.test(port) && !isName(service, port);
+    return isNumber ? { ...check, port: Number(port) } : check;
+  });
+  return checks === undefined ? health : { ...health, checks };
+}
+
+/** Checks that could never pass, or that would judge the version before. */
+export function* healthCheckErrors(
+  { checks = [], holdFor, deadline }: Health,
+  files: readonly ObjectFile[],
+  where: (pointer: string) => string,
+): Generator<AppError> {
+  const services = new Set(files.flatMap(({ object }) => serviceNameOf(object) ?? []));
+  for (const [index, check] of checks.entries()) {
+    const error = (key: string, message: string, fix: string): AppError =>
+      new AppError("schema", message, { where: where(`/health/checks/${index}${key}`), fix });
+    const { service, http, prometheus } = check;
+    if (http !== undefined && !services.has(service)) {
+      const fix = services.size === 0 ? "add the Service to the bundle" : `use ${[...services].join(" or ")}`;
+      yield error("/service", `the bundle has no Service ${service}`, fix);
+    }
+    if (/\$\{[A-Z]/.test(http?.path ?? prometheus?.query ?? ""))
+      yield error(http ? "/http/path" : "/prometheus/query", "a check cannot use variables", "write the value itself");
+    const [delay, range] = [initialDelayMs(check), lookBackMs(prometheus?.query ?? "")];
+    if (delay < range) {
+      const message = `the query reads the last ${range / 1000} s, so it would judge the version before`;
+      yield error("/initialDelay", message, "remove initialDelay, or shorten the range of the query");
+    }
+    if (delay + durationMs(holdFor) >= durationMs(deadline)) {
+      const message = `the check starts after ${delay / 1000} s and must pass for ${holdFor}, but the deadline is ${deadline}`;
+      yield error("", message, "raise health.deadline");
+    }
+  }
+}
+
+/** For each rendered object, because overlays and variables can change a Service. */
+export function* checkedServiceErrors({ checks = [] }: Health, object: KubeObject): Generator<AppError> {
+  for (const [index, { service, port }] of checks.entries()) {
+    if (service !== serviceNameOf(object)) continue;
+    const found = servicePort(object, port);
+    if ("port" in found) continue;
+    yield new AppError("schema", `Service ${service} ${found.problem}`, {
+      where: `bundle.json /health/checks/${index}`,
+      fix: "name a Service with a selector and a cluster IP, and one of its ports",
+    });
+  }
+}
+
+function serviceNameOf(object: KubeObject): string | undefined {
+  return /^v1 Service (.+)$/.exec(formatRef(refOf(object)))?.[1];
+}

@@ -1,0 +1,46 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { HEALTH_CHECKED_KINDS, isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
+import { groupKindOf } from "../../../shared/kubernetes/kube-object.ts";
+import { compileHealthRules } from "../../../shared/render/health-rules.ts";
+import type { ObjectFile } from "../content/manifests.ts";
+import { atSourceLine } from "./rendered-objects.ts";
+
+/**
+ * Compiles the rules as the sites do. Refuses a rule that matches no object of the bundle, because
+ * its apiVersion or kind may be wrong.
+ */
+export function checkHealthRules(
+  { rules = [] }: BundleManifest["health"],
+  files: readonly ObjectFile[],
+  where: (pointer: string) => string,
+): void {
+  try {
+    compileHealthRules(rules);
+  } catch (error) {
+    throw error instanceof AppError ? atSourceLine(error, [], where) : error;
+  }
+  for (const [index, { apiVersion, kind }] of rules.entries()) {
+    const versions = files.filter(({ object }) => object.kind === kind).map(({ object }) => object.apiVersion);
+    if (versions.includes(apiVersion)) continue;
+    throw new AppError("schema", `the bundle has no ${apiVersion} ${kind}`, {
+      where: where(`/health/rules/${index}`),
+      fix: versions.length === 0 ? "remove the rule" : `write its apiVersion: ${[...new Set(versions)].join(", ")}`,
+    });
+  }
+}
+
+/** A warning that names the custom kinds without a health rule, built-in or in bundle.yaml. */
+export function kindsWithoutRule(
+  { rules = [] }: BundleManifest["health"],
+  files: readonly ObjectFile[],
+  where: (pointer: string) => string,
+): string[] {
+  const known = new Set<string>([...HEALTH_CHECKED_KINDS, ...rules.map(groupKindOf)]);
+  const kinds = files.filter(({ object }) => isCustomKind(object.apiVersion)).map(({ object }) => groupKindOf(object));
+  const unknownKinds = [...new Set(kinds)].filter((kind) => !known.has(kind)).toSorted();
+  if (unknownKinds.length === 0) return [];
+  return [
+    `${where("/health")}: no health rule for ${unknownKinds.join(", ")}: only common conditions such as Ready are checked; add a rule under health.rules`,
+  ];
+}

@@ -1,0 +1,60 @@
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import {
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  objectsAt,
+  refOf,
+} from "../../../shared/kubernetes/kube-object.ts";
+import { mayDelete, withClaimsRetained } from "../../../shared/render/data-protection.ts";
+import { mayRecreate } from "../../../shared/render/recreate.ts";
+import type { PublishedVersion } from "../../git/bundle-history.ts";
+import { findBlobs, type Repository } from "../../git/repository.ts";
+import type { ObjectFile } from "../content/manifests.ts";
+
+/** Warns where a bundle asks for the deletion of data, but `prune.allow` does not permit it. */
+export function dataWarnings(
+  { recreate, prune: { allow = [] } }: Pick<BundleManifest, "recreate" | "prune">,
+  files: readonly ObjectFile[],
+): string[] {
+  return files.flatMap(({ object, where }) => {
+    const ref = refOf(object);
+    const fix = `unless prune.allow has { kind: ${ref.kind}, name: ${ref.name} }; agents before 0.3.0 do not check this`;
+    if (withClaimsRetained(object, allow) !== object)
+      return [`${where("/spec/persistentVolumeClaimRetentionPolicy")}: Delete loses data, so sites use Retain ${fix}`];
+    if (!mayRecreate(recreate, ref) || mayDelete(ref, allow)) return [];
+    return [`${where("")}: \`recreate\` loses the data of this object, so sites refuse it ${fix}`];
+  });
+}
+
+/** Warns about each definition whose storage version the last published version does not have. */
+export async function storageVersionWarnings(
+  { folder }: Repository,
+  last: PublishedVersion | undefined,
+  files: readonly ObjectFile[],
+): Promise<string[]> {
+  const definitions = files.filter(({ object }) => object.kind === "CustomResourceDefinition");
+  if (last === undefined || definitions.length === 0) return [];
+  const published = last.manifest.files.filter(({ path }) => /-CustomResourceDefinition/i.test(path));
+  const blobs = await findBlobs(
+    folder,
+    published.map(({ path }) => `${last.commit}:files/${path}`),
+  );
+  const earlier = blobs
+    .filter((blob, index) => blob !== null && sha256Hex(blob) === published[index]?.sha256)
+    .map((blob) => JSON.parse(String(blob)) as KubeObject);
+  return definitions.flatMap(({ object, where }) => {
+    const before = earlier.find(({ metadata }) => metadata.name === object.metadata.name);
+    const storage = versionsOf(object).find((version) => version["storage"] === true)?.["name"];
+    if (before === undefined || typeof storage !== "string" || versionsOf(before).some(({ name }) => name === storage))
+      return [];
+    return [
+      `${where("/spec/versions")}: ${last.manifest.version} does not have the storage version ${storage}, and a rollback cannot remove it: first publish a version that has it with \`storage: false\``,
+    ];
+  });
+}
+
+function versionsOf(definition: KubeObject): JsonObject[] {
+  return objectsAt(objectAt(definition, "spec"), "versions");
+}

@@ -1,0 +1,48 @@
+import { AppError } from "../../../shared/errors.ts";
+import { markValues } from "../../../shared/kubernetes/keep-marks.ts";
+import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import { locationIn, type ObjectFile } from "../content/manifests.ts";
+
+const HOOKS = ["helm.sh/hook", "argocd.argoproj.io/hook"];
+/** Helm and Argo CD apply these hooks at no installation or upgrade that succeeds. */
+const NOT_AT_INSTALL = /^(?:(?:pre|post)-?(?:delete|rollback)|syncfail|skip)$/;
+
+/** Annotations that have no effect at a site, with the values that matter, and what to do. */
+const IGNORED: readonly (readonly [name: string, values: RegExp, advice: string])[] = [
+  ...HOOKS.map((name) => [name, /./, "sites apply the object like any other; order it with `phases`"] as const),
+  ["argocd.argoproj.io/sync-wave", /^-?[1-9]/, "order the objects with `phases`"],
+  ["argocd.argoproj.io/sync-options", /^force=true$/, "list the object under `recreate`"],
+  ["kustomize.toolkit.fluxcd.io/force", /^enabled$/, "list the object under `recreate`"],
+  ["kustomize.toolkit.fluxcd.io/ssa", /^(?:merge|ifnotpresent)$/, "list fields that others set under `drift.ignore`"],
+  ["kustomize.toolkit.fluxcd.io/ssa", /^ignore$/, "sites apply the object; remove it if they must not"],
+  ["kustomize.toolkit.fluxcd.io/reconcile", /^disabled$/, "sites apply the object; remove it if they must not"],
+];
+
+/** Finds annotations by which Helm, Flux or Argo CD treat an object in another way than a site. */
+export function checkMarksOfOtherTools(files: readonly ObjectFile[]): { faults: AppError[]; warnings: string[] } {
+  const refused = files.flatMap((file) => {
+    const name = HOOKS.find((hook) => valuesOf(file, hook)?.every((value) => NOT_AT_INSTALL.test(value)));
+    return name === undefined ? [] : [{ file, name }];
+  });
+  const faults = refused.map(({ file, name }) => {
+    const message = `the hook \`${markOf(file, name)}\` is not supported: sites would apply this object at once`;
+    return new AppError("unsupported", message, { where: locationIn(file, ""), fix: "remove it from the bundle" });
+  });
+  const others = files.filter((file) => refused.every((entry) => entry.file !== file));
+  const warnings = IGNORED.flatMap(([name, values, advice]) => {
+    const [first, ...more] = others.filter((file) => valuesOf(file, name)?.some((value) => values.test(value)));
+    if (first === undefined) return [];
+    const also = more.length === 0 ? "" : ` (also in ${more.length} more)`;
+    return [`${locationIn(first, "")}: \`${markOf(first, name)}\` has no effect${also}: ${advice}`];
+  });
+  return { faults, warnings };
+}
+
+function valuesOf({ object }: ObjectFile, name: string): string[] | undefined {
+  const text = objectAt(object.metadata, "annotations")[name];
+  return typeof text === "string" ? markValues(text) : undefined;
+}
+
+function markOf({ object }: ObjectFile, name: string): string {
+  return `${name}: ${String(objectAt(object.metadata, "annotations")[name])}`;
+}

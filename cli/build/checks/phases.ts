@@ -1,0 +1,30 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { matchesObject, phaseOf } from "../../../shared/kubernetes/object-selector.ts";
+import type { ObjectFile } from "../content/manifests.ts";
+
+/** A phase without objects has a wrong selector, and the next phases would not wait. */
+export function phaseErrors(
+  { phases = [], overlays = [] }: Pick<BundleManifest, "phases" | "overlays">,
+  files: readonly ObjectFile[],
+  where: (pointer: string) => string,
+): AppError[] {
+  const patches = new Set(overlays.map(({ patch }) => patch));
+  const refs = files.filter(({ path }) => !patches.has(path)).map(({ object }) => refOf(object));
+  const used = new Set(refs.map((ref) => phaseOf(ref, phases)));
+  return phases.flatMap(({ name, objects }, index) => {
+    if (used.has(index)) return [];
+    const isTaken = refs.some((ref) => matchesObject(objects ?? {}, ref));
+    const reason = `: ${objects === undefined ? "other" : "earlier"} phases have them already`;
+    const fix =
+      isTaken && objects !== undefined ? "move it up, or remove it" : "select objects of this bundle, or remove it";
+    const message = `phase ${name} has no objects${isTaken ? reason : ""}`;
+    return [new AppError("schema", message, { where: where(`/phases/${index}`), fix })];
+  });
+}
+
+/** For older agents, a phase without `objects` takes the objects of all later phases, too. */
+export function minAgentForPhases(phases: BundleManifest["phases"] = []): string | undefined {
+  return phases.slice(0, -1).some(({ objects }) => objects === undefined) ? "0.4.0" : undefined;
+}

@@ -1,0 +1,107 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { pinnedDigest } from "../../../shared/render/images.ts";
+import type { RenderedFile } from "../../../shared/render/render.ts";
+import { type BundleDraft, renderForBuild } from "../../../shared/render/render-for-build.ts";
+import { withDetails } from "../../error-details.ts";
+import { locationIn, type ObjectFile } from "../content/manifests.ts";
+import { otherImages, pinnableImages } from "../images/custom-images.ts";
+import { schemaCheck } from "../schema/object-check.ts";
+import type { Validator } from "../schema/validator.ts";
+import { checkedServiceErrors } from "./health-checks.ts";
+import { type NeededRights, neededRights } from "./needed-rights.ts";
+import { pullPolicyWarnings } from "./pull-policy.ts";
+
+type Draft = BundleDraft & { manifest: Pick<BundleManifest, "health">; files: readonly ObjectFile[] };
+
+interface Checked {
+  images: BundleManifest["images"];
+  faults: AppError[];
+  warnings: string[];
+}
+
+/**
+ * Renders the bundle, and checks the objects as the sites and Kubernetes do. Refusals that a wider
+ * delegation would end are not among the errors: `needed` stands for them.
+ */
+export function checkRenderedObjects(
+  bundle: Draft,
+  validator: Validator,
+  where: (pointer: string) => string,
+): Checked & { needed: NeededRights | null } {
+  const objects: RenderedFile[] = [];
+  const checked = checkUnderDelegation(bundle, validator, where, objects);
+  const isRefused = checked.faults.some(({ code }) => code === "privilege");
+  const needed = isRefused ? neededRights(bundle.manifest.name, bundle.delegation, objects) : null;
+  if (needed === null) return { ...checked, needed };
+  const { delegation } = needed;
+  const atSource = (error: AppError) => atSourceLine(error, bundle.files, where);
+  const reasons = new Map([...needed.reasons].map(([right, refusals]) => [right, refusals.map(atSource)]));
+  return { ...checkUnderDelegation({ ...bundle, delegation }, validator, where), needed: { delegation, reasons } };
+}
+
+/** `objects` collects each form of each object. */
+function checkUnderDelegation(
+  bundle: Draft,
+  validator: Validator,
+  where: (pointer: string) => string,
+  objects: RenderedFile[] = [],
+): Checked {
+  const atSource = (error: AppError) => atSourceLine(error, bundle.files, where);
+  try {
+    const { check, warnings } = schemaCheck(validator, bundle.delegation);
+    const others: string[] = [];
+    const { images, refusals } = renderForBuild(bundle, (rendered, sampled) => {
+      objects.push(rendered);
+      others.push(...otherImages(rendered.object).map(({ image }) => image));
+      warnings.push(...pullPolicyWarnings(rendered), ...unpinnedImageWarnings(rendered));
+      return [...check(rendered, sampled), ...checkedServiceErrors(bundle.manifest.health, rendered.object)];
+    });
+    const lines = warnings.map(atSource).map((warning) => `${warning.where}: ${warning.message}`);
+    const all = new Set([...images, ...others.filter((image) => pinnedDigest(image) !== null)]);
+    return {
+      images: [...all].toSorted().map(imageEntry),
+      faults: refusals.map(atSource),
+      warnings: [...new Set(lines)],
+    };
+  } catch (error) {
+    throw error instanceof AppError ? atSource(error) : error;
+  }
+}
+
+/** A site refuses a container without a digest. It does not know where else an image may stand. */
+function unpinnedImageWarnings({ path: file, file: source, object }: RenderedFile): AppError[] {
+  const lockable = new Set(pinnableImages(source).map(({ path }) => path));
+  const unpinned = otherImages(object).filter(({ image }) => pinnedDigest(image) === null);
+  return unpinned.map(({ path, image }) => {
+    const fix = lockable.has(path)
+      ? "run `skerry bundle lock`"
+      : "write repository:tag@sha256:..., if the program that reads it accepts a digest";
+    const message = `image ${image} is not pinned by digest, so sites may run different content; ${fix}`;
+    return new AppError("image", message, { where: `files/${file} ${formatRef(refOf(object))} ${path}` });
+  });
+}
+
+/** At this point, every image has a digest. */
+function imageEntry(image: string): BundleManifest["images"][number] {
+  return { ref: image.slice(0, image.indexOf("@")), digest: pinnedDigest(image) ?? "" };
+}
+
+/**
+ * Replaces the place in the built bundle, such as `files/<path> <object> <pointer>` or `bundle.json
+ * <pointer>`, by that in the source.
+ */
+export function atSourceLine(
+  error: AppError,
+  files: readonly ObjectFile[],
+  where: (pointer: string) => string,
+): AppError {
+  const [start = "", ...rest] = (error.where ?? "").split(" ");
+  const last = rest.at(-1) ?? "";
+  const pointer = last.startsWith("/") ? last : "";
+  const file = files.find(({ path }) => start === `files/${path}`);
+  if (file === undefined && start !== "bundle.json") return error;
+  const message = files.reduce((text, { path, where }) => text.replaceAll(`files/${path}`, where("")), error.message);
+  return withDetails(error, { message, where: file === undefined ? where(pointer) : locationIn(file, pointer) });
+}

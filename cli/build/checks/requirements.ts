@@ -1,0 +1,105 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { parseBundleVersion } from "../../../shared/semver.ts";
+import type { BundleHistory } from "../../git/bundle-history.ts";
+import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
+import { type BundleSource, readBundleSource } from "../bundle-source.ts";
+
+type ReadHistory = (name: string) => Promise<BundleHistory>;
+
+/** From the source in the same commit, or else from the newest published version. */
+interface Requirements {
+  version: string | undefined;
+  requires: NonNullable<BundleManifest["requires"]>;
+  where(index: number): string;
+}
+
+/** No site could install bundles that require each other. */
+export async function refuseRequirementCycle(
+  folder: BundleFolder,
+  source: BundleSource,
+  readHistory: ReadHistory,
+): Promise<void> {
+  const own = requirementsIn(source);
+  const cycle = await findCycle(source.name, async (name) =>
+    name === source.name ? own : await readRequirements(name, folder, readHistory),
+  );
+  if (cycle === null) return;
+  const first = own.requires.findIndex(({ bundle }) => bundle === cycle[0]?.needs);
+  const links = cycle.map(({ bundle, needs, where }) => `${bundle} requires ${needs} (${where})`);
+  throw new AppError("schema", `the bundles require each other: ${links.join(", ")}`, {
+    where: source.where(`/requires/${first}`),
+    fix: "remove one of these requirements",
+  });
+}
+
+/** Warns about versions that `atLeast` cannot compare. */
+export async function versionWarnings(
+  folder: BundleFolder,
+  source: BundleSource,
+  readHistory: ReadHistory,
+): Promise<string[]> {
+  const warnings = /^v\d/.test(source.version)
+    ? [
+        `${source.where("/version")}: agents before 0.2.0 take ${source.version} as older than any \`atLeast\`: remove the v`,
+      ]
+    : [];
+  for (const [index, { bundle, atLeast }] of (source.policy.requires ?? []).entries()) {
+    const { version } = await readRequirements(bundle, folder, readHistory);
+    if (version === undefined || parseBundleVersion(version) !== null) continue;
+    const message = `${bundle} has version ${version}, which is not a semantic version, so it is never at least ${atLeast}`;
+    warnings.push(`${source.where(`/requires/${index}`)}: ${message}`);
+  }
+  return warnings;
+}
+
+interface Link {
+  bundle: string;
+  needs: string;
+  where: string;
+}
+
+/** The requirements that lead from a bundle back to itself; null if there are none. */
+async function findCycle(
+  start: string,
+  requirementsOf: (name: string) => Promise<Requirements>,
+): Promise<Link[] | null> {
+  const seen = new Set<string>();
+  const search = async (bundle: string, path: readonly Link[]): Promise<Link[] | null> => {
+    const { requires, where } = await requirementsOf(bundle);
+    for (const [index, { bundle: needs }] of requires.entries()) {
+      const longerPath = [...path, { bundle, needs, where: where(index) }];
+      // The schema of the manifest refuses a bundle that names itself.
+      if (needs === start) return path.length === 0 ? null : longerPath;
+      if (seen.has(needs)) continue;
+      seen.add(needs);
+      const cycle = await search(needs, longerPath);
+      if (cycle !== null) return cycle;
+    }
+    return null;
+  };
+  return search(start, []);
+}
+
+async function readRequirements(name: string, folder: BundleFolder, readHistory: ReadHistory): Promise<Requirements> {
+  const file = `bundles/${name}/bundle.yaml`;
+  const text = await readCommittedText(folder, file);
+  const source = text === null ? null : parseOrNull(text, file);
+  if (source?.name === name) return requirementsIn(source);
+  const newest = (await readHistory(name)).versions[0]?.manifest;
+  return { version: newest?.version, requires: newest?.requires ?? [], where: () => `${name}@${newest?.version}` };
+}
+
+function requirementsIn({ version, policy, where }: BundleSource): Requirements {
+  return { version, requires: policy.requires ?? [], where: (index) => where(`/requires/${index}`) };
+}
+
+/** An invalid source of another bundle is reported when that bundle is built. */
+function parseOrNull(text: string, file: string): BundleSource | null {
+  try {
+    return readBundleSource(text, file);
+  } catch (error) {
+    if (error instanceof AppError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,172 @@
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../shared/documents/canonical-json.ts";
+import { jsonPointer, parseJsonPointer } from "../../shared/documents/validate.ts";
+import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { allVariables } from "../../shared/render/secret-variables.ts";
+import type { ObjectFile } from "./content/manifests.ts";
+import { base64Hint, escapeHint, quotesHint, variableHint } from "./variable-hint.ts";
+
+type Variables = NonNullable<BundleManifest["variables"]>;
+
+export interface CompiledVariables {
+  files: ObjectFile[];
+  /** The variables of bundle.yaml, and constants that this function adds. */
+  variables: Variables;
+  /** Set if older agents cannot render the files. */
+  minAgent?: string;
+  /** Text that its author may have meant in another way. */
+  warnings: string[];
+}
+
+/** The type of a field: "any" if there are several, undefined if it is not known. */
+export type FieldType = (apiVersion: string, kind: string, path: readonly PropertyKey[]) => string | undefined;
+
+/** Older agents refuse a key that contains `${`. */
+const MIN_AGENT_FOR_KEYS = "0.2.0";
+
+/**
+ * Rewrites the texts of objects so that every agent renders what their author meant.
+ *
+ * In the source, `${NAME}` is the value of a declared variable, `$${` means `${`, and everything
+ * else is text. An agent is stricter: each `${...}` must be a declared variable. So other text of
+ * that form is escaped as `$${...}`. That is not possible if a variable stands between `${` and
+ * `}`; there the `$` comes from an added constant.
+ *
+ * A text that is nothing but a variable keeps the type of the variable, unless Kubernetes accepts
+ * only text there. If the type of the field is not known, quotes around the variable make it text.
+ */
+export function compileVariables(
+  files: readonly ObjectFile[],
+  declared: Variables = {},
+  overlays: NonNullable<BundleManifest["overlays"]> = [],
+  typeOf: FieldType = () => "any",
+  secretVariables: readonly string[] = [],
+): CompiledVariables {
+  const variables = allVariables(declared, secretVariables);
+  const constants: Variables = {};
+  const constant = (title: string, value: string): string => {
+    const name = freeName(title, variables);
+    constants[name] = { default: value, enum: [value] };
+    return `\${${name}}`;
+  };
+  const warnings = new Map<string, string>();
+  const jsonPatches = new Set(overlays.filter(({ type }) => type === "json").map(({ patch }) => patch));
+  const compiled = files.map((file) => {
+    const isPatch = jsonPatches.has(file.path);
+    const object = mapTexts(file.object, [], (text, path) => {
+      const warn = (hint: string | null): void => {
+        if (hint === null || warnings.has(`${file.path} ${hint}`)) return;
+        warnings.set(`${file.path} ${hint}`, `${file.where(jsonPointer(path))}: ${hint}`);
+      };
+      if (file.object.kind === "Secret" && path[0] === "data") warn(base64Hint(text, Object.keys(variables)));
+      if (!text.includes("${") || isIdentityField(path) || (isPatch && isPatchInstruction(path))) return text;
+      warn(variableHint(text, Object.keys(variables)));
+      warn(escapeHint(text, Object.keys(variables)));
+      const escaped = escapeForAgents(text, variables, constant);
+      if (!isTyped(text, variables)) return escaped;
+      const { apiVersion, kind } = file.object;
+      const type = typeOf(apiVersion, kind, isPatch ? patchedPath(file.object, path) : path);
+      const quoting = type === undefined ? file.quotingOf?.(jsonPointer(path)) : undefined;
+      if (quoting === "quoted") warn(quotesHint(text));
+      const isText = quoting !== undefined || type === "string";
+      // Next to another variable, even an empty one, the value becomes text.
+      return isText ? `${escaped}${constant("EMPTY", "")}` : escaped;
+    }) as KubeObject;
+    return object === file.object ? file : { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
+  });
+  return {
+    files: compiled,
+    variables: { ...declared, ...constants },
+    ...(compiled.some(({ object }) => hasVariableInKey(object)) && { minAgent: MIN_AGENT_FOR_KEYS }),
+    warnings: [...warnings.values()],
+  };
+}
+
+function escapeForAgents(
+  text: string,
+  declared: Variables,
+  constant: (title: string, value: string) => string,
+): string {
+  const parts = partsOf(text, declared);
+  const last = parts.findLastIndex(({ isVariable }) => isVariable);
+  return parts
+    .map(({ isVariable, text }, index) => {
+      if (isVariable) return text;
+      // An agent takes everything up to the next `}` as the name of a variable.
+      return text.replaceAll(/(\$+)\{([^}]*\})?/g, (whole: string, dollars: string, rest?: string) => {
+        if (rest !== undefined) return `$${whole}`;
+        return index > last ? whole : `${constant("DOLLAR", "$").repeat(dollars.length)}{`;
+      });
+    })
+    .join("");
+}
+
+interface Part {
+  isVariable: boolean;
+  text: string;
+}
+
+/** Splits a text into declared variables and the text between them, with `$${` unescaped. */
+function partsOf(text: string, declared: Variables): Part[] {
+  const parts: Part[] = [];
+  for (const piece of text.split(/(\$\$\{|\$\{[A-Z][A-Z0-9_]*\})/)) {
+    const isVariable = /^\$\{.+\}$/s.test(piece) && Object.hasOwn(declared, piece.slice(2, -1));
+    const previous = parts.at(-1);
+    const unescaped = piece === "$${" ? "${" : piece;
+    if (isVariable || previous === undefined || previous.isVariable) parts.push({ isVariable, text: unescaped });
+    else previous.text += unescaped;
+  }
+  return parts;
+}
+
+function freeName(title: string, declared: Variables): string {
+  return Object.hasOwn(declared, title) ? freeName(`${title}_`, declared) : title;
+}
+
+/** These fields stay as they are: agents refuse a variable there, with a clear error. */
+function isIdentityField(path: readonly PropertyKey[]): boolean {
+  return /^\/(?:apiVersion|kind|metadata\/name|metadata\/namespace)$/.test(jsonPointer(path));
+}
+
+/** In a JSON patch, only `value` becomes part of the object. */
+function isPatchInstruction(path: readonly PropertyKey[]): boolean {
+  return path[0] === "patch" && path[2] !== "value";
+}
+
+/** True if the text is only a variable, and the variable is a number or a boolean. */
+function isTyped(text: string, declared: Variables): boolean {
+  const name = /^\$\{([^}]*)\}$/.exec(text)?.[1] ?? "";
+  return Object.hasOwn(declared, name) && (declared[name]?.type ?? "string") !== "string";
+}
+
+/** The path in the patched object for a path below `/patch/<operation>/value` of a JSON patch. */
+function patchedPath(patch: KubeObject, [, operation, , ...below]: readonly PropertyKey[]): readonly PropertyKey[] {
+  const to = objectsAt(patch, "patch")[Number(operation)]?.["path"];
+  return [...parseJsonPointer(String(to)), ...below];
+}
+
+function hasVariableInKey(value: Json): boolean {
+  if (Array.isArray(value)) return value.some(hasVariableInKey);
+  return (
+    isJsonObject(value) && Object.entries(value).some(([key, item]) => key.includes("${") || hasVariableInKey(item))
+  );
+}
+
+/** Returns the same value if no text changes. */
+function mapTexts(
+  value: Json,
+  path: readonly PropertyKey[],
+  change: (text: string, path: readonly PropertyKey[]) => string,
+): Json {
+  if (typeof value === "string") return change(value, path);
+  if (Array.isArray(value)) {
+    const items = value.map((item, index) => mapTexts(item, [...path, index], change));
+    return items.some((item, index) => item !== value[index]) ? items : value;
+  }
+  if (!isJsonObject(value)) return value;
+  const entries = Object.entries(value).map(([key, item]): [string, Json] => [
+    key,
+    mapTexts(item, [...path, key], change),
+  ]);
+  return entries.some(([key, item]) => item !== value[key]) ? Object.fromEntries(entries) : value;
+}

@@ -1,0 +1,81 @@
+/** Reads the templates of a chart and of its dependencies, also from their archives. */
+import { posix } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { parseDocument } from "yaml";
+import { isJsonObject, type JsonObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
+
+/** Texts by their path in the repository. In these paths, an archive stands for its top folder. */
+export type ChartFiles = ReadonlyMap<string, string>;
+
+const CHART_MAX_BYTES = 64 * 1024 * 1024;
+const MAX_NESTED_ARCHIVES = 8;
+const TAR_BLOCK = 512;
+const WANTED = /\/templates\/|\.tgz$|\/(?:Chart|requirements)\.yaml$/;
+
+/** `path`: a folder or an archive, from the top of the repository. */
+export async function readChartFiles(bundle: BundleFolder, path: string): Promise<ChartFiles> {
+  const committed = await filesAt(bundle.folder, bundle.treeish, path);
+  const files = await readFiles(
+    bundle.folder,
+    committed.filter((file) => WANTED.test(file.path)),
+  );
+  return new Map(files.flatMap((file) => textsIn(file.path, file.bytes, 0)));
+}
+
+function textsIn(path: string, bytes: Buffer, depth: number): [string, string][] {
+  if (!path.endsWith(".tgz")) return [[path, bytes.toString()]];
+  if (depth === MAX_NESTED_ARCHIVES) return [];
+  return unpack(bytes).flatMap((entry) => {
+    const inside = entry.name.replace(/^[^/]*/, "");
+    return WANTED.test(inside) ? textsIn(`${path}${inside}`, entry.bytes, depth + 1) : [];
+  });
+}
+
+/** The regular files of a tar archive with gzip. Helm reports a damaged archive. */
+function unpack(archive: Buffer): { name: string; bytes: Buffer }[] {
+  let tar: Buffer;
+  try {
+    tar = gunzipSync(archive, { maxOutputLength: CHART_MAX_BYTES });
+  } catch {
+    return [];
+  }
+  const entries: { name: string; bytes: Buffer }[] = [];
+  let longName: string | undefined;
+  for (let at = 0; at + TAR_BLOCK <= tar.length; ) {
+    const field = (start: number, length: number): string =>
+      tar.toString("utf8", at + start, at + start + length).split("\0")[0] ?? "";
+    const [size, type] = [Number.parseInt(field(124, 12), 8), field(156, 1)];
+    if (!(size >= 0)) break;
+    const bytes = tar.subarray(at + TAR_BLOCK, at + TAR_BLOCK + size);
+    if (type === "0") entries.push({ name: longName ?? posix.join(field(345, 155), field(0, 100)), bytes });
+    longName = type === "x" ? /^\d+ path=(.*)$/m.exec(bytes.toString())?.[1] : undefined;
+    at += TAR_BLOCK * (1 + Math.ceil(size / TAR_BLOCK));
+  }
+  return entries;
+}
+
+/**
+ * The file of a template that Helm names, such as `charts/cache/templates/a.yaml`. Helm writes the
+ * alias or the name of a dependency there, and its folder or archive may have another name.
+ */
+export function sourceOf(files: ChartFiles, chart: string, template: string): string {
+  const [, alias, rest] = /^charts\/([^/]+)\/(.+)$/.exec(template) ?? [];
+  if (rest === undefined) return `${chart}/${template}`;
+  const dependencies = ["Chart.yaml", "requirements.yaml"].flatMap((file) =>
+    objectsAt(mappingIn(files.get(`${chart}/${file}`)), "dependencies"),
+  );
+  const name = dependencies.find((each) => each["alias"] === alias)?.["name"] ?? alias;
+  const found = [...files.keys()].find(
+    (path) =>
+      path === `${chart}/charts/${posix.basename(posix.dirname(path))}/Chart.yaml` &&
+      mappingIn(files.get(path))["name"] === name,
+  );
+  return found === undefined ? `${chart}/${template}` : sourceOf(files, posix.dirname(found), rest);
+}
+
+/** Helm has read these files already, and has reported their errors. */
+function mappingIn(text = ""): JsonObject {
+  const value: unknown = parseDocument(text).toJS();
+  return isJsonObject(value) ? value : {};
+}

@@ -1,0 +1,47 @@
+import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
+import { CLUSTER_SCOPED_KINDS } from "../../../shared/kubernetes/cluster-scoped-kinds.ts";
+import { groupKindOf, isJsonObject, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import type { ObjectFile } from "./manifests.ts";
+
+/**
+ * Adds the namespace to namespaced objects without one, as `helm install --namespace` does. Whether
+ * a custom kind is namespaced is in its definition, if the bundle has it. Otherwise
+ * `delegatedKinds` tells: the root must name cluster-wide kinds without a wildcard.
+ */
+export function setDefaultNamespace(
+  files: readonly ObjectFile[],
+  namespace: string,
+  delegatedKinds: readonly string[] = [],
+): ObjectFile[] {
+  const scopes = new Map(files.flatMap(({ object }) => definedScope(object)));
+  const isNamespaced = (object: KubeObject): boolean => {
+    const kind = groupKindOf(object);
+    const group = kind.slice(object.kind.length + 1);
+    if (isBuiltInGroup(group)) return !CLUSTER_SCOPED_KINDS.has(kind);
+    const scope = scopes.get(kind);
+    return scope === undefined ? !isDelegatedClusterWide(kind, delegatedKinds) : scope === "Namespaced";
+  };
+  return files.map((file) => {
+    const { object } = file;
+    if ("namespace" in object.metadata || !isNamespaced(object)) return file;
+    const namespaced: KubeObject = { ...object, metadata: { ...object.metadata, namespace } };
+    return { ...file, object: namespaced, bytes: Buffer.from(canonicalJson(namespaced)) };
+  });
+}
+
+/**
+ * If a wildcard allows the kind too, the root names it only because it is cluster-wide. Without a
+ * wildcard, the name of the kind is a hint.
+ */
+function isDelegatedClusterWide(kind: string, delegatedKinds: readonly string[]): boolean {
+  if (!delegatedKinds.includes(kind)) return false;
+  const hasWildcard = delegatedKinds.some((pattern) => pattern.startsWith("*") && kind.endsWith(pattern.slice(1)));
+  return hasWildcard || /^Cluster|Class\./.test(kind);
+}
+
+function definedScope(object: KubeObject): [string, string][] {
+  if (groupKindOf(object) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
+  const { group, scope, names } = objectAt(object, "spec");
+  return isJsonObject(names) ? [[`${String(names["kind"])}.${String(group)}`, String(scope)]] : [];
+}

@@ -1,0 +1,53 @@
+/** Compares texts that a chart writes into a field, such as a configuration file in a ConfigMap. */
+import { AppError } from "../../../shared/errors.ts";
+import type { Json } from "../../../shared/kubernetes/kube-object.ts";
+import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
+import { differences, formatValue } from "../json-differences.ts";
+
+type Pair = readonly [Json | undefined, Json | undefined];
+
+const SHOWN_LENGTH = 60;
+/** Characters that are shown before the first one that differs. */
+const CONTEXT_LENGTH = 20;
+
+/**
+ * The first parts of two different values that also differ in meaning, or null. `toYaml` folds a
+ * long line at another word, or chooses other quotes, when a value changes.
+ */
+export function differentMeaning(pair: Pair): Pair | null {
+  const [a, b] = pair;
+  if (typeof a !== "string" || typeof b !== "string") return pair;
+  const [first, second] = [asYaml(a), asYaml(b)];
+  if (first === null || second === null) return unfolded(a) === unfolded(b) ? null : [unfolded(a), unfolded(b)];
+  for (const { before, after } of differences(first, second)) {
+    const inner = differentMeaning([before, after]);
+    if (inner !== null) return inner;
+  }
+  return null;
+}
+
+/** Both values for a message. Of long texts, it shows the place where they begin to differ. */
+export function formatPair(pair: Pair): string[] {
+  const [a, b] = pair;
+  if (typeof a !== "string" || typeof b !== "string") return pair.map((value) => formatValue(value, SHOWN_LENGTH));
+  let same = 0;
+  while (same < a.length && a[same] === b[same]) same += 1;
+  const start = same < 2 * CONTEXT_LENGTH ? 0 : same - CONTEXT_LENGTH;
+  return [a, b].map((text) => `${start === 0 ? "" : "..."}${formatValue(text.slice(start), SHOWN_LENGTH)}`);
+}
+
+/** Null unless the text is YAML with mappings or lists: almost any other text is a YAML scalar. */
+function asYaml(text: string): Json[] | null {
+  try {
+    const values = readYamlAsKubectl(text, "").documents.map(({ value }) => value as Json);
+    return values.length > 0 && values.every((value) => typeof value === "object") ? values : null;
+  } catch (error) {
+    if (error instanceof AppError) return null;
+    throw error;
+  }
+}
+
+/** For YAML inside another text, such as a script. A folded line goes on with an indent. */
+function unfolded(text: string): string {
+  return text.replaceAll(/\n +/g, " ");
+}

@@ -1,0 +1,44 @@
+/**
+ * Kustomize reads no file above the folder of a kustomization, but Flux does. Its option for that
+ * would open the whole disk, so the temporary folder gets a copy of each such file of the bundle.
+ */
+import { copyFile, mkdir, writeFile } from "node:fs/promises";
+import { dirname, join, posix } from "node:path";
+import { isScalar, parseDocument } from "yaml";
+import { parseJsonPointer } from "../../../shared/documents/validate.ts";
+
+const COPIES = ".files-above";
+
+/** Paths are from the bundle's folder. */
+export interface Kustomization {
+  path: string;
+  text: string;
+  references: { reference: string; pointer: string }[];
+}
+
+/** `files`: the paths of all files in `content`, the temporary copy of the bundle's folder. */
+export async function copyFilesAbove(
+  content: string,
+  { path, text, references }: Kustomization,
+  files: ReadonlySet<string>,
+): Promise<void> {
+  const folder = posix.dirname(path);
+  const document = parseDocument(text);
+  const edits: { start: number; end: number; value: string }[] = [];
+  for (const { reference, pointer } of references) {
+    // A generator may name the key for a file: `key=../file`.
+    const [, key = "", file = ""] = /^([\w.-]+=)?(.*)$/s.exec(reference) ?? [];
+    const target = posix.join(folder, file);
+    const node = document.getIn(parseJsonPointer(pointer), true);
+    const isAbove = posix.relative(folder, target).startsWith("../");
+    if (!isAbove || !files.has(target) || !isScalar(node) || node.range == null) continue;
+    const copy = join(content, folder, COPIES, target);
+    await mkdir(dirname(copy), { recursive: true });
+    await copyFile(join(content, target), copy);
+    edits.push({ start: node.range[0], end: node.range[1], value: JSON.stringify(`${key}${COPIES}/${target}`) });
+  }
+  const changed = edits
+    .toSorted((a, b) => b.start - a.start)
+    .reduce((all, { start, end, value }) => `${all.slice(0, start)}${value}${all.slice(end)}`, text);
+  if (changed !== text) await writeFile(join(content, path), changed);
+}

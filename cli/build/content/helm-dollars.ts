@@ -1,0 +1,33 @@
+/** For Helm, `$${` is only text. In a bundle it stands for `${`. */
+import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { variableHint } from "../variable-hint.ts";
+import type { ObjectFile } from "./manifests.ts";
+
+/** Adds a `$`, so that sites get the text that Helm rendered. */
+export function keepDoubleDollars(file: ObjectFile, variables: readonly string[]): ObjectFile {
+  const json = JSON.stringify(file.object);
+  if (!json.includes("$${")) return file;
+  const keep = (whole: string, offset: number, text: string): string =>
+    hidesVariable(text.slice(offset + 1), variables) ? whole : `$${whole}`;
+  const object = JSON.parse(json, (_, value: unknown) =>
+    typeof value === "string" ? value.replaceAll(/\$\$\{/g, keep) : value,
+  ) as KubeObject;
+  return { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
+}
+
+/** Names the first text of an object that loses a `$`. With three of them, that is intended. */
+export function doubleDollarWarnings({ object, where }: ObjectFile, variables: readonly string[]): string[] {
+  const found = [...JSON.stringify(object).matchAll(/(?<!\$)\$(\$\{[^{}"\\]{0,60}\}?)/g)];
+  const [, text] = found.find(([, each = ""]) => !hidesVariable(each, variables)) ?? [];
+  if (text === undefined) return [];
+  return [
+    `${where("")}: sites get \`${text}\` where Helm installs \`$${text}\`: write \`$$${text}\` to keep both \`$\`, or \`${text}\` for one`,
+  ];
+}
+
+/** Whether a text begins with `${...}` that would be replaced, or would give a warning. */
+function hidesVariable(text: string, variables: readonly string[]): boolean {
+  const [whole = "", name = ""] = /^\$\{([^{}]*)\}?/.exec(text) ?? [];
+  return variables.includes(name) || variableHint(whole, variables) !== null;
+}

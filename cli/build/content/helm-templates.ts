@@ -1,0 +1,43 @@
+import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
+import type { ChartFiles } from "./chart-files.ts";
+
+/** Parts of a template that give another result in a build than with `helm upgrade`. */
+const DIFFERENT_IN_A_BUILD: readonly (readonly [use: RegExp, warning: string])[] = [
+  [/(?<![\w.$])(?:now|ago)\b/, "the template uses the current time, so a later build may differ"],
+  [
+    /(?<![\w.$])lookup\b/,
+    "the template uses `lookup`, which finds nothing, because a build asks no cluster; if the chart needs the result, set it in the values",
+  ],
+  [
+    /\.Release\.(?:IsInstall|IsUpgrade|Revision)\b/,
+    "each version is rendered as a first installation: .Release.IsInstall is always true, .Release.IsUpgrade false and .Release.Revision 1; check that the result is right for an upgrade, too",
+  ],
+];
+
+const ACTION = /\{\{(?:-?\s*\/\*.*?\*\/\s*-?|(?:"(?:[^"\\\n]|\\.)*"|`[^`]*`|[^"`])*?)\}\}/gs;
+const COMMENT_OR_TEXT = /\/\*.*?\*\/|"(?:[^"\\\n]|\\.)*"|`[^`]*`/gs;
+
+/** Names the first line of each template that has such a part. */
+export function templateWarnings(files: ChartFiles): string[] {
+  const templates = [...files].filter(([path]) => /\/templates\/(?!tests\/)/.test(path) && !path.endsWith("NOTES.txt"));
+  return templates.flatMap(([path, text]) => {
+    const actions = [...text.matchAll(ACTION)].map(({ 0: action, index }) => ({
+      index,
+      code: action.replaceAll(COMMENT_OR_TEXT, (part) => " ".repeat(part.length)),
+    }));
+    return DIFFERENT_IN_A_BUILD.flatMap(([use, warning]) => {
+      const found = actions.find(({ code }) => use.test(code));
+      if (found === undefined) return [];
+      const line = text.slice(0, found.index + found.code.search(use)).split("\n").length;
+      return [`${path}:${line}: ${warning}`];
+    });
+  });
+}
+
+/** Custom APIs that templates check for with `.Capabilities.APIVersions.Has`; sorted. */
+export function queriedApis(files: ChartFiles): string[] {
+  const apis = [...files.values()].flatMap((text) =>
+    [...text.matchAll(/\.APIVersions\.Has\s*\(?\s*["`]([^"`\s]+)["`]/g)].map(([, api = ""]) => api),
+  );
+  return [...new Set(apis)].filter(isCustomKind).toSorted();
+}

@@ -1,0 +1,52 @@
+import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { isJsonObject, type Json } from "../../../shared/kubernetes/kube-object.ts";
+import type { Value } from "../../../shared/render/variable-values.ts";
+import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
+import { hasCiphertext } from "../secrets/ciphertext.ts";
+
+export type Values = ReadonlyMap<string, Value>;
+
+/** Throws `unsupported`: Helm would take the ciphertext for the value. */
+export function refuseEncryptedValues(text: string, path: string): void {
+  if (!hasCiphertext(text)) return;
+  const { documents } = readYamlAsKubectl(text, path);
+  const encrypted = documents.find(({ value }) => isJsonObject(value) && isJsonObject(value["sops"]));
+  if (encrypted === undefined) return;
+  throw new AppError("unsupported", "SOPS encrypted this values file, and a build decrypts nothing", {
+    where: `${path}:${encrypted.lineOf("/sops")}`,
+    fix: "move the secret values into an encrypted Secret, list its file under secrets, and give the chart its name (often as existingSecret)",
+  });
+}
+
+/** `$${NAME}` is text. */
+export function hasVariable(text: string, name: string): boolean {
+  return new RegExp(String.raw`(?<!\$)\$\{${name}\}`).test(text);
+}
+
+/** A values file as its author would write it for one site. Quotes make a number text. */
+export function valuesFileWith(text: string, path: string, values: Values): string {
+  const documents = readYamlAsKubectl(text, path).documents.map(({ value, quotingOf }) =>
+    withValues(value as Json, values, (at) => quotingOf(jsonPointer(at)) !== undefined),
+  );
+  return documents.map((document) => JSON.stringify(document)).join("\n---\n");
+}
+
+/** Replaces these variables, and leaves all other text. A variable alone keeps its type. */
+export function withValues(
+  json: Json,
+  values: Values,
+  isQuoted: (path: readonly PropertyKey[]) => boolean = () => false,
+): Json {
+  const replace = (value: Json, path: readonly PropertyKey[]): Json => {
+    if (Array.isArray(value)) return value.map((item, index) => replace(item, [...path, index]));
+    if (isJsonObject(value)) {
+      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, replace(item, [...path, key])]));
+    }
+    if (typeof value !== "string") return value;
+    const alone = values.get(/^\$\{(\w+)\}$/.exec(value)?.[1] ?? "");
+    if (alone !== undefined) return typeof alone === "number" && isQuoted(path) ? String(alone) : alone;
+    return value.replaceAll(/(?<!\$)\$\{(\w+)\}/g, (whole, name: string) => String(values.get(name) ?? whole));
+  };
+  return replace(json, []);
+}

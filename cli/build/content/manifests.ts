@@ -1,0 +1,172 @@
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { FILE_MAX_BYTES } from "../../../shared/documents/bundle-manifest.ts";
+import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { AppError } from "../../../shared/errors.ts";
+import {
+  formatRef,
+  isJsonObject,
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  refOf,
+} from "../../../shared/kubernetes/kube-object.ts";
+import { parseKubeObject, verifyStoredFile } from "../../../shared/verify/bundle-file.ts";
+import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
+import type { Quoting, YamlWarning } from "../../../shared/yaml/yaml-reader.ts";
+import { withDetails } from "../../error-details.ts";
+
+/** Where a value comes from, by JSON pointer. */
+interface SourceLocation {
+  /** `file:line`. */
+  where(pointer: string): string;
+  /** Of a text with `${`. */
+  quotingOf?(pointer: string): Quoting | undefined;
+}
+
+/** A Helm hook that runs at each installation and upgrade, before or after the other objects. */
+export interface Hook {
+  when: "pre" | "post";
+  weight: number;
+}
+
+/** One object of a bundle: a JSON file, and the place in the source. */
+export interface ObjectFile extends SourceLocation {
+  /** Inside the bundle's `files/`. */
+  path: string;
+  bytes: Uint8Array;
+  object: KubeObject;
+  /** The name of the Helm release, if a chart made the object. */
+  release?: string;
+  hook?: Hook;
+}
+
+/** `file:line`, the object, and the pointer. */
+export function locationIn({ object, where }: ObjectFile, pointer: string): string {
+  const name = formatRef(refOf(object));
+  const location = where(pointer);
+  return location.includes(name) ? location : `${location} ${name} ${pointer}`.trimEnd();
+}
+
+export interface ParsedManifests {
+  files: ObjectFile[];
+  /** Each has file and line. */
+  faults: AppError[];
+  /** Values that kubectl and YAML 1.2 read differently. */
+  warnings: YamlWarning[];
+}
+
+interface SourceObject extends SourceLocation {
+  value: JsonObject;
+}
+
+/** Makes one JSON file of each object, in the order of the files. Reads YAML as kubectl does. */
+export function readManifests(files: readonly { path: string; text: string }[]): ParsedManifests {
+  const warnings: YamlWarning[] = [];
+  const faults: AppError[] = [];
+  /** One error must not hide the errors of later documents. */
+  const collectErrors = <T>(read: () => T[]): T[] => {
+    try {
+      return read();
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      faults.push(error);
+      return [];
+    }
+  };
+  const objects = files.flatMap(({ path, text }) => {
+    const documents = collectErrors(() => {
+      const yaml = readYamlAsKubectl(text, path);
+      warnings.push(...yaml.warnings);
+      return yaml.documents;
+    });
+    return documents.flatMap(({ value, lineOf, quotingOf }) => {
+      const where = (pointer: string) => `${path}:${lineOf(pointer)}`;
+      // In JSON, every text has quotes.
+      return collectErrors(() => objectsOf(value, path.endsWith(".json") ? { where } : { where, quotingOf }));
+    });
+  });
+  const digits = Math.max(2, String(objects.length - 1).length);
+  const built = objects.flatMap(({ value, ...source }, index) =>
+    collectErrors(() => {
+      requireIdentity(value, source.where);
+      const bytes = Buffer.from(canonicalJson(value));
+      const object = parseManifestObject(bytes, source.where(""));
+      const title = `${object.kind}-${object.metadata.name}`.toLowerCase().replaceAll(/[^a-z0-9.-]/g, "-");
+      const path = `${String(index).padStart(digits, "0")}-${title.slice(0, 200)}.json`;
+      return [{ path, bytes, object, ...source }];
+    }),
+  );
+  return { files: built, faults, warnings };
+}
+
+export function formatYamlWarning({ where, text, asKubectl, asYaml12 }: YamlWarning): string {
+  return `${where}: \`${text}\` means ${asKubectl}, as for kubectl, but ${asYaml12} in YAML 1.2; put it in quotes if it is text`;
+}
+
+/** The objects of a document. Like kubectl, treats every object with `items` as a list. */
+function objectsOf(value: unknown, source: SourceLocation): SourceObject[] {
+  const { where, quotingOf } = source;
+  if (!isJsonObject(value)) {
+    throw new AppError("malformed", `expected a Kubernetes object, not ${typeOf(value)}`, {
+      where: where(""),
+      fix: "write apiVersion, kind and metadata; separate documents with a line `---`",
+    });
+  }
+  const { items } = value;
+  if (items === undefined) return [{ value, ...source }];
+  if (items !== null && !Array.isArray(items)) {
+    throw new AppError("malformed", "`items` must be a list", { where: where("/items") });
+  }
+  return (items ?? []).map((item, index) => {
+    const at = (pointer: string) => where(`/items/${index}${pointer}`);
+    if (!isJsonObject(item)) {
+      throw new AppError("malformed", `expected a Kubernetes object, not ${typeOf(item)}`, { where: at("") });
+    }
+    if (item["items"] !== undefined) {
+      throw new AppError("unsupported", "a list inside a list is not supported", { where: at("") });
+    }
+    const quoted = (pointer: string) => quotingOf?.(`/items/${index}${pointer}`);
+    return { value: withItemKind(item, value), where: at, quotingOf: quoted };
+  });
+}
+
+/** An item of a `ConfigMapList` may leave out its kind. */
+function withItemKind(item: JsonObject, { apiVersion, kind }: JsonObject): JsonObject {
+  if (item["kind"] !== undefined || typeof kind !== "string" || !/.List$/.test(kind)) return item;
+  return { ...item, kind: kind.slice(0, -"List".length), ...(apiVersion !== undefined && { apiVersion }) };
+}
+
+/** Throws `malformed` if apiVersion, kind or name is missing. */
+function requireIdentity(value: JsonObject, where: SourceLocation["where"]): void {
+  const { name, generateName } = objectAt(value, "metadata");
+  const required = { "/apiVersion": value["apiVersion"], "/kind": value["kind"], "/metadata/name": name };
+  const invalid = Object.entries(required).find(([, field]) => typeof field !== "string");
+  if (invalid === undefined) return;
+  const [pointer, field] = invalid;
+  const key = pointer.slice(1).replace("/", ".");
+  const refuse = (problem: string, fix: string) => {
+    return new AppError("malformed", `not a Kubernetes object: ${key} ${problem}`, { where: where(pointer), fix });
+  };
+  if (field !== undefined && field !== null) throw refuse(`must be text, not ${typeOf(field)}`, "put it in quotes");
+  const isGenerated = pointer === "/metadata/name" && generateName !== undefined;
+  throw refuse(
+    "is missing",
+    isGenerated ? "replace generateName by name, so that all sites have the same object" : "add it",
+  );
+}
+
+function typeOf(value: unknown): string {
+  if (Array.isArray(value)) return "a list";
+  return value === null ? "null" : `a ${typeof value}`;
+}
+
+function parseManifestObject(bytes: Uint8Array, where: string): KubeObject {
+  if (bytes.byteLength > FILE_MAX_BYTES) {
+    throw new AppError("too-large", `an object of ${bytes.byteLength} bytes, at most ${FILE_MAX_BYTES}`, { where });
+  }
+  try {
+    return parseKubeObject(verifyStoredFile(sha256Hex(bytes), bytes), "");
+  } catch (error) {
+    throw withDetails(error, { where });
+  }
+}

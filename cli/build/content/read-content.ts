@@ -1,0 +1,161 @@
+import { AppError } from "../../../shared/errors.ts";
+import { type BundleFolder, filesAt, missingPath, readTexts } from "../../git/repository.ts";
+import type { BundleSource, ContentSource, FolderContent } from "../bundle-source.ts";
+import { combineErrors, ErrorList } from "../error-list.ts";
+import { renderHelm } from "./helm.ts";
+import { renderKustomize } from "./kustomize.ts";
+import { formatYamlWarning, type ObjectFile, readManifests } from "./manifests.ts";
+import { dropNullFields } from "./null-fields.ts";
+import type { Variant } from "./variants.ts";
+
+/** The objects of a bundle, as a commit or tree has them. */
+export interface BundleContent {
+  files: ObjectFile[];
+  faults: AppError[];
+  /** Tools that took part, with their versions. */
+  inputs: Record<string, string>;
+  warnings: string[];
+  /** Set for a chart whose values differ by group of sites. */
+  variants?: readonly Variant[];
+}
+
+type Part = BundleContent & { folder: string };
+
+/** `delegatedKinds`: the kinds that the root allows for the bundle. */
+export async function readContent(
+  bundle: BundleFolder,
+  source: BundleSource,
+  delegatedKinds: readonly string[],
+): Promise<BundleContent> {
+  const content = await readObjects(bundle, source, delegatedKinds);
+  return { ...content, files: dropNullFields(content.files) };
+}
+
+async function readObjects(
+  bundle: BundleFolder,
+  source: BundleSource,
+  delegatedKinds: readonly string[],
+): Promise<BundleContent> {
+  const { content } = source;
+  switch (content.by) {
+    case "nothing":
+      return { files: [], faults: [], inputs: {}, warnings: [] };
+    case "manifests":
+    case "kustomize":
+      return await readFolder(bundle, content, source);
+    case "helm":
+      return await readCharts(bundle, content, source, delegatedKinds);
+  }
+}
+
+async function readFolder(
+  bundle: BundleFolder,
+  { by, folder }: FolderContent,
+  source: BundleSource,
+): Promise<BundleContent> {
+  if (by === "manifests") return await readManifestFolder(bundle, folder, source);
+  return await renderKustomize(bundle, folder, source.where("/content/kustomize"));
+}
+
+async function readCharts(
+  bundle: BundleFolder,
+  { charts, others }: Extract<ContentSource, { by: "helm" }>,
+  source: BundleSource,
+  delegatedKinds: readonly string[],
+): Promise<BundleContent> {
+  const errors = new ErrorList();
+  const parts: Part[] = [];
+  const add = async (folder: string, read: () => Promise<BundleContent>): Promise<void> => {
+    const part = await errors.attempt(read, null);
+    if (part !== null) parts.push({ ...part, folder });
+  };
+  for (const chart of charts) {
+    const render = () =>
+      renderHelm(
+        bundle,
+        chart,
+        source.policy.variables ?? {},
+        source.where,
+        delegatedKinds,
+        source.policy.secretVariables,
+      );
+    await add(chart.at === "/content" ? "" : `charts/${chart.releaseName}`, render);
+  }
+  if (others !== undefined) await add(others.by, () => readFolder(bundle, others, source));
+  const content = mergeParts(parts);
+  // Without the objects of a part, later checks would report errors that do not exist.
+  if (errors.sorted().length > 0) throw combineErrors([...errors.sorted(), ...content.faults]);
+  return content;
+}
+
+/**
+ * One content of several charts and manifests. The files of each part go below its `folder`, so
+ * that their paths are unique.
+ */
+function mergeParts(parts: readonly Part[]): BundleContent {
+  const all = parts.map(inFolder);
+  const variants = all.flatMap((part) => part.variants ?? []);
+  const differsBySite = new Set(variants.flatMap(({ of, path }) => [of, path]));
+  const seen = new Set<string>();
+  // Two charts may bring the same definition, and Helm accepts that.
+  const files = all
+    .flatMap((part) => part.files)
+    .filter(({ path, bytes, release, hook }) => {
+      if (release === undefined || hook !== undefined || differsBySite.has(path)) return true;
+      const text = Buffer.from(bytes).toString();
+      return !seen.has(text) && seen.add(text);
+    });
+  return {
+    files,
+    variants,
+    faults: all.flatMap(({ faults }) => faults),
+    inputs: Object.fromEntries(all.flatMap(({ inputs }) => Object.entries(inputs))),
+    warnings: all.flatMap(({ warnings }) => warnings),
+  };
+}
+
+function inFolder({ folder, ...part }: Part): BundleContent {
+  const below = (path: string): string => (folder === "" ? path : `${folder}/${path}`);
+  return {
+    ...part,
+    files: part.files.map((file) => ({ ...file, path: below(file.path) })),
+    variants: (part.variants ?? []).map(({ sites, of, path }) => ({ sites, of: below(of), path: path && below(path) })),
+  };
+}
+
+/** Charts and their values may be in the folder of the manifests. Paths are from bundle.yaml. */
+function filesOfCharts({ content }: BundleSource): string[] {
+  return (content.by === "helm" ? content.charts : []).flatMap(({ chart, values, groupValues }) => [
+    ...(typeof chart === "string" ? [chart] : []),
+    ...[...values, ...groupValues].map(({ file }) => file),
+  ]);
+}
+
+/** kubectl ignores all other files of a folder, too. */
+const MANIFEST = /\.(?:ya?ml|json)$/;
+
+async function readManifestFolder(bundle: BundleFolder, folder: string, source: BundleSource): Promise<BundleContent> {
+  const where = source.where("/content/manifests");
+  const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/${folder}/`);
+  if (committed.length === 0) throw missingPath(`${bundle.path}/${folder}`, where);
+  const others = ["bundle.yaml", "lock.yaml", ...source.overlays.map(({ file }) => file), ...filesOfCharts(source)];
+  const isOther = (path: string): boolean => others.some((name) => `${path}/`.startsWith(`${bundle.path}/${name}/`));
+  const manifests = committed.filter(({ path }) => MANIFEST.test(path) && !isOther(path));
+  const links = manifests.filter(({ mode }) => !mode.startsWith("100"));
+  const texts = await readTexts(
+    bundle.folder,
+    manifests.filter((file) => !links.includes(file)),
+  );
+  const { files, faults, warnings } = readManifests(texts);
+  const linkErrors = links.map(({ path }) => {
+    const fix = "replace the link by the manifest, or move it out of the folder";
+    return new AppError("unsupported", "symbolic links are not supported", { where: path, fix });
+  });
+  if (files.length + faults.length + links.length > 0) {
+    return { files, faults: [...linkErrors, ...faults], inputs: {}, warnings: warnings.map(formatYamlWarning) };
+  }
+  throw new AppError("config", `${bundle.path}/${folder} has no Kubernetes object`, {
+    where,
+    fix: "correct the path, or add a manifest: a file that ends in .yaml, .yml or .json",
+  });
+}

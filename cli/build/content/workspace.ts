@@ -1,0 +1,41 @@
+import { mkdir, mkdtemp, realpath, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { AppError } from "../../../shared/errors.ts";
+import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
+
+/** Temporary folders for a tool. */
+export interface Workspace {
+  /** The files of the bundle. */
+  content: string;
+  home: string;
+}
+
+/**
+ * Copies the committed files of a bundle to a temporary folder, without the filters, line ends and
+ * attributes of `git checkout`. Throws `unsupported` for a symbolic link, because it could lead out
+ * of the folder.
+ */
+export async function withWorkspace<T>(bundle: BundleFolder, work: (workspace: Workspace) => Promise<T>): Promise<T> {
+  const { folder, treeish, path } = bundle;
+  const committed = await filesAt(folder, treeish, `${path}/`);
+  const link = committed.find(({ mode }) => !mode.startsWith("100"));
+  if (link !== undefined) {
+    const fix = "commit the file itself";
+    throw new AppError("unsupported", "symbolic links are not supported", { where: link.path, fix });
+  }
+  const files = await readFiles(folder, committed);
+  const top = await realpath(await mkdtemp(join(tmpdir(), "skerry-build-")));
+  try {
+    const workspace = { content: join(top, "content"), home: join(top, "home") };
+    await Promise.all([mkdir(workspace.content), mkdir(workspace.home)]);
+    for (const file of files) {
+      const target = join(workspace.content, file.path.slice(path.length + 1));
+      await mkdir(dirname(target), { recursive: true });
+      await writeFile(target, file.bytes);
+    }
+    return await work(workspace);
+  } finally {
+    await rm(top, { recursive: true, force: true });
+  }
+}

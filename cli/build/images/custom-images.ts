@@ -1,0 +1,70 @@
+import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
+import { groupKindOf, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
+import { imagesOf } from "../../../shared/render/images.ts";
+
+interface FoundImage {
+  /** JSON pointer. */
+  path: string;
+  image: string;
+}
+
+/** By kind, or by group: the fields whose controller accepts `repository:tag@sha256:...`. */
+const PINNABLE_FIELDS: ReadonlyMap<string, RegExp> = new Map([
+  ["Plan.upgrade.cattle.io", /^\/spec\/(?:prepare|upgrade)\/image$/],
+  ["postgresql.cnpg.io", /^\/spec\/(?:imageName|images\/\d+\/image)$/],
+  ["monitoring.coreos.com", /^\/spec\/(?:thanos\/)?image$/],
+  ["kafka.strimzi.io", /^\/spec\/(?:(?:kafka|kafkaExporter|cruiseControl|entityOperator\/\w+Operator)\/)?image$/],
+  ["RabbitmqCluster.rabbitmq.com", /^\/spec\/image$/],
+]);
+
+/** `image`, `imageName`, `sidecarImage`, `WORKER_IMAGE`, `RELATED_IMAGE_DB`, `--manager-image`. */
+const IMAGE_NAME = /image(?:[-_]?(?:name|ref|reference))?$|^related_image_/i;
+const REFERENCE = /^[a-z0-9][a-z0-9.-]*(?::\d+)?(?:\/[a-z0-9][a-z0-9._-]*)*(?::\w[\w.-]*)?(?:@sha256:[0-9a-f]{64})?$/;
+const HAS_TAG = /:\w[\w.-]*$/;
+
+/**
+ * Images of custom kinds that the lock file can pin. Without a tag, the controller may choose one,
+ * as that of a Plan does.
+ */
+export function pinnableImages(object: KubeObject): FoundImage[] {
+  const fields = PINNABLE_FIELDS.get(groupKindOf(object)) ?? PINNABLE_FIELDS.get(object.apiVersion.split("/")[0] ?? "");
+  if (fields === undefined) return [];
+  return otherImages(object).filter(({ path, image }) => fields.test(path) && HAS_TAG.test(image));
+}
+
+/**
+ * Images that are not those of containers, but that a controller may start: in the fields of custom
+ * kinds and ConfigMaps, and in the environment and the arguments of containers. They are found by
+ * the name of the field, so the list may be incomplete.
+ */
+export function otherImages(object: KubeObject): FoundImage[] {
+  if (object.kind === "Secret" || object.kind === "CustomResourceDefinition") return [];
+  const ofContainers = new Set(imagesOf(object).map(({ path }) => path));
+  const leaves = [...leafValues(object)].filter(([[top]]) => top !== "metadata");
+  const texts = new Map(leaves.map(([path, value]) => [jsonPointer(path), value]));
+  return leaves.flatMap(([steps, value]) => {
+    const path = jsonPointer(steps);
+    if (typeof value !== "string" || ofContainers.has(path)) return [];
+    const sibling = (key: string | number) => String(texts.get(jsonPointer([...steps.slice(0, -1), key])) ?? "");
+    const [name, image] = nameAndValue(steps, value, sibling);
+    if (!IMAGE_NAME.test(name) || !REFERENCE.test(image) || /\.(?:png|jpe?g|gif|svg|webp)$/.test(image)) return [];
+    // Elsewhere, a single word such as `true` is hardly an image.
+    const isCustomField = isCustomKind(object.apiVersion) && /^image(?:Name)?$/.test(String(steps.at(-1)));
+    return isCustomField || /[/:]/.test(image) ? [{ path, image }] : [];
+  });
+}
+
+/** The name of a value is its key, the name of an environment variable, or a flag. */
+function nameAndValue(
+  steps: readonly (string | number)[],
+  value: string,
+  sibling: (key: string | number) => string,
+): [string, string] {
+  const key = steps.at(-1) ?? "";
+  if (typeof key === "string") return [key === "value" ? sibling("name") : key, value];
+  const [, flag, flagValue] = /^(-[\w.-]+)=(.*)$/.exec(value) ?? [];
+  if (flag !== undefined && flagValue !== undefined) return [flag, flagValue];
+  return [sibling(key - 1).startsWith("-") ? sibling(key - 1) : "", value];
+}

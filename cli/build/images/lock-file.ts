@@ -1,0 +1,166 @@
+import * as z from "zod/mini";
+import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { imageDigest, textPattern } from "../../../shared/documents/schema-types.ts";
+import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { imagesOf, pinnedDigest } from "../../../shared/render/images.ts";
+import { readYamlWithLines } from "../../../shared/yaml/read-yaml.ts";
+import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
+import type { ImageRule } from "../bundle-source.ts";
+import { locationIn, type ObjectFile } from "../content/manifests.ts";
+import { pinnableImages } from "./custom-images.ts";
+import { isSameRepository } from "./image-name.ts";
+
+/** It becomes part of the name of a file. */
+export const lockedVersion = textPattern("must be a version as in 6.7.1", /^\w[\w.+-]*$/);
+const lockedChart = z.strictObject({ version: lockedVersion, digest: imageDigest });
+
+export type LockedChart = z.infer<typeof lockedChart>;
+
+const lockFile = z.strictObject({
+  kind: z.literal("BundleLock/v1"),
+  images: z.record(z.string(), imageDigest),
+  charts: z.optional(z.record(z.string(), lockedChart)),
+});
+
+/** `bundles/<name>/lock.yaml`: the digests of image tags and of charts. */
+export interface ImageLock {
+  /** Path from the top of the repository. */
+  file: string;
+  /** Digests by image, as the manifests write it. */
+  images: Readonly<Record<string, string>>;
+  /** By the repository, name and version that bundle.yaml writes. */
+  charts: Readonly<Record<string, LockedChart>>;
+  /** `file:line` of an image. */
+  where(image: string): string;
+}
+
+export async function readLock(bundle: BundleFolder): Promise<ImageLock> {
+  const file = `${bundle.path}/lock.yaml`;
+  const text = await readCommittedText(bundle, file);
+  if (text === null) return { file, images: {}, charts: {}, where: () => file };
+  const { value, where } = readYamlWithLines(text, file, lockFile);
+  return {
+    file,
+    images: value.images,
+    charts: value.charts ?? {},
+    where: (image) => where(jsonPointer(["images", image])).split(" ")[0] ?? file,
+  };
+}
+
+/** Sorted, so that the same images give the same bytes. */
+export function formatLock({ images, charts }: Pick<ImageLock, "images" | "charts">): string {
+  const lines = Object.keys(images)
+    .toSorted()
+    .map((image) => `  ${JSON.stringify(image)}: ${images[image]}\n`);
+  const head = "# Written by `skerry bundle lock`: the digests that a build puts in place of tags. Commit it.\n";
+  const chartLines = Object.entries(charts)
+    .map(
+      ([chart, { version, digest }]) => `  ${JSON.stringify(chart)}: { version: "${version}", digest: "${digest}" }\n`,
+    )
+    .toSorted();
+  const tail = chartLines.length === 0 ? "" : `charts:\n${chartLines.join("")}`;
+  return `${head}kind: BundleLock/v1\nimages:${lines.length === 0 ? " {}\n" : `\n${lines.join("")}`}${tail}`;
+}
+
+export interface UnpinnedImage {
+  image: string;
+  where: string;
+}
+
+/** Every image without a digest, in the order of the files. */
+export function unpinnedImages(files: readonly ObjectFile[], imagesIn = allImages): UnpinnedImage[] {
+  return files.flatMap((file) =>
+    imagesIn(file.object).flatMap(({ path, image }) =>
+      pinnedDigest(image) === null ? [{ image, where: locationIn(file, path) }] : [],
+    ),
+  );
+}
+
+/** Replaces a missing digest, so that the later checks can run. */
+const PLACEHOLDER_DIGEST = `sha256:${"0".repeat(64)}`;
+
+/** A release that could not write the lock reports its own reason instead. */
+export class MissingDigest extends AppError {}
+
+/** Adds the digests of the lock. Reports images without a digest, and unused lines. */
+export function pinImages(
+  files: readonly ObjectFile[],
+  lock: ImageLock,
+): { files: ObjectFile[]; faults: AppError[]; warnings: string[] } {
+  const unpinned = unpinnedImages(files);
+  const missing = unpinnedImages(files, requiredImages).filter(({ image }) => lock.images[image] === undefined);
+  const fix = "run `skerry bundle lock`, or write repository:tag@sha256:...";
+  const faults = missing.map(
+    ({ image, where }) =>
+      new MissingDigest("image", `image ${image} has no digest, and ${lock.file} does not have it`, { where, fix }),
+  );
+  const used = new Set(unpinned.map(({ image }) => image));
+  const warnings = Object.keys(lock.images)
+    .filter((image) => !used.has(image))
+    .map((image) => `${lock.where(image)}: no object uses ${image}`);
+  return { files: files.map((file) => pinFile(file, lock)), faults, warnings };
+}
+
+function pinFile(file: ObjectFile, { images }: ImageLock): ObjectFile {
+  const locked = pinnableImages(file.object).filter(({ image }) => images[image] !== undefined);
+  const unpinned = [...requiredImages(file.object), ...locked].filter(({ image }) => pinnedDigest(image) === null);
+  if (unpinned.length === 0) return file;
+  const object = structuredClone(file.object);
+  for (const { path, image } of unpinned)
+    setAt(object, path.split("/").slice(1), `${image}@${images[image] ?? PLACEHOLDER_DIGEST}`);
+  return { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
+}
+
+/** The images of these files as they are written, each once. */
+export function imagesInFiles(files: readonly ObjectFile[]): string[] {
+  return [...new Set(files.flatMap(({ object }) => allImages(object).map(({ image }) => image)))];
+}
+
+/** Gives images the `tag` of their rule, as `images` of kustomize does. */
+export function setImageTags(files: readonly ObjectFile[], rules: readonly ImageRule[]): ObjectFile[] {
+  return files.map((file) => {
+    const changes = allImages(file.object).flatMap(({ path, image }) => {
+      const rule = rules.find(({ name }) => isSameRepository(name, image));
+      return rule?.tag === undefined ? [] : [{ path, image: `${rule.name}:${rule.tag}` }];
+    });
+    if (changes.length === 0) return file;
+    const object = structuredClone(file.object);
+    for (const { path, image } of changes) setAt(object, path.split("/").slice(1), image);
+    return { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
+  });
+}
+
+function allImages(object: KubeObject): { path: string; image: string }[] {
+  return [...requiredImages(object), ...pinnableImages(object)];
+}
+
+/**
+ * Images of an object or a patch that sites refuse without a digest. In a JSON patch, they are in
+ * the values of its operations.
+ */
+function requiredImages(object: KubeObject): { path: string; image: string }[] {
+  const patchImages = objectsAt(object, "patch").flatMap(({ path, value = null }, index) => {
+    const at = `/patch/${index}/value`;
+    if (typeof path !== "string" || !/ontainers(?:\/|$)/.test(path)) return [];
+    return path.endsWith("/image") && typeof value === "string"
+      ? [{ path: at, image: value }]
+      : containerImages(value, at);
+  });
+  return [...imagesOf(object), ...patchImages];
+}
+
+/** Images in the value of an operation: one container or a list. */
+function containerImages(value: Json, at: string): { path: string; image: string }[] {
+  if (Array.isArray(value)) return value.flatMap((item, index) => containerImages(item, `${at}/${index}`));
+  const image = isJsonObject(value) ? value["image"] : undefined;
+  return typeof image === "string" ? [{ path: `${at}/image`, image }] : [];
+}
+
+function setAt(into: Json, [key = "", ...rest]: string[], value: string): void {
+  if (typeof into !== "object" || into === null) return;
+  const target = into as { [key: string]: Json };
+  if (rest.length === 0) target[key] = value;
+  else setAt(target[key] ?? null, rest, value);
+}

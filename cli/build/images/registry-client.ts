@@ -1,0 +1,302 @@
+/** Resolves image tags to digests, and reads images, with the OCI distribution API v2. */
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { HttpClient, type HttpResponse, readBody } from "../../../shared/http/http-client.ts";
+import { authorizationHeader } from "../../../shared/http/source-address.ts";
+import { withDetails } from "../../error-details.ts";
+import { findRegistryLogin, type RegistryLogin } from "./registry-login.ts";
+
+/** Indexes come first, because their digest covers all platforms of an image. */
+const ACCEPT = [
+  "application/vnd.oci.image.index.v1+json",
+  "application/vnd.docker.distribution.manifest.list.v2+json",
+  "application/vnd.oci.image.manifest.v1+json",
+  "application/vnd.docker.distribution.manifest.v2+json",
+].join(", ");
+const IDLE_TIMEOUT_MS = 30_000;
+const MAX_REDIRECTS = 5;
+const REDIRECTS = [301, 302, 303, 307, 308];
+const MANIFEST_MAX_BYTES = 4 * 1024 * 1024;
+const TAGS_PER_PAGE = 1000;
+const MAX_TAG_PAGES = 1000;
+
+export interface ImageReference {
+  host: string;
+  repository: string;
+  tag: string;
+}
+
+/** Uses the defaults `docker.io/library/` and `latest`. Null if the text is not an image. */
+export function parseImageReference(image: string): ImageReference | null {
+  const [, name, tag = "latest"] = /^([a-zA-Z0-9._:/[\]-]+?)(?::(\w[\w.-]{0,127}))?$/.exec(image) ?? [];
+  if (name === undefined) return null;
+  const slash = name.indexOf("/");
+  const first = name.slice(0, Math.max(slash, 0));
+  const hasHost = /[.:]/.test(first) || first === "localhost";
+  const host = hasHost && first !== "docker.io" ? first : "registry-1.docker.io";
+  const path = hasHost ? name.slice(slash + 1) : name;
+  const repository = host === "registry-1.docker.io" && !path.includes("/") ? `library/${path}` : path;
+  const isValid = repository.split("/").every((part) => /^[a-z0-9]+(?:(?:\.|_{1,2}|-+)[a-z0-9]+)*$/.test(part));
+  return isValid ? { host, repository, tag } : null;
+}
+
+/** The answer after all redirects. */
+interface RegistryResponse {
+  status: number;
+  headers: HttpResponse["headers"];
+  bytes: Buffer;
+  /** In place of `bytes`, where a stream was asked for. */
+  body?: HttpResponse["body"];
+  host: string;
+  /** True if the request had the user's login. */
+  loggedIn: boolean;
+}
+
+/** Uses the proxy and the Docker logins of the user. */
+export class RegistryClient {
+  readonly #env: Readonly<Record<string, string | undefined>>;
+  readonly #hosts = new Map<string, HttpClient>();
+  readonly #logins = new Map<string, Promise<RegistryLogin | null>>();
+
+  constructor(env: Readonly<Record<string, string | undefined>>) {
+    this.#env = env;
+  }
+
+  close(): void {
+    for (const host of this.#hosts.values()) host.close();
+  }
+
+  /** Throws `not-found` also if the user may not read the image. */
+  async resolveDigest(image: string): Promise<string> {
+    const name = parseImageReference(image);
+    if (name === null) {
+      throw new AppError("malformed", `${image} is not the name of an image`, {
+        fix: "if the name has a variable, add the digest yourself: repository:${TAG}@sha256:...",
+      });
+    }
+    const url = `${schemeOf(name.host)}://${name.host}/v2/${name.repository}/manifests/${name.tag}`;
+    const response = await this.#get("HEAD", url, name);
+    requireFound(response, image, url);
+    const digestHeader = response.headers["docker-content-digest"];
+    if (digestHeader === undefined) {
+      const manifest = await this.#get("GET", url, name);
+      requireFound(manifest, image, url);
+      return `sha256:${sha256Hex(manifest.bytes)}`;
+    }
+    if (typeof digestHeader === "string" && /^sha256:[0-9a-f]{64}$/.test(digestHeader)) return digestHeader;
+    const shown = String(digestHeader).slice(0, 100);
+    throw new AppError("malformed", `the registry has no SHA-256 digest of ${image}, but ${shown}`, { where: url });
+  }
+
+  /** All tags of an image, from all pages of the list. */
+  async listTags(image: string): Promise<string[]> {
+    const name = parseImageReference(image);
+    if (name === null) throw new AppError("malformed", `${image} is not the name of an image`);
+    const first = `${schemeOf(name.host)}://${name.host}/v2/${name.repository}/tags/list?n=${TAGS_PER_PAGE}`;
+    const tags: string[] = [];
+    let url = new URL(first);
+    for (let page = 0; page < MAX_TAG_PAGES; page += 1) {
+      const response = await this.#get("GET", url.href, name);
+      requireFound(response, image, url.href);
+      tags.push(...parseTags(response.bytes, url.href));
+      const [, next] = /<([^>]+)>\s*;\s*rel="?next/.exec(String(response.headers["link"] ?? "")) ?? [];
+      if (next === undefined) return tags;
+      url = new URL(next, url);
+      requireTls(url);
+    }
+    throw new AppError("too-large", `the tags of ${image} have more than ${MAX_TAG_PAGES} pages`, { where: first });
+  }
+
+  /** The bytes of a manifest, config or layer, which the caller must verify. */
+  async openPart(
+    image: string,
+    kind: "manifests" | "blobs",
+    { digest, size }: { digest: string; size: number },
+  ): Promise<AsyncIterable<Uint8Array>> {
+    const name = parseImageReference(image);
+    if (name === null) throw new AppError("malformed", `${image} is not the name of an image`);
+    const url = `${schemeOf(name.host)}://${name.host}/v2/${name.repository}/${kind}/${digest}`;
+    const response = await this.#get("GET", url, name, Math.max(size, MANIFEST_MAX_BYTES));
+    if (response.body !== undefined) return response.body;
+    const fix = `push the image again, or run \`docker login ${response.host}\`; the same command then goes on`;
+    const code = response.status >= 429 ? "unreachable" : "not-found";
+    throw new AppError(code, `the registry answers HTTP ${response.status} for a part of ${image}`, {
+      where: url,
+      fix,
+    });
+  }
+
+  /** Follows redirects. Credentials are sent to the host that asked for them only. */
+  async #get(
+    method: "HEAD" | "GET",
+    first: string,
+    name: ImageReference,
+    streamed?: number,
+  ): Promise<RegistryResponse> {
+    let url = new URL(first);
+    let authorization: Authorization | null = null;
+    for (let redirects = 0; redirects <= MAX_REDIRECTS; ) {
+      const headers = { accept: ACCEPT, ...(authorization !== null && { authorization: authorization.value }) };
+      const response = await this.#request(url, { method, headers }, streamed);
+      const { status, headers: responseHeaders } = response;
+      const { location } = responseHeaders;
+      if (REDIRECTS.includes(status) && location !== undefined) {
+        const next = new URL(location, url);
+        requireTls(next);
+        if (next.origin !== url.origin) authorization = null;
+        url = next;
+        redirects += 1;
+        continue;
+      }
+      const next: Authorization | null =
+        status === 401 && authorization === null ? await this.#authorization(responseHeaders, url, name) : null;
+      if (next === null) {
+        return { ...response, host: url.host, loggedIn: authorization?.byLogin === true };
+      }
+      authorization = next;
+    }
+    throw new AppError("unreachable", `the registry redirects more than ${MAX_REDIRECTS} times`, { where: first });
+  }
+
+  /** The credentials that a host asks for; null if there are none. */
+  async #authorization(
+    { "www-authenticate": challenge = "" }: HttpResponse["headers"],
+    { host }: URL,
+    name: ImageReference,
+  ) {
+    const login = await this.#login(host);
+    const [, bearer] = /\bbearer\s+(.*)$/is.exec(challenge) ?? [];
+    if (bearer !== undefined) return this.#token(bearer, login, host, name);
+    if (login === null || !("user" in login) || !/\bbasic\b/i.test(challenge)) return null;
+    return { value: basicAuth(login), byLogin: true };
+  }
+
+  /** See https://distribution.github.io/distribution/spec/auth/token */
+  async #token(
+    challenge: string,
+    login: RegistryLogin | null,
+    host: string,
+    { repository }: ImageReference,
+  ): Promise<Authorization | null> {
+    const part = (key: string) => new RegExp(`\\b${key}="([^"]*)"`, "i").exec(challenge)?.[1];
+    const realm = part("realm") ?? "";
+    if (!URL.canParse(realm)) return null;
+    const url = new URL(realm);
+    requireTls(url);
+    const query = new URLSearchParams({
+      ...(part("service") !== undefined && { service: part("service") ?? "" }),
+      scope: part("scope") ?? `repository:${repository}:pull`,
+    });
+    const form = { "content-type": "application/x-www-form-urlencoded" };
+    let response: { status: number; bytes: Buffer };
+    if (login !== null && "identityToken" in login) {
+      query.set("grant_type", "refresh_token");
+      query.set("client_id", "skerry");
+      query.set("refresh_token", login.identityToken);
+      response = await this.#request(url, { method: "POST", headers: form, body: Buffer.from(query.toString()) });
+    } else {
+      for (const [key, value] of query) url.searchParams.set(key, value);
+      response = await this.#request(url, { headers: login === null ? {} : { authorization: basicAuth(login) } });
+    }
+    if (login !== null && [400, 401, 403].includes(response.status)) {
+      throw new AppError("config", `the registry ${host} rejects the login that Docker has stored`, {
+        where: url.origin,
+        fix: `run \`docker login ${host}\` again`,
+      });
+    }
+    const token = response.status === 200 ? parseToken(response.bytes) : undefined;
+    return token === undefined ? null : { value: `Bearer ${token}`, byLogin: login !== null };
+  }
+
+  #login(host: string): Promise<RegistryLogin | null> {
+    const known = this.#logins.get(host) ?? findRegistryLogin(host, this.#env);
+    this.#logins.set(host, known);
+    return known;
+  }
+
+  /** `streamed`: a good answer is not read, and may have so many bytes. */
+  async #request(
+    url: URL,
+    request: { method?: "HEAD" | "GET" | "POST"; headers: Readonly<Record<string, string>>; body?: Buffer },
+    streamed?: number,
+  ): Promise<Omit<RegistryResponse, "host" | "loggedIn">> {
+    const expects = [...REDIRECTS, 401, 403];
+    try {
+      const options = { ...request, url: url.href, maxBytes: streamed ?? MANIFEST_MAX_BYTES, expects };
+      const response = await this.#host(url).request(options);
+      if (streamed !== undefined && response.status === 200) return { ...response, bytes: Buffer.alloc(0) };
+      return { status: response.status, headers: response.headers, bytes: Buffer.from(await readBody(response)) };
+    } catch (error) {
+      throw withDetails(error, { where: `${url.origin}${url.pathname}` });
+    }
+  }
+
+  /** Like Docker, uses no proxy for a registry on this machine. */
+  #host(url: URL): HttpClient {
+    const proxy = isLocal(url.host) ? {} : this.#env;
+    const host =
+      this.#hosts.get(url.origin) ?? new HttpClient({ url: url.origin, proxy, idleTimeoutMs: IDLE_TIMEOUT_MS });
+    this.#hosts.set(url.origin, host);
+    return host;
+  }
+}
+
+interface Authorization {
+  /** Value of the header. */
+  value: string;
+  byLogin: boolean;
+}
+
+function basicAuth({ user, password }: { user: string; password: string }): string {
+  return authorizationHeader({ basic: { user, password } });
+}
+
+function schemeOf(host: string): string {
+  return isLocal(host) ? "http" : "https";
+}
+
+function isLocal(host: string): boolean {
+  return /^(?:localhost|127\.0\.0\.1|\[::1\])(?::\d+)?$/.test(host);
+}
+
+/** Without TLS, somebody else could change the token or the digest. */
+function requireTls(url: URL): void {
+  if (url.protocol === "https:" || url.protocol === `${schemeOf(url.host)}:`) return;
+  throw new AppError("unreachable", "the registry redirects to an address without TLS", { where: url.origin });
+}
+
+function requireFound({ status, host, loggedIn }: RegistryResponse, image: string, url: string): void {
+  if (status === 200) return;
+  if (status === 404) {
+    throw new AppError("not-found", `the registry has no ${image} (HTTP 404)`, { where: url, fix: "correct the tag" });
+  }
+  if (status === 401 || status === 403) {
+    const reason = loggedIn
+      ? `the login for ${host} may not read ${image}`
+      : `the registry requires a login for ${image}`;
+    throw new AppError("not-found", `${reason} (HTTP ${status})`, {
+      where: url,
+      fix: `correct the tag, run \`docker login ${host}\`, or write the digest in the manifest`,
+    });
+  }
+  const fix = status === 429 ? `run \`docker login ${host}\` to be allowed more requests, or try later` : "try later";
+  throw new AppError("unreachable", `the registry answers HTTP ${status} for ${image}`, { where: url, fix });
+}
+
+function parseTags(bytes: Buffer, where: string): string[] {
+  try {
+    const { tags } = JSON.parse(String(bytes)) as { tags: unknown[] | null };
+    return (tags ?? []).filter((tag): tag is string => typeof tag === "string" && /^\w[\w.-]{0,127}$/.test(tag));
+  } catch (cause) {
+    throw new AppError("malformed", "the answer of the registry is not a list of tags", { where, cause });
+  }
+}
+
+function parseToken(bytes: Buffer): string | undefined {
+  try {
+    const { token, access_token: accessToken } = JSON.parse(String(bytes)) as Record<string, unknown>;
+    return [token, accessToken].find((text): text is string => typeof text === "string" && /^[\x21-\x7e]+$/.test(text));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,102 @@
+/** Logins of image registries, as `docker login` stores them. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { validate } from "../../../shared/documents/validate.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { inOneLine, runProcess } from "../../run-process.ts";
+
+/** A password, or the refresh token that Azure registries use. */
+export type RegistryLogin = { user: string; password: string } | { identityToken: string };
+
+type Env = Readonly<Record<string, string | undefined>>;
+
+const text = z.optional(z.string());
+/** The parts of Docker's configuration that are used here. */
+const dockerConfig = z.looseObject({
+  auths: z.optional(
+    z.record(z.string(), z.looseObject({ auth: text, username: text, password: text, identitytoken: text })),
+  ),
+  credsStore: text,
+  credHelpers: z.optional(z.record(z.string(), z.string())),
+});
+type DockerConfig = z.infer<typeof dockerConfig>;
+
+const helperAnswer = z.looseObject({ Username: z.string(), Secret: z.string() });
+const HELPER_DEADLINE_MS = 60_000;
+const DOCKER_HUB = "https://index.docker.io/v1/";
+
+/** Null if Docker has no login for the registry. */
+export async function findRegistryLogin(host: string, env: Env): Promise<RegistryLogin | null> {
+  const home = env["HOME"];
+  const folder = env["DOCKER_CONFIG"] ?? (home === undefined ? undefined : join(home, ".docker"));
+  const file = folder === undefined ? undefined : join(folder, "config.json");
+  const config = file === undefined ? null : await readConfig(file);
+  if (file === undefined || config === null) return null;
+  const helper = entryOf(config.credHelpers, host) ?? config.credsStore;
+  const login = helper === undefined || helper === "" ? null : await runCredentialHelper(helper, host, file, env);
+  return login ?? loginFromConfig(config, host);
+}
+
+async function readConfig(file: string): Promise<DockerConfig | null> {
+  try {
+    return validate(dockerConfig, JSON.parse(await readFile(file, "utf8")), file);
+  } catch (cause) {
+    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return null;
+    // The message of the parser may contain a password.
+    throw new AppError("config", "cannot read Docker's configuration", {
+      where: file,
+      fix: "run `docker login` again",
+    });
+  }
+}
+
+function loginFromConfig({ auths }: DockerConfig, host: string): RegistryLogin | null {
+  const entry = entryOf(auths, host);
+  if (entry?.identitytoken) return { identityToken: entry.identitytoken };
+  const [, user = entry?.username, password = entry?.password] =
+    /^([^:]*):(.*?)\0*$/s.exec(Buffer.from(entry?.auth ?? "", "base64").toString()) ?? [];
+  return user === undefined || password === undefined || user + password === "" ? null : { user, password };
+}
+
+/** Some programs store an address with `https://` and a path. */
+function entryOf<T>(entries: Readonly<Record<string, T>> = {}, host: string): T | undefined {
+  return Object.entries(entries).find(([key]) => hostOf(key) === hostOf(host))?.[1];
+}
+
+/** Docker Hub has several names. */
+function hostOf(registry: string): string {
+  const host = registry.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
+  return host === "docker.io" || host === "registry-1.docker.io" ? "index.docker.io" : host;
+}
+
+/** See https://github.com/docker/docker-credential-helpers */
+async function runCredentialHelper(name: string, host: string, file: string, env: Env): Promise<RegistryLogin | null> {
+  const program = `docker-credential-${name}`;
+  const input = hostOf(host) === "index.docker.io" ? DOCKER_HUB : host;
+  const { error, stdout, stderr } = await runProcess(program, ["get"], { env, timeout: HELPER_DEADLINE_MS, input });
+  const output = `${stdout} ${stderr}`;
+  if (error !== null && /credentials not found/i.test(output)) return null;
+  const login = error === null ? helperAnswer.safeParse(jsonOf(stdout.toString())) : null;
+  if (login?.success === true) {
+    const { Username: user, Secret: secret } = login.data;
+    // Some helpers answer so for a host that they do not know.
+    if (user === "" && secret === "") return null;
+    return user === "<token>" ? { identityToken: secret } : { user, password: secret };
+  }
+  const reason =
+    error === null ? "has no login in its output" : error.code === "ENOENT" ? "is not installed" : "failed";
+  const details = error === null || error.code === "ENOENT" ? "" : `: ${inOneLine(output) || error.message}`;
+  throw new AppError("config", `the credential helper ${program} for ${host} ${reason}${details}`, {
+    where: file,
+    fix: `make \`echo ${host} | ${program} get\` work, or remove it from this file and run \`docker login ${host}\``,
+  });
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}

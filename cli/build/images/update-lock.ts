@@ -1,0 +1,64 @@
+import { join } from "node:path";
+import type { Journal } from "../../../shared/ports.ts";
+import { withDetails } from "../../error-details.ts";
+import type { Repository } from "../../git/repository.ts";
+import { openDraft, saveDraft } from "../../release/draft.ts";
+import { lockCharts } from "../../release/update-charts.ts";
+import { writeWhole } from "../../sign/signed-files.ts";
+import { readBundle } from "../build-bundle.ts";
+import { combineErrors, ErrorList } from "../error-list.ts";
+import { formatLock, readLock, unpinnedImages } from "./lock-file.ts";
+import { RegistryClient } from "./registry-client.ts";
+
+/**
+ * Downloads the charts, resolves every image without a digest, and writes `lock.yaml`. If one of
+ * them fails, nothing is written. Reads uncommitted manifests too, so that one commit can contain
+ * manifests and lock. Returns a line for each change.
+ */
+export async function updateLock(
+  repository: Repository,
+  path: string,
+  env: Readonly<Record<string, string | undefined>>,
+  journal: Journal,
+): Promise<string[]> {
+  const { draft: folder, changes } = await lockCharts(await openDraft(repository, path), "all", env);
+  const { files, faults } = await readBundle(folder);
+  if (faults.length > 0) throw combineErrors(faults);
+  const before = await readLock(folder);
+  const images = await resolveAll(new Map(unpinnedImages(files).map(({ image, where }) => [image, where])), env);
+  await saveDraft(folder, journal);
+  journal("lock.write", "before");
+  await writeWhole(join(repository.folder, before.file), formatLock({ ...before, images }));
+  journal("lock.write", "after");
+  return [...changes, ...changesBetween(before.images, images)];
+}
+
+/** Digests by image. Throws the errors of all images at once. */
+export async function resolveAll(
+  locations: ReadonlyMap<string, string>,
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<Record<string, string>> {
+  const registries = new RegistryClient(env);
+  const errors = new ErrorList();
+  const resolve = async (image: string, where: string): Promise<string> => {
+    try {
+      return await registries.resolveDigest(image);
+    } catch (error) {
+      throw withDetails(error, { where });
+    }
+  };
+  const digests = [...locations].map(async ([image, where]): Promise<[string, string]> => {
+    return [image, await errors.attempt(() => resolve(image, where), "")];
+  });
+  const entries = await Promise.all(digests).finally(() => registries.close());
+  const faults = errors.sorted();
+  if (faults.length > 0) throw combineErrors(faults);
+  return Object.fromEntries(entries);
+}
+
+function changesBetween(before: Readonly<Record<string, string>>, after: Readonly<Record<string, string>>): string[] {
+  return [...new Set([...Object.keys(before), ...Object.keys(after)])]
+    .toSorted()
+    .filter((image) => before[image] !== after[image])
+    .map((image) => `${image}: ${before[image] ?? "(none)"} -> ${after[image] ?? "(none)"}`);
+}

@@ -1,0 +1,36 @@
+import { isJsonObject, type Json, type JsonObject } from "../../shared/kubernetes/kube-object.ts";
+
+/** A side is undefined where it does not have the key or the list entry. */
+export interface Difference {
+  path: readonly PropertyKey[];
+  before: Json | undefined;
+  after: Json | undefined;
+}
+
+/** The innermost values that differ, sorted by key. Lists are compared entry by entry. */
+export function differences(
+  before: Json | undefined,
+  after: Json | undefined,
+  path: readonly PropertyKey[] = [],
+): Difference[] {
+  if (isJsonObject(before) && isJsonObject(after)) {
+    const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].toSorted();
+    return keys.flatMap((key) => differences(ownValue(before, key), ownValue(after, key), [...path, key]));
+  }
+  if (Array.isArray(before) && Array.isArray(after)) {
+    const length = Math.max(before.length, after.length);
+    return Array.from({ length }, (_, index) => differences(before[index], after[index], [...path, index])).flat();
+  }
+  return before === after ? [] : [{ path, before, after }];
+}
+
+function ownValue(object: JsonObject, key: string): Json | undefined {
+  return Object.hasOwn(object, key) ? object[key] : undefined;
+}
+
+/** One side of a difference, for a message. */
+export function formatValue(value: Json | undefined, maxLength: number): string {
+  if (value === undefined) return "(none)";
+  const text = JSON.stringify(value);
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength)}...`;
+}

@@ -1,0 +1,91 @@
+import { readdir } from "node:fs/promises";
+import { join, relative } from "node:path";
+import type { RootDocument } from "../../shared/documents/root.ts";
+import { AppError } from "../../shared/errors.ts";
+import { nullIfMissing } from "../../shared/files/list-folder.ts";
+import { isUnfinished } from "../../shared/files/unfinished-path.ts";
+import type { Journal } from "../../shared/ports.ts";
+import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
+import { requireDelegation } from "./history-position.ts";
+
+/** Returns the paths of the new files. An interrupted call can be repeated. */
+export async function createBundle(
+  repository: string,
+  name: string,
+  root: RootDocument,
+  journal: Journal,
+  repairLines: string,
+): Promise<string[]> {
+  const { namespaces } = requireDelegation(root, name, `root/${root.number}.json`);
+  const folder = join("bundles", name);
+  const manifestFile = join(folder, "manifests", "hello.yaml");
+  const manifest = configMapYaml(name, (namespaces[0] ?? name).replace("*", name));
+  const existingFiles = await filesBelow(join(repository, folder));
+  const isInterrupted = existingFiles.every((file) => isUnfinished(file) || join(folder, file) === manifestFile);
+  const existingManifest = await readTextOrEmpty(join(repository, manifestFile));
+  if (!isInterrupted || (existingManifest !== "" && existingManifest !== manifest)) {
+    throw new AppError("usage", "the bundle already exists", { where: folder });
+  }
+  const bundleFile = join(folder, "bundle.yaml");
+  await writeJournaled(join(repository, manifestFile), manifest, journal);
+  await writeJournaled(join(repository, bundleFile), bundleYaml(name, repairLines), journal);
+  return [manifestFile, bundleFile];
+}
+
+async function filesBelow(folder: string): Promise<string[]> {
+  const entries = (await readdir(folder, { recursive: true, withFileTypes: true }).catch(nullIfMissing)) ?? [];
+  return entries
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
+}
+
+function configMapYaml(name: string, namespace: string): string {
+  return `apiVersion: v1
+kind: ConfigMap
+metadata: { name: ${name}, namespace: ${namespace} }
+data: { greeting: hello }
+`;
+}
+
+function bundleYaml(name: string, repairLines: string): string {
+  return `kind: BundleSource/v1
+name: ${name}
+# Raise the version with every release. A published version is never replaced.
+version: 0.1.0
+
+# Source of the objects: one of these folders, relative to this file.
+content: { manifests: manifests }
+# content: { kustomize: . }
+# content: { helm: chart, values: values.yaml, namespace: ${name} }
+
+# Sites that may run the bundle, by their labels. The first match counts. {} matches every site.
+scope: [{ sites: {} }]
+# scope: [{ sites: { ring: lab } }, { sites: { role: store }, after: 24h }]
+
+# All objects must be healthy for holdFor before the deadline. Otherwise the site rolls back.
+# A crash later than holdFor is not rolled back, so keep it longer than your application warms up.
+health: { holdFor: 2m, deadline: 10m }
+
+# Pods restart when a ConfigMap or Secret of theirs changes, so that the waves test the change.
+restartOnChange: true
+
+${repairLines}
+# Differences between sites. Write \${REPLICAS} in a value of an object. Other \${...} stay as they are.
+# variables:
+#   REPLICAS: { type: integer, min: 1, max: 5, default: 1, settable: hub }
+#   REGION: { label: region }
+# overlays: [{ sites: { region: north }, patch: overlays/north.yaml }]
+# With a Helm chart, an overlay can have \`values: FILE\` in place of \`patch\`.
+
+# Secrets that SOPS encrypted. A file outside the content is in the bundle only if it is listed here.
+# secrets: [secrets/*.sops.yaml]
+
+# Your own rules. The build and every site check them.
+# checks: [{ cel: "object.kind != 'Pod'", message: "no bare pods" }]
+
+# requires: [{ bundle: base, atLeast: 2.1.0 }]
+# floor: previous          # oldest version that a site may roll back to: previous, this, or a version
+# from: 0.1.0              # oldest version that a site may be upgraded from
+# plainSecrets: []         # names of Secrets that may be unencrypted
+`;
+}

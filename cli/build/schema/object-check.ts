@@ -1,0 +1,37 @@
+import type { Delegation } from "../../../shared/documents/root.ts";
+import { parseJsonPointer } from "../../../shared/documents/validate.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { formatRef, groupKindOf, type Json, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import type { ExtraCheck } from "../../../shared/render/render-for-build.ts";
+import type { Validator } from "./validator.ts";
+
+/** `warnings` collects errors of only some supported releases. */
+export function schemaCheck(validator: Validator, { kinds }: Delegation): { check: ExtraCheck; warnings: AppError[] } {
+  const warnings: AppError[] = [];
+  const check: ExtraCheck = function* ({ path: file, file: source, object }, guessed) {
+    for (const { path, what, fix, ofValue, isWarning } of validator.check(object)) {
+      // The value of this variable is only a sample. Sites have other values.
+      if (ofValue === true && hasVariable(valueAt(source, path), guessed)) continue;
+      // The check of the delegation has already reported the missing namespace of other kinds.
+      if (path === "/metadata" && !kinds.includes(groupKindOf(object))) continue;
+      const where = `files/${file} ${formatRef(refOf(object))} ${path}`;
+      const error = new AppError("schema", what, { where, fix });
+      if (isWarning === true) warnings.push(error);
+      else yield error;
+    }
+  };
+  return { check, warnings };
+}
+
+function hasVariable(value: Json | undefined, names: ReadonlySet<string>): boolean {
+  if (typeof value !== "string") return false;
+  return [...value.matchAll(/\$\{([^}]*)\}/g)].some(([, name = ""]) => names.has(name));
+}
+
+function valueAt(object: Json, path: string): Json | undefined {
+  let at: Json | undefined = object;
+  for (const key of parseJsonPointer(path)) {
+    at = typeof at === "object" && at !== null ? (at as { [key: string]: Json })[key] : undefined;
+  }
+  return at;
+}

@@ -1,0 +1,157 @@
+import type { ErrorObject } from "ajv";
+import { closestMatch } from "../../../shared/closest-match.ts";
+import { isJsonObject, type Json } from "../../../shared/kubernetes/kube-object.ts";
+import { TEXT_RULES } from "./formats.ts";
+
+/** An error in an object, for the user. */
+export interface SchemaError {
+  /** JSON pointer. */
+  path: string;
+  what: string;
+  fix?: string;
+  /** Another value in this field may be valid. */
+  ofValue?: true;
+  /** Only some of the supported releases refuse the object. */
+  isWarning?: true;
+}
+
+/** Errors of one alternative say nothing, because another alternative may match. */
+const IN_ALTERNATIVE = /(?<!\/properties)\/(?:anyOf|oneOf)\/\d+\//;
+
+/** `releases`: the oldest and the newest Kubernetes of the schemas. */
+export function schemaErrors(errors: readonly ErrorObject[], releases: readonly string[]): SchemaError[] {
+  // Kubernetes treats null as a missing field. `propertyNames` repeats the error of the name's
+  // format.
+  const relevant = errors.filter(
+    ({ keyword, data, schemaPath }) => data !== null && keyword !== "propertyNames" && !IN_ALTERNATIVE.test(schemaPath),
+  );
+  const translated = relevant.flatMap((error) => translateError(error, releases));
+  // A misspelt field is one error, not also a missing field.
+  return translated.filter(({ path, what }) => {
+    const missing = /^`(.*)` is missing$/.exec(what)?.[1];
+    if (missing === undefined) return true;
+    return !translated.some(({ path: other, fix }) => parentOf(other) === path && fix === didYouMean(missing));
+  });
+}
+
+function translateError(error: ErrorObject, releases: readonly string[]): SchemaError[] {
+  const { keyword, params, schema, parentSchema, data, instancePath: path } = error;
+  switch (keyword) {
+    case "additionalProperties": {
+      const name = String(params["additionalProperty"]);
+      const nearest = closestMatch(name, Object.keys((parentSchema?.["properties"] as object | undefined) ?? {}));
+      const fix = nearest === undefined ? {} : { fix: didYouMean(nearest) };
+      return [{ path: `${path}/${escapeToken(name)}`, what: `unknown field \`${name}\``, ...fix }];
+    }
+    case "required":
+      return [{ path, what: `\`${String(params["missingProperty"])}\` is missing` }];
+    case "type":
+      return [typeError(path, schema as string | string[], data as Json)];
+    case "format": {
+      const rule = TEXT_RULES[String(schema)]?.words ?? "a whole number of 32 bits";
+      const { propertyName: key } = error;
+      if (key !== undefined)
+        return [{ path: `${path}/${escapeToken(key)}`, what: `the key \`${key}\` must be ${rule}` }];
+      return [{ path, what: `\`${shorten(data)}\` must be ${rule}`, ofValue: true }];
+    }
+    case "listKeys":
+      return duplicateEntries(data as Json[], schema as ListKeys).map((duplicate) => ({
+        ...duplicate,
+        path: `${path}${duplicate.path}`,
+      }));
+    case "only": {
+      const without = releases.find((release) => release !== schema) ?? "";
+      return [{ path, what: `Kubernetes ${without} does not have this field`, isWarning: true }];
+    }
+    case "enum": {
+      const allowed = (schema as Json[]).filter((value) => value !== "").map((value) => JSON.stringify(value));
+      return [{ path, what: `must be ${allowed.join(" or ")}, not ${JSON.stringify(data)}`, ofValue: true }];
+    }
+    case "pattern": {
+      const fix = "see `pattern` in the CustomResourceDefinition";
+      return [{ path, what: `\`${shorten(data)}\` does not match the pattern of its definition`, fix, ofValue: true }];
+    }
+    default:
+      return [
+        { path, what: LIMIT_MESSAGES[keyword]?.(String(schema)) ?? "is not allowed by its definition", ofValue: true },
+      ];
+  }
+}
+
+/** By keyword of JSON Schema. */
+const LIMIT_MESSAGES: Readonly<Record<string, (limit: string) => string>> = {
+  anyOf: () => "matches no alternative of its definition",
+  oneOf: () => "must match exactly one alternative of its definition",
+  minimum: (limit) => `must be at least ${limit}`,
+  maximum: (limit) => `must be at most ${limit}`,
+  exclusiveMinimum: (limit) => `must be more than ${limit}`,
+  exclusiveMaximum: (limit) => `must be less than ${limit}`,
+  multipleOf: (step) => `must be a multiple of ${step}`,
+  minLength: (limit) => `must have at least ${limit} characters`,
+  maxLength: (limit) => `must have at most ${limit} characters`,
+  minItems: (limit) => `must have at least ${limit} entries`,
+  maxItems: (limit) => `must have at most ${limit} entries`,
+  minProperties: (limit) => `must have at least ${limit} keys`,
+  maxProperties: (limit) => `must have at most ${limit} keys`,
+};
+
+function typeError(path: string, expected: string | string[], data: Json): SchemaError {
+  const types = [expected].flat().map((type) => TYPE_NAMES[type] ?? type);
+  const what = `must be ${types.join(" or ")}, not ${describeValue(data)}`;
+  const isScalar = typeof data === "number" || typeof data === "boolean";
+  return { path, what, ...(expected === "string" && isScalar && { fix: "put it in quotes" }) };
+}
+
+const TYPE_NAMES: Readonly<Record<string, string>> = {
+  string: "text",
+  integer: "a whole number",
+  number: "a number",
+  boolean: "true or false",
+  array: "a list",
+  object: "an object",
+};
+
+function describeValue(value: Json): string {
+  if (Array.isArray(value)) return "a list";
+  if (isJsonObject(value)) return "an object";
+  return typeof value === "string" ? `the text \`${shorten(value)}\`` : `the ${typeof value} ${String(value)}`;
+}
+
+function shorten(value: unknown): string {
+  const text = String(value);
+  return text.length > 60 ? `${text.slice(0, 60)}...` : text;
+}
+
+/** Key fields with their defaults. Without key fields, whole entries must be unique. */
+export type ListKeys = Readonly<Record<string, Json>>;
+
+/** Errors for duplicate entries, and for entries without any key field. */
+export function duplicateEntries(list: readonly Json[], keys: ListKeys): SchemaError[] {
+  const first = new Map<string, number>();
+  return list.flatMap((entry, index): SchemaError[] => {
+    const parts = Object.entries(keys).map(([key, defaultValue]) => [
+      key,
+      (isJsonObject(entry) ? entry[key] : null) ?? defaultValue,
+    ]);
+    const named = Object.keys(keys).length === 0 ? [entry] : parts.filter(([, value]) => value !== null);
+    if (named.length === 0) return [{ path: `/${index}`, what: `\`${Object.keys(keys).join("` or `")}\` is missing` }];
+    const name = JSON.stringify(named);
+    const firstIndex = first.get(name);
+    first.set(name, firstIndex ?? index);
+    if (firstIndex === undefined) return [];
+    const title = named.map((part) => (Array.isArray(part) ? part.join(" ") : JSON.stringify(part))).join(", ");
+    return [{ path: `/${index}`, what: `${title} is a duplicate of entry ${firstIndex}`, fix: "remove one of them" }];
+  });
+}
+
+function didYouMean(name: string): string {
+  return `did you mean \`${name}\`?`;
+}
+
+function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/"));
+}
+
+function escapeToken(key: string): string {
+  return key.replaceAll("~", "~0").replaceAll("/", "~1");
+}

@@ -1,0 +1,88 @@
+import { posix } from "node:path";
+import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
+import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
+import { locationIn, type ObjectFile } from "../content/manifests.ts";
+
+const CIPHERTEXT = /ENC\[AES256_GCM,data:[\w+/=]*,iv:[\w+/=]+,tag:[\w+/=]+,type:[a-z]+\]/;
+/** The MAC of a whole file, in YAML, JSON, dotenv or INI. */
+const MAC = /mac"?\s*[:=]\s*"?(ENC\[AES256_GCM,[^\]]+\])/;
+const KUSTOMIZATION = /\/(?:kustomization\.ya?ml|Kustomization)$/;
+
+export function hasCiphertext(text: string): boolean {
+  return CIPHERTEXT.test(text);
+}
+
+export interface CiphertextCheck {
+  faults: AppError[];
+  warnings: string[];
+  /** The objects with a fault. */
+  refused: ReadonlySet<ObjectFile>;
+}
+
+/**
+ * Finds what SOPS encrypted but no site would decrypt: ciphertext in the `open` objects, and files
+ * that nothing brings into the bundle. An application may decrypt a whole file itself, so that is
+ * a warning where the object may be public.
+ */
+export async function checkCiphertext(
+  bundle: BundleFolder,
+  { open, encrypted }: { open: readonly ObjectFile[]; encrypted: readonly ObjectFile[] },
+  mayBePublic: (file: ObjectFile) => boolean,
+): Promise<CiphertextCheck> {
+  const committed = await readFiles(bundle.folder, await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`));
+  const texts = committed.map(({ path, bytes }) => ({ path, text: bytes.toString("latin1") }));
+  const sources = texts.filter(({ text }) => MAC.test(text));
+  const isSecretOfBundle = (text: string) =>
+    encrypted.some(({ bytes }) => Buffer.from(bytes).includes(MAC.exec(text)?.[1] ?? text));
+  const used = new Set(sources.filter(({ text }) => isSecretOfBundle(text)).map(({ path }) => path));
+  const result = { faults: [] as AppError[], warnings: [] as string[], refused: new Set<ObjectFile>() };
+  for (const file of open) {
+    const found = ciphertextsIn(file);
+    const origins = found.map(({ ciphertext }) => sources.find(({ text }) => text.includes(ciphertext))?.path);
+    for (const origin of origins) if (origin !== undefined) used.add(origin);
+    const index = found.findIndex(({ isWholeFile }) => !isWholeFile || !mayBePublic(file));
+    const [first, origin] = [found.at(Math.max(index, 0)), origins.at(Math.max(index, 0))];
+    if (first === undefined) continue;
+    const where = locationIn(file, first.pointer);
+    const message = `SOPS encrypted this value${origin === undefined ? "" : ` in ${origin}`}, but sites decrypt only files that are a whole Secret: the application would get the ciphertext`;
+    if (index === -1) result.warnings.push(`${where}: ${message}`);
+    else {
+      result.faults.push(new AppError("unsupported", message, { where, fix: conversion(origin, first.isWholeFile) }));
+      result.refused.add(file);
+    }
+  }
+  // A kustomization for other sites may use the file.
+  const isReferenced = (path: string) =>
+    texts.some(
+      (other) => KUSTOMIZATION.test(other.path) && other.text.includes(posix.relative(posix.dirname(other.path), path)),
+    );
+  const unused = sources.filter(({ path }) => !used.has(path) && !isReferenced(path));
+  result.warnings.push(
+    ...unused.map(
+      ({ path }) =>
+        `${path}:1: this encrypted file is not in the bundle, so no site gets it; write \`secrets: [${path.slice(bundle.path.length + 1)}]\` in bundle.yaml, or delete the file`,
+    ),
+  );
+  return result;
+}
+
+/** Also in base64, as Secrets and `binaryData` have it. */
+function ciphertextsIn({ object }: ObjectFile): { pointer: string; ciphertext: string; isWholeFile: boolean }[] {
+  return [...leafValues(object)].flatMap(([path, value]) => {
+    if (typeof value !== "string") return [];
+    const isBase64 = (object.kind === "Secret" || path[0] === "binaryData") && !hasCiphertext(value);
+    const text = isBase64 ? Buffer.from(value, "base64").toString("latin1") : value;
+    const [ciphertext] = CIPHERTEXT.exec(text) ?? [];
+    return ciphertext === undefined ? [] : [{ pointer: jsonPointer(path), ciphertext, isWholeFile: MAC.test(text) }];
+  });
+}
+
+function conversion(origin: string | undefined, isWholeFile: boolean): string {
+  const then = "encrypt it with `sops`, and list it under secrets";
+  if (origin === undefined || !(isWholeFile || origin.endsWith(".env")))
+    return `write the value into a Secret, ${then}`;
+  const from = isWholeFile ? `--from-file=${posix.basename(origin)}=/dev/stdin` : "--from-env-file=/dev/stdin";
+  return `make a Secret of the file with \`sops decrypt ${origin} | kubectl create secret generic NAME -n NAMESPACE ${from} --dry-run=client -o yaml\`, ${then}`;
+}

@@ -1,0 +1,51 @@
+import { editDistance } from "../../shared/closest-match.ts";
+
+/**
+ * A warning about the first `${...}` that is left as text but looks like a declared variable: it
+ * has an operator, as in a shell or in Flux, or it is misspelt. Null if there is none. `$${` marks
+ * text on purpose.
+ */
+export function variableHint(text: string, declared: readonly string[]): string | null {
+  for (const [whole, inner] of text.matchAll(/\$\$\{|\$\{([^{}]*)\}?/g)) {
+    if (inner === undefined || declared.includes(inner)) continue;
+    const [, name = "", rest = ""] = /^\s*(\w+)\s*(.*)$/s.exec(inner) ?? [];
+    const shown = whole.length > 60 ? `${whole.slice(0, 60)}...` : whole;
+    const asText = `to keep the text, write \`$${shown}\``;
+    if (declared.includes(name) && rest !== "") {
+      return `\`${shown}\` stays as text, because variables have no operators: write \`\${${name}}\`, and set \`default\` of ${name} under variables; ${asText}`;
+    }
+    const similar = declared.find((other) => looksLike(name, other));
+    if (similar !== undefined) {
+      return `\`${shown}\` stays as text, because no such variable is declared: did you mean \`\${${similar}}\`? ${asText}`;
+    }
+  }
+  return null;
+}
+
+/** For a number or a boolean between quotes, in a field whose type is not known. */
+export function quotesHint(variable: string): string {
+  return `\`"${variable}"\` becomes text because of its quotes, but Skerry 0.1.0 kept its type: for a number or a boolean, write \`${variable}\` without quotes, and not inside {} or []; for text, write \`!!str "${variable}"\``;
+}
+
+/** For the first declared variable between `$${` and the next `}`. Null if there is none. */
+export function escapeHint(text: string, declared: readonly string[]): string | null {
+  for (const [, inner = ""] of text.matchAll(/\$\$\{([^}]*\}?)/g)) {
+    const [variable, name = ""] = /(?<!\$)\$\{(\w+)\}$/.exec(inner) ?? [];
+    if (!declared.includes(name)) continue;
+    return `\`${variable}\` inside \`$\${...}\` is replaced, but Skerry 0.1.0 left it as text: for the value, write \`\${...${variable}}\`; for the text, write \`$\${...$${variable}}\``;
+  }
+  return null;
+}
+
+/** For the first declared variable inside base64, as a secretGenerator writes it. */
+export function base64Hint(encoded: string, declared: readonly string[]): string | null {
+  const text = Buffer.from(encoded, "base64").toString("latin1");
+  const name = declared.find((each) => text.includes(`\${${each}}`));
+  if (name === undefined) return null;
+  return `\`\${${name}}\` stays as text, because this value is in base64: write it under stringData of a Secret`;
+}
+
+/** The case may differ, and one letter in three. */
+function looksLike(name: string, declared: string): boolean {
+  return editDistance(name.toUpperCase(), declared) * 3 <= declared.length;
+}

@@ -1,0 +1,29 @@
+import { Command } from "commander";
+import { version as versionText } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { pinnedDigest } from "../../shared/render/images.ts";
+import { writeAgentBundle } from "../build/agent-bundle.ts";
+import type { CliContext } from "../context.ts";
+import { openRepository } from "../git/repository.ts";
+
+export function agentCommand(context: CliContext): Command {
+  const command = new Command("agent").description("upgrade the agents of the fleet");
+  command
+    .command("bundle")
+    .description("write bundles/agent/ for a version of the agent; build, sign and publish it like any bundle")
+    .requiredOption("--version <version>", "version of the agent, such as 0.3.0")
+    .requiredOption("--image <image>", "its image with the digest: registry/skerry-agent:0.3.0@sha256:...")
+    .action(async ({ version, image }: { version: string; image: string }) => {
+      if (!versionText.safeParse(version).success)
+        throw new AppError("usage", `${version} is not a version`, { fix: "write it as in 0.3.0" });
+      if (pinnedDigest(image) === null) {
+        throw new AppError("usage", "the image has no digest", {
+          where: image,
+          fix: "write it as in registry.example.com/skerry-agent:0.3.0@sha256:...",
+        });
+      }
+      const { folder } = await openRepository(context.repo());
+      context.print(await writeAgentBundle(folder, { version, image }, context.journal));
+    });
+  return command;
+}

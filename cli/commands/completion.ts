@@ -1,0 +1,32 @@
+import { Argument, Command } from "commander";
+import { plainText } from "../../shared/plain-text.ts";
+import { completeWords } from "../completion/complete-words.ts";
+import { liveNames } from "../completion/live-names.ts";
+import { SHELL_SCRIPTS } from "../completion/shell-scripts.ts";
+import type { CliContext } from "../context.ts";
+
+export function completionCommand(context: CliContext): Command {
+  const shells = Object.keys(SHELL_SCRIPTS) as (keyof typeof SHELL_SCRIPTS)[];
+  return new Command("completion")
+    .description("print a script that completes commands and the names of sites, rollouts and bundles")
+    .addArgument(new Argument("<shell>", "the shell that you use").choices(shells))
+    .action((shell: (typeof shells)[number]) => context.printAsIs(SHELL_SCRIPTS[shell].trimEnd()));
+}
+
+/** Called by the scripts of `skerry completion`. */
+export function completeCommand(context: CliContext): Command {
+  const command = new Command("__complete").argument("[words...]");
+  return command.action(async (words: string[]) => {
+    const program = command.parent;
+    if (program === null) return;
+    const found = completeWords(program, words);
+    if (found.kind === "files") return context.print("files");
+    const typed = words.at(-1) ?? "";
+    const candidates =
+      found.kind === "words" ? found.candidates : await liveNames(context, found.of, { ...found, typed });
+    const lines = candidates
+      .filter(({ text }) => text.startsWith(typed))
+      .map(({ text, description = "" }) => `${plainText(text)}\t${plainText(description)}`);
+    context.printAsIs(["words", ...lines].join("\n"));
+  });
+}

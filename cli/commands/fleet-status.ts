@@ -1,0 +1,156 @@
+import { Command } from "commander";
+import {
+  type BundleView,
+  CONDITIONS,
+  type FleetView,
+  type FreezeView,
+  type RunView,
+} from "../../hub/common/contract/fleet.ts";
+import type { JoinList } from "../../hub/common/contract/joins.ts";
+import { attentionItems, hasOwnItem } from "../../hub/common/texts/attention.ts";
+import { freezeText, pauseText } from "../../hub/common/texts/freeze-text.ts";
+import { CONDITION, PHASE } from "../../hub/common/texts/labels.ts";
+import { waitingMachines } from "../../hub/common/texts/waiting-machines.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { CliContext } from "../context.ts";
+import { HubClient, type HubOptions } from "../hub-client.ts";
+import { endingSoon } from "../inspect/ends-soon.ts";
+import type { Cell } from "../output/table.ts";
+import { toned } from "../output/tone.ts";
+import { type OutputOption, withHubOptions } from "./options.ts";
+
+const SHOWN_SITES = 5;
+
+export function fleetStatusCommand(context: CliContext): Command {
+  const command = new Command("status").description(
+    "count sites by condition and version, show all rollouts, and list what needs a person or ends soon",
+  );
+  return withHubOptions(command).action(async (options: HubOptions & OutputOption) => {
+    const hub = new HubClient(context, options);
+    const fleet = await hub.sites();
+    const [joins, metrics] = await Promise.all([hub.joins().catch(withoutJoins), hub.metrics()]);
+    const machines = waitingMachines(joins);
+    const status = fleetStatus(fleet);
+    const attention = attentionItems(fleet, machines).map(({ key, title, reason }) => ({
+      title,
+      reason: sitesIn(key, fleet) ?? reason,
+    }));
+    const ending = endingSoon(Date.parse(status.now), joins.batches, metrics);
+    if (options.output === "json") return context.printJson({ ...status, attention, ending });
+    context.printDetails(headRows(status));
+    if (status.rollouts.length > 0) {
+      context.print("");
+      context.printTable(rolloutRows(status));
+    }
+    context.print("", attention.length === 0 ? "nothing needs you" : "needs you:");
+    context.printDetails(attention.map(({ title, reason }) => [`  ${title}`, reason]));
+    context.print("", ending.length === 0 ? "nothing ends soon" : "ends soon:");
+    context.printDetails(ending.map(({ what, until, fix }) => [`  ${what}`, `${until}: ${fix}`]));
+  });
+}
+
+/** The sites in a condition, and the command that says why; null for everything else. */
+function sitesIn(condition: string, { sites }: FleetView): string | null {
+  if (!CONDITIONS.some((known) => known === condition)) return null;
+  const names = sites.filter((site) => site.condition === condition && !hasOwnItem(site)).map(({ id }) => id);
+  const more = names.length > SHOWN_SITES ? ` and ${names.length - SHOWN_SITES} more` : "";
+  return `${names.slice(0, SHOWN_SITES).join(", ")}${more}; see \`skerry site ls --state ${condition}\``;
+}
+
+/** A hub of version 0.1.0 has no join files. */
+function withoutJoins(error: unknown): JoinList {
+  if (error instanceof AppError && error.code === "unsupported") return { batches: [], requests: [] };
+  throw error;
+}
+
+/** The JSON of `skerry fleet status -o json`, without `attention` and `ending`. */
+export interface FleetStatus {
+  fleet: string;
+  now: string;
+  root: number;
+  sites: number;
+  /** Sites by condition, without zeros. */
+  conditions: Record<string, number>;
+  /** Why people paused all rollouts; null where they did not. */
+  paused: string | null;
+  /** Pauses with dates that have not ended. */
+  freezes: FreezeView[];
+  /** What runs where: the most sites first. */
+  versions: { bundle: string; version: string | null; sites: number }[];
+  rollouts: {
+    name: string;
+    run: string | null;
+    version: string | null;
+    phase: RunView["phase"] | null;
+    /** How many sites of the run have the version, of all that are not retired. */
+    done: number;
+    of: number;
+    status: string;
+  }[];
+}
+
+export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, freezes = [] }: FleetView): FleetStatus {
+  const byCondition = Map.groupBy(sites, ({ condition }) => condition);
+  const retired = new Set(byCondition.get("retired")?.map(({ id }) => id));
+  const running = sites
+    .filter(({ id }) => !retired.has(id))
+    .flatMap(({ bundles }) => bundles.filter(({ digest }) => digest !== null));
+  return {
+    fleet,
+    now,
+    root,
+    sites: sites.length,
+    conditions: Object.fromEntries([...byCondition].map(([condition, group]) => [condition, group.length])),
+    paused: paused == null ? null : pauseText(paused),
+    freezes,
+    versions: versionCounts(running),
+    rollouts: rollouts.map(({ name, version, refused, deleted }) => {
+      const run = runs.findLast((each) => each.rollout === name);
+      const ofRun = run?.waves.flatMap((wave) => wave.sites).filter(({ site }) => !retired.has(site)) ?? [];
+      return {
+        name,
+        run: run?.id ?? null,
+        version: run?.version ?? version,
+        phase: run?.phase ?? null,
+        done: ofRun.filter(({ outcome }) => outcome === "succeeded").length,
+        of: ofRun.length,
+        status: refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
+      };
+    }),
+  };
+}
+
+function versionCounts(running: readonly BundleView[]): FleetStatus["versions"] {
+  const groups = Map.groupBy(running, ({ bundle, digest }) => `${bundle} ${digest}`);
+  return [...groups.values()]
+    .map((group) => ({ bundle: group[0]?.bundle ?? "", version: group[0]?.version ?? null, sites: group.length }))
+    .toSorted((a, b) => (a.bundle === b.bundle ? b.sites - a.sites : a.bundle < b.bundle ? -1 : 1));
+}
+
+function headRows({ fleet, now, root, sites, conditions, versions, paused, freezes }: FleetStatus): Cell[][] {
+  const byBundle = Map.groupBy(versions, ({ bundle }) => bundle);
+  const counts = Object.keys(CONDITION).flatMap((name) =>
+    conditions[name] === undefined ? [] : [`${conditions[name]} ${name}`],
+  );
+  return [
+    ["fleet", `${fleet}, root ${root}, ${now}`],
+    ...(paused === null ? [] : [["paused", { text: `all rollouts, ${paused}`, tone: "bad" as const }]]),
+    ...freezes.filter(({ hasBegun }) => !hasBegun).map((freeze) => ["freeze", freezeText(freeze)]),
+    ["sites", sites === 0 ? "none" : `${sites}: ${counts.join(", ")}`],
+    ...[...byBundle].map(([bundle, of]): Cell[] => [
+      bundle,
+      of.map(({ version, sites: count }) => `${version ?? "unknown version"} on ${count}`).join(", "),
+    ]),
+  ];
+}
+
+function rolloutRows({ rollouts }: FleetStatus): Cell[][] {
+  const rows = rollouts.map(({ name, version, phase, done, of, status }): Cell[] => [
+    name,
+    version ?? "-",
+    phase === null ? "-" : toned(phase, PHASE[phase].tone),
+    `${done} of ${of}`,
+    status,
+  ]);
+  return [["ROLLOUT", "VERSION", "PHASE", "SITES", "STATUS"], ...rows];
+}

@@ -1,0 +1,155 @@
+import { join } from "node:path";
+import { Command, Option } from "commander";
+import { AGENT_RIGHTS } from "../../shared/documents/root.ts";
+import { AppError } from "../../shared/errors.ts";
+import { readTextFile } from "../../shared/files/read-text-file.ts";
+import type { CliContext } from "../context.ts";
+import { withDetails } from "../error-details.ts";
+import { commitFiles } from "../git/commit-files.ts";
+import { fetchOrigin, openWorkTree } from "../git/repository.ts";
+import { gitTextOrNull, runGit } from "../git/run-git.ts";
+import { isSetUp, requireFreshStart } from "../init/check-start.ts";
+import {
+  type FleetSetup,
+  fleetSetup,
+  hubUrl,
+  parseHubAddress,
+  RIGHTS_EXPLAINED,
+  rootYaml,
+  type SetupOptions,
+} from "../init/fleet-setup.ts";
+import { PIPELINES, type PipelineKind, writePipeline } from "../init/pipeline.ts";
+import { FLEET_FILES, type FleetFolders, writeFleet } from "../init/write-fleet.ts";
+import { fleetFolder } from "../private-folder.ts";
+import { pinRoot } from "../release/pinned-root.ts";
+import { readRootChain } from "../sign/root-chain.ts";
+import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";
+import { publishAndPrint } from "./publish.ts";
+
+interface InitOptions extends SetupOptions {
+  gitTokenFile?: string;
+  pipeline?: PipelineKind;
+  dryRun?: true;
+}
+
+export function initCommand(context: CliContext): Command {
+  const rights =
+    "follow (default): agents grant themselves what a new root asks for, so they are as powerful as cluster-admin; fixed: new rights need a command at each site";
+  return new Command("init")
+    .description(
+      "start a fleet in a clone of a Git repository: make keys, certificate, root and the hub's configuration",
+    )
+    .option("--hub <host[:port]>", "name or address by which sites reach the hub (default port: 8443)")
+    .option("--fleet <name>", "name of the fleet (default: that of the repository)")
+    .addOption(new Option("--rights <kind>", rights).choices(AGENT_RIGHTS))
+    .option("--git <url>", "HTTPS address at which the hub reads the repository (default: from origin)")
+    .option("--git-token-file <file>", "token with which the hub reads a private repository")
+    .addOption(new Option("--pipeline <kind>", "write a pipeline that checks and releases bundles").choices(PIPELINES))
+    .option("--dry-run", "show what would be signed, and change nothing")
+    .action(async (options: InitOptions) => {
+      const tree = await openWorkTree(context.repo());
+      await context.progress.during("asking origin", () => fetchOrigin(tree), { mayPrompt: true });
+      if (await isSetUp(tree.folder)) await confirmSetUp(context, tree.folder, options);
+      else await startFleet(context, tree.folder, fleetSetup(options, tree.origin), options);
+      if (options.pipeline) await writePipeline(context, tree.folder, options.pipeline, options.dryRun === true);
+    });
+}
+
+async function startFleet(
+  context: CliContext,
+  repository: string,
+  setup: FleetSetup,
+  options: InitOptions,
+): Promise<void> {
+  const secrets = fleetFolder(context.env, setup.fleet);
+  if (secrets === null) {
+    throw new AppError("usage", "there is no folder for the keys", { fix: "set HOME or XDG_CONFIG_HOME" });
+  }
+  const folders: FleetFolders = { repository, secrets };
+  const gitToken = readGitToken(context, options);
+  await requireFreshStart(folders, setup);
+  const draft = rootYaml(setup).trimEnd().split("\n");
+  context.print(
+    "root 1, to be signed with the new key `root`:",
+    draft.filter((line) => !line.startsWith("#")).map((line) => `  ${line}`),
+    "",
+    RIGHTS_EXPLAINED[setup.rights],
+    setup.rights === "follow" ? ["To avoid that, choose --rights fixed."] : [],
+    "",
+  );
+  context.printDetails([
+    ["private keys", join(secrets, "keys")],
+    ["files of the hub", join(secrets, "hub")],
+    ["the hub reads", setup.git],
+  ]);
+  if (options.dryRun) return context.print("dry run: nothing was written, committed or pushed");
+
+  await writeFleet(context, folders, setup, gitToken);
+  await pinRoot(repository);
+  const isEmpty = (await gitTextOrNull(repository, ["rev-parse", "--verify", "--quiet", "HEAD"])) === null;
+  if (isEmpty) await runGit(repository, ["symbolic-ref", "HEAD", "refs/heads/main"]);
+  const commit = await commitFiles({ folder: repository }, FLEET_FILES, `Start the fleet ${setup.fleet}`);
+  if (commit !== null) context.print(`committed ${commit}`);
+  await publishAndPrint(context, null, undefined);
+  await pushMain(context, repository);
+  context.print(
+    "pushed main",
+    "",
+    "Back up the private keys: without the key `root`, the root can never change.",
+    setup.rights === "fixed" ? ["Release your bundles before you install an agent, so that it gets their rights."] : [],
+    nextSteps(join(secrets, "hub/hub.yaml")),
+  );
+}
+
+function readGitToken({ path }: CliContext, { gitTokenFile }: InitOptions): string | null {
+  return gitTokenFile === undefined ? null : readTextFile(path(gitTokenFile), "the token cannot be read");
+}
+
+async function pushMain({ journal }: CliContext, repository: string): Promise<void> {
+  journal("publish.push", "before");
+  const args = ["push", "--quiet", "--set-upstream", "origin", "main"];
+  await runGit(repository, args, { failure: "unreachable" }).catch((cause: unknown) => {
+    throw withDetails(cause, {
+      fix: "run this command again; if main is protected, merge the commit by a pull request",
+    });
+  });
+  journal("publish.push", "after");
+}
+
+/** An option that asks for another fleet is an error, because it would have no effect. */
+async function confirmSetUp(context: CliContext, repository: string, options: InitOptions): Promise<void> {
+  if ((await readBytesOrNull(join(repository, "root/1.json"))) === null) {
+    throw new AppError("usage", "origin has a fleet, and this checkout does not", {
+      fix: "run `git pull origin main`",
+    });
+  }
+  const { fleet, hubs, rights = "fixed" } = (await readRootChain(repository)).newest.document;
+  const folder = fleetFolder(context.env, fleet);
+  const hubConfig = join(folder ?? "", "hub/hub.yaml");
+  const config = folder === null ? "" : await readTextOrEmpty(hubConfig);
+  const hub = parseHubAddress(options.hub ?? "");
+  const isSame = {
+    "--hub": options.hub === undefined || hubs.some(({ url }) => hub !== null && url === hubUrl(hub)),
+    "--fleet": (options.fleet ?? fleet) === fleet,
+    "--rights": (options.rights ?? rights) === rights,
+    "--git": options.git === undefined || config.includes(options.git),
+    "--git-token-file":
+      options.gitTokenFile === undefined ||
+      (config !== "" && readGitToken(context, options) === (await readTextOrEmpty(join(hubConfig, "../git-token")))),
+  };
+  const others = Object.entries(isSame).flatMap(([option, same]) => (same ? [] : [option]));
+  if (others.length > 0) {
+    throw new AppError("usage", `the fleet ${fleet} is set up already, with another ${others.join(" and ")}`, {
+      fix: "edit root.yaml and run `skerry root rotate --from root.yaml`, or edit hub.yaml",
+    });
+  }
+  context.print(`the fleet ${fleet} is set up already`, config === "" ? [] : nextSteps(hubConfig));
+}
+
+function nextSteps(hubConfig: string): string[] {
+  return [
+    "Start the hub, here or with a copy of its folder. Then add the first site:",
+    `  skerry-hub run --config ${hubConfig}`,
+    "  skerry join create shop-1",
+  ];
+}

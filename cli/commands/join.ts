@@ -1,0 +1,144 @@
+import { Command } from "commander";
+import * as z from "zod/mini";
+import { type JoinBatchView, type NewJoinBatch, TRIES_PER_SITE } from "../../hub/common/contract/joins.ts";
+import { joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
+import { webAddressOf } from "../../shared/documents/root.ts";
+import { dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { AppError, formatError } from "../../shared/errors.ts";
+import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import type { CliContext } from "../context.ts";
+import { HubClient, type HubOptions } from "../hub-client.ts";
+import { upgradeProblem } from "../join/agent-upgrades.ts";
+import { listWarnings, refuseMisspelledBundles } from "../join/check-list.ts";
+import { createJoinFiles, type JoinBatch } from "../join/join-files.ts";
+import { readSiteList } from "../join/site-list.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import { readText } from "../sign/signed-files.ts";
+import { readFleetLabels } from "../sign/write-site-records.ts";
+import { type OutputOption, openFleet, type PersonOptions, withHubOptions, withPersonOptions } from "./options.ts";
+
+interface CreateOptions extends PersonOptions {
+  from?: string;
+  for: string;
+  each?: true;
+  agent?: string;
+}
+
+/** The hub keeps a copy of the fleet repository for its sites. */
+const DEFAULT_AGENT = { sources: [{ mirror: "hub" }] };
+const MOST_MACHINES = 10_000;
+
+export function joinCommand(context: CliContext): Command {
+  const command = new Command("join").description("create join files, with which new sites ask to join the fleet");
+  const create = command
+    .command("create <batch>")
+    .description(
+      "write the join files for a list of sites, or for one site with this name, and register them at the hub",
+    )
+    .option("--from <sites.csv>", "list of sites: columns site and bundles; serial, hostname, groups; labels")
+    .option("--for <duration>", "how long new sites may ask, such as 30d", "7d")
+    .option("--each", "write one file for each site, which only this site can use")
+    .option("--agent <file>", "keys of agent.yaml for all these sites, such as `sources` (default: the hub's mirror)");
+  withPersonOptions(create).action(async (name: string, given: CreateOptions) => {
+    const isOne = given.from === undefined;
+    const options: CreateOptions = isOne ? { ...given, each: true } : given;
+    const { repository, ...roots } = await openFleet(context);
+    const batch = await createBatch(context, repository.folder, roots, name, options);
+    const hub = new HubClient(context, options);
+    const registered = await hub.createJoinBatch(registration(batch, options.who));
+    const published = new Set((await hub.fleet()).versions.map(({ bundle }) => bundle));
+    context.printNotes("warning", listWarnings(batch.sites, [...published], options.each !== true));
+    if (options.output === "json") return context.printJson({ ...registered, path: batch.path });
+    const files = options.each ? "one join file for each site" : "one join file for all sites";
+    context.print(
+      isOne
+        ? `${batch.path}${name}.yaml: for the site ${name}, which may run all bundles; until ${registered.until}`
+        : `${batch.path}: ${files}, until ${registered.until}; sites: ${batch.sites.length}`,
+      `on ${isOne ? "its" : "each"} machine, run \`sudo skerry-agent install --join ${options.each && !isOne ? "SITE" : name}.yaml\``,
+      "keep the folder joins/, which Git ignores: it has secrets, and `skerry site accept` needs them",
+    );
+    const problem = upgradeProblem(roots.newest.document, batch.sites);
+    if (problem !== null) context.print(problem);
+  });
+  withHubOptions(command.command("ls").description("list the batches of join files")).action(
+    async (options: HubOptions & OutputOption) => {
+      const { batches } = await new HubClient(context, options).joins();
+      if (options.output === "json") return context.printJson(batches);
+      const rows = batches.map((batch) => [
+        batch.name,
+        stateOf(batch, context.now),
+        `${batch.asked} of ${batch.sites ?? batch.limit}`,
+        String(batch.waiting),
+        `${batch.createdAt} by ${batch.createdBy}`,
+      ]);
+      context.printTable([["BATCH", "STATE", "ASKED", "WAITING", "CREATED"], ...rows]);
+    },
+  );
+  withPersonOptions(
+    command.command("revoke <batch>").description("refuse new sites with the join files of a batch; its sites stay"),
+  ).action(async (name: string, options: PersonOptions) => {
+    const batch = await new HubClient(context, options).revokeJoinBatch(name, options.who);
+    if (options.output === "json") context.printJson(batch);
+    else context.print(`${name}: ${stateOf(batch, context.now)}`);
+  });
+  return command;
+}
+
+async function createBatch(
+  context: CliContext,
+  repository: string,
+  { newest: { document: root, digest }, pending }: RootChain,
+  name: string,
+  options: CreateOptions,
+): Promise<JoinBatch> {
+  if (!dnsLabel.safeParse(name).success) {
+    throw new AppError("usage", `${name} is not the name of a batch`, {
+      fix: "use lower-case letters, digits and `-`",
+    });
+  }
+  if (!duration.safeParse(options.for).success || durationMs(options.for) === 0) {
+    throw new AppError("usage", `--for ${options.for} is not a duration`, { fix: "write 30d or 12h" });
+  }
+  const hub = root.hubs.find((each) => webAddressOf(each) !== null);
+  if (hub === undefined) {
+    throw new AppError("config", "the root names no hub with TLS, which new sites need", {
+      where: `root/${root.number}.json /hubs`,
+      fix:
+        pending === undefined
+          ? "add `tls` to hub.yaml, and `mqtts://HOST:PORT` to `hubs` of the next root"
+          : `complete root/${root.number + 1}.json: ${formatError(pending)}`,
+    });
+  }
+  const agent =
+    options.agent === undefined
+      ? {}
+      : readYaml(await readText(context.path(options.agent)), options.agent, z.record(z.string(), z.json()));
+  const { from = name } = options;
+  const csv = options.from === undefined ? `site,bundles\n${name},*\n` : await readText(context.path(from));
+  refuseMisspelledBundles(readSiteList(csv, from, await readFleetLabels(repository)), root, from);
+  return createJoinFiles(repository, {
+    csv,
+    from,
+    each: options.each === true,
+    fleet: root.fleet,
+    batch: name,
+    root: { digest },
+    hub: { url: webAddressOf(hub) ?? "", ...(hub.ca !== "" && { ca: hub.ca }) },
+    until: formatTimestamp(context.now + durationMs(options.for)),
+    agent: { ...DEFAULT_AGENT, ...agent },
+  });
+}
+
+function registration({ name, sites, files }: JoinBatch, who: string | undefined): NewJoinBatch {
+  const [first] = files;
+  const tokens = files.map(({ secret, site }) => ({
+    hash: joinTokenHash(joinToken(secret)),
+    ...(site === undefined ? { limit: Math.min(sites.length * TRIES_PER_SITE, MOST_MACHINES) } : { site, limit: 1 }),
+  }));
+  return { name, until: first?.until ?? "", tokens, ...(who !== undefined && { who }) };
+}
+
+function stateOf({ until, revoked }: JoinBatchView, now: number): string {
+  if (revoked !== null) return `revoked ${revoked.at} by ${revoked.by}`;
+  return Date.parse(until) <= now ? `ended ${until}` : `until ${until}`;
+}

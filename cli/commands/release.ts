@@ -1,0 +1,139 @@
+import { join } from "node:path";
+import { Command, Option } from "commander";
+import { dnsLabel, version as versionSchema } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { readBundleSource } from "../build/bundle-source.ts";
+import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { splitImage } from "../build/images/image-name.ts";
+import type { CliContext } from "../context.ts";
+import type { HubOptions } from "../hub-client.ts";
+import type { ReleasePlan } from "../release/plan-release.ts";
+import { rolloutsOf } from "../release/rollout-files.ts";
+import { release } from "../release/run-release.ts";
+import { openWorkplace, type Workplace, type WorkplaceOptions } from "../release/workplace.ts";
+import { readTextOrEmpty } from "../sign/signed-files.ts";
+import { withHubAddress } from "./options.ts";
+import { parseDuration, watchRollout } from "./rollout-status.ts";
+
+interface WatchOptions extends HubOptions {
+  watch?: true;
+  for?: number;
+}
+
+interface ReleaseOptions extends WorkplaceOptions, WatchOptions {
+  all?: true;
+  image?: string[];
+  chart?: string[];
+  version?: string;
+  delegate?: true;
+  to?: string;
+}
+
+const collect = (text: string, before: readonly string[] = []): string[] => [...before, text];
+
+/** For commands that sign, commit, publish and push. */
+export function withWorkplaceOptions(command: Command): Command {
+  return command
+    .option("--key <file>", "key to sign with; repeat it for several (default: those of `skerry init`)", collect)
+    .option("--branch <name>", "push the commits to this branch for review, instead of main")
+    .option("--dry-run", "show what would be signed, and change nothing");
+}
+
+function withWatchOptions(command: Command): Command {
+  const watch = new Option("--watch", "then follow the run, with the exit codes of `rollout watch`");
+  return withHubAddress(
+    command
+      .addOption(watch.conflicts("branch"))
+      .option("--for <duration>", "stop watching after this time, such as 30m", parseDuration),
+  );
+}
+
+export function releaseCommand(context: CliContext): Command {
+  const command = new Command("release")
+    .description("commit, build, sign, publish and roll out bundles/<name>; does nothing if nothing is new")
+    .argument("[name]", "folder in bundles/")
+    .addOption(
+      new Option("--all", "all bundles that have a rollout file").conflicts(["image", "chart", "version", "delegate"]),
+    )
+    .option("--image <name:tag>", "use this tag of an image; repeat it for several images", collect)
+    .option("--chart <name:version>", "use this version or range of a chart of a repository", collect)
+    .option("--version <version>", "version of the release (default: its last number is raised)")
+    .option(
+      "--delegate",
+      "first sign a root that allows the bundle all namespaces, kinds and Pod settings that it needs",
+    )
+    .option("--second-key <file>", "also sign with this key; --delegate adds it to the root, and accepts a .pub file")
+    .option("--to <folder>", "also publish the version to this mirror folder; its images go there, not to the hub");
+  return withWatchOptions(withWorkplaceOptions(command)).action(
+    async (name: string | undefined, options: ReleaseOptions) => {
+      const { image: images = [], version, delegate, secondKey } = options;
+      checkArguments(name, options);
+      const place = await openWorkplace(context, options);
+      const errors = new ErrorList();
+      const plans: ReleasePlan[] = [];
+      // One broken bundle must not hold back the others.
+      for (const folder of name === undefined ? await releasedFolders(place, errors) : [name]) {
+        const request = { folder, images, charts: options.chart, version, delegate, secondKey };
+        const plan = await errors.attempt(() => release(place, request, options), null);
+        if (plan !== null) plans.push(plan);
+      }
+      const faults = errors.sorted();
+      if (faults.length > 0) throw combineErrors(faults);
+      await finish(place, plans, options);
+    },
+  );
+}
+
+export function bundleRemoveCommand(context: CliContext): Command {
+  const command = new Command("remove")
+    .description("release a version that deletes the bundle everywhere, in the waves of its rollouts")
+    .argument("<name>", "folder in bundles/");
+  return withWatchOptions(withWorkplaceOptions(command)).action(
+    async (folder: string, options: WorkplaceOptions & WatchOptions) => {
+      const place = await openWorkplace(context, options);
+      await finish(place, [await release(place, { folder, images: [], remove: true }, options)], options);
+    },
+  );
+}
+
+function checkArguments(name: string | undefined, { all, image = [], version }: ReleaseOptions): void {
+  if ((name === undefined) === (all === undefined)) throw new AppError("usage", "name one bundle, or use --all");
+  if (name !== undefined && !dnsLabel.safeParse(name).success) {
+    throw new AppError("usage", `${name} is not a bundle name`, { fix: "write NAME for the folder bundles/NAME" });
+  }
+  if (version !== undefined && !versionSchema.safeParse(version).success) {
+    throw new AppError("usage", `--version ${version} is not a version`, { fix: "write it as in 1.4.2" });
+  }
+  const withoutTag = image.find((each) => !/^\w[\w.-]*$/.test(splitImage(each).tag));
+  if (withoutTag === undefined) return;
+  throw new AppError("usage", `--image ${withoutTag} has no tag`, { fix: "write NAME:TAG or NAME:TAG@sha256:..." });
+}
+
+/** The first release of a bundle is left to a person, because it can go to all sites. */
+async function releasedFolders({ context, checkout }: Workplace, errors: ErrorList): Promise<string[]> {
+  const { folder } = checkout.repository;
+  const isReleased = async (name: string): Promise<boolean> => {
+    const file = `bundles/${name}/bundle.yaml`;
+    const text = await readTextOrEmpty(join(folder, file));
+    if (text !== "" && (await rolloutsOf(checkout, readBundleSource(text, file).name)).length > 0) return true;
+    context.printNotes("left out", [`bundles/${name} has no rollout file; run \`skerry release ${name}\` once`]);
+    return false;
+  };
+  const found: string[] = [];
+  for (const name of (await listFolder(join(folder, "bundles"))).filter((each) => dnsLabel.safeParse(each).success)) {
+    if (await errors.attempt(() => isReleased(name), false)) found.push(name);
+  }
+  return found;
+}
+
+async function finish({ context, dryRun }: Workplace, plans: readonly ReleasePlan[], options: WatchOptions) {
+  if (dryRun) return context.print("dry run: nothing was changed");
+  const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
+  for (const { version, rollouts, wentBack } of options.watch ? plans : []) {
+    for (const { name } of rollouts.filter((rollout) => !wentBack.includes(rollout))) {
+      const code = await watchRollout(context, name, { ...options, version, for: end - performance.now() });
+      if (code !== 0) return;
+    }
+  }
+}

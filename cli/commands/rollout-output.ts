@@ -1,0 +1,62 @@
+import type { ReturnView, RunView } from "../../hub/common/contract/fleet.ts";
+import { formatCount } from "../../hub/common/texts/labels.ts";
+import { migrationWarning } from "../../hub/common/texts/verb-effect.ts";
+import { formatTable } from "../output/table.ts";
+
+/** Of sites with the same reason. */
+const LISTED_SITES = 3;
+
+export function runLine({ id, bundle, version, phase, words }: RunView): string {
+  return `${id} ${bundle} ${version} ${words.startsWith(phase) ? words : `${phase}: ${words}`}`;
+}
+
+/** `revert`: the effect of that verb; null if it is not allowed now. */
+export function runDetails(run: RunView, revert: ReturnView | null, dryRun: readonly string[] = []): string[] {
+  const { values, startedAt, since, left, verbs, waves } = run;
+  const hubValues = Object.entries(values).map(([name, value]) => `${name}=${String(value)}`);
+  const rows = waves.map(({ name, state, counts, sites, success, soakSeconds, approvals }) => [
+    name,
+    state,
+    `${sites.length}`,
+    Object.entries(counts)
+      .map(([outcome, count]) => `${count} ${outcome}`)
+      .join(", "),
+    `${success} healthy for ${soakSeconds} s${approvals === undefined ? "" : `, then ${formatCount(approvals, "approval")}`}`,
+  ]);
+  return [
+    runLine(run),
+    `started ${startedAt}, ${run.phase} since ${since}${run.back ? ", a rollback" : ""}`,
+    ...(hubValues.length === 0 ? [] : [`values ${hubValues.join(" ")}`]),
+    "",
+    ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
+    ...reasonLines(run),
+    ...(run.inCommon ?? []).map(({ words }) => `in common: ${words}`),
+    ...left.map(({ site, why }) => `left out ${site}: ${why}`),
+    ...(dryRun.length === 0 ? [] : ["", ...dryRun]),
+    ...(revert === null ? [] : ["", ...revertLines(revert)]),
+    "",
+    `allowed verbs: ${verbs.join(", ") || "none"}`,
+  ];
+}
+
+/** Why sites failed or are not ready. A hub of version 0.1.0 does not send this. */
+function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): string[] {
+  return reasons.map(({ code, words, sites, first }) => {
+    const more = sites > first.length ? ` and ${sites - first.length} more` : "";
+    return `${first.join(", ")}${more}: ${code}: ${words}`;
+  });
+}
+
+function revertLines({ sites, migrated, left, jobs }: ReturnView): string[] {
+  return [
+    `revert rolls back ${sites} sites to their previous version`,
+    ...(migrated === undefined ? [] : [`warning: ${migrationWarning(migrated)}`]),
+    ...[...Map.groupBy(left, ({ why }) => why)].map(([why, same]) => `revert leaves out ${listSites(same)}: ${why}`),
+    ...jobs.map(({ job, sites }) => `revert does not undo Job ${job} (sites: ${sites})`),
+  ];
+}
+
+function listSites(sites: readonly { site: string }[]): string {
+  const names = sites.slice(0, LISTED_SITES).map(({ site }) => site);
+  return names.join(", ") + (sites.length > names.length ? ` and ${sites.length - names.length} more` : "");
+}

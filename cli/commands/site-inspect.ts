@@ -1,0 +1,82 @@
+import { type Command, Option } from "commander";
+import { CONDITIONS, type Condition } from "../../hub/common/contract/fleet.ts";
+import type { JoinList } from "../../hub/common/contract/joins.ts";
+import { parseStatement } from "../../shared/crypto/join-secret.ts";
+import { joinWords } from "../../shared/crypto/join-words.ts";
+import { AppError } from "../../shared/errors.ts";
+import { IMAGE_PATTERN } from "../../shared/image-search.ts";
+import { parseBundleVersion } from "../bundle-version.ts";
+import type { CliContext } from "../context.ts";
+import { HubClient, type HubOptions } from "../hub-client.ts";
+import { querySites } from "../inspect/site-query.ts";
+import { describeMachine } from "../join/accept-plan.ts";
+import { printSites, SITE_FORMATS, type SiteFormat } from "../output/site-table.ts";
+import { withHubAddress } from "./options.ts";
+import { siteLogsCommand } from "./site-logs.ts";
+import { siteShowCommand } from "./site-show.ts";
+
+interface ListOptions extends HubOptions {
+  selector?: string;
+  state?: Condition[];
+  version?: string;
+  image?: string;
+  waiting?: true;
+  output?: SiteFormat;
+}
+
+/** Commands that show what the hub knows of sites. */
+export function addSiteInspectCommands(command: Command, context: CliContext): void {
+  withHubAddress(command.command("ls").description("list sites: what they run, and why not something else"))
+    .option("-l, --selector <labels>", "only sites with these labels, as for kubectl: ring=lab,region in (north,south)")
+    .option("--version <version>", "only sites that run this version: 1.4.0 or pos@1.4.0")
+    .option("--image <image>", "only sites that run this image: till or registry.example.com/till:1.2.0", parseImage)
+    .option("--state <states>", `only sites in these conditions: ${CONDITIONS.join(", ")}`, parseConditions)
+    .option("--waiting", "list the machines that ask to join instead")
+    .addOption(siteFormatOption())
+    .action(async (options: ListOptions) => {
+      const { selector, state: conditions, image, output } = options;
+      const hub = new HubClient(context, options);
+      if (options.waiting) {
+        const { requests } = await hub.joins();
+        if (output === "json") context.printJson(requests.map(readable));
+        else context.printTable(waitingRows(requests));
+        return;
+      }
+      const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
+      printSites(context, await querySites(hub, { selector, conditions, bundle, version, image }), output);
+    });
+  command.addCommand(siteShowCommand(context));
+  command.addCommand(siteLogsCommand(context));
+}
+
+export function siteFormatOption(): Option {
+  return new Option("-o, --output <format>", "wide has more columns and cuts nothing").choices(SITE_FORMATS);
+}
+
+function parseImage(text: string): string {
+  if (IMAGE_PATTERN.test(text)) return text;
+  throw new AppError("usage", `--image ${text} is not an image`, { fix: "write NAME, NAME:TAG or NAME@sha256:..." });
+}
+
+function parseConditions(text: string): Condition[] {
+  return text.split(",").map((word) => {
+    const condition = CONDITIONS.find((known) => known === word.trim());
+    if (condition !== undefined) return condition;
+    throw new AppError("usage", `--state ${word} is not a condition`, { fix: `use ${CONDITIONS.join(", ")}` });
+  });
+}
+
+/** The hub's copy of what a machine said. Only `skerry site accept` checks it. */
+function readable({ request, ...rest }: JoinList["requests"][number]) {
+  return { ...rest, machine: parseStatement(request) };
+}
+
+function waitingRows(requests: JoinList["requests"]): string[][] {
+  const rows = requests.map((request) => {
+    const { batch, machine, firstSeen, lastSeen, address } = readable(request);
+    const { site = "-" } = machine;
+    const words = batch === null && machine.site !== undefined ? joinWords({ ...machine, site }) : "-";
+    return [describeMachine(machine), site, batch ?? "-", firstSeen, lastSeen, address, words];
+  });
+  return [["MACHINE", "SITE", "BATCH", "SINCE", "LAST ASKED", "FROM", "WORDS"], ...rows];
+}

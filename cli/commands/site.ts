@@ -1,0 +1,99 @@
+import { join } from "node:path";
+import { Command } from "commander";
+import { formatTimestamp, positiveInteger, timestamp } from "../../shared/documents/schema-types.ts";
+import { SITE_NAMESPACE } from "../../shared/documents/site-record.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { SITE_VERBS, type SiteVerb } from "../../shared/run-verbs.ts";
+import type { CliContext } from "../context.ts";
+import { HubClient } from "../hub-client.ts";
+import { keptSecrets, noteOfMissingValues } from "../secrets/seal-records.ts";
+import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../sign/group-keys.ts";
+import { signingKeys } from "../sign/local-keys.ts";
+import { readRootChain } from "../sign/root-chain.ts";
+import { roleKeys } from "../sign/sign-file.ts";
+import { draftRecords, writeRecord } from "../sign/write-site-records.ts";
+import { type SigningOptions, signAndPrint, type VerbOptions, withSigningOptions, withVerbOptions } from "./options.ts";
+import { addAcceptCommands, addRetireCommand } from "./site-accept.ts";
+import { addSiteInspectCommands } from "./site-inspect.ts";
+import { siteLabelCommand } from "./site-label.ts";
+import { siteRestartCommand } from "./site-restart.ts";
+import { siteResumeCommand, siteSuspendCommand } from "./site-suspend.ts";
+
+const VERB_DESCRIPTIONS: Readonly<Record<SiteVerb, string>> = {
+  sync: "make a site check its sources now",
+  retry: "make a site retry what failed there",
+  redeploy: "assign a site its current versions again, with its current site record",
+  hold: "assign a site nothing new until `release`; an update that has begun goes on",
+  release: "end a hold, so that the site gets the newest versions of its rollouts",
+};
+
+interface SignOptions extends SigningOptions, GroupKeyOption {
+  createdAt?: string;
+  number?: string;
+}
+
+export function siteCommand(context: CliContext): Command {
+  const command = new Command("site").description("sign site records, and control a single site through the hub");
+  const sign = command
+    .command("sign <site.yaml...>")
+    .description("create and sign sites/<id>.json from each draft; one invalid draft, and nothing is written");
+  withGroupKeyOption(withSigningOptions(sign))
+    .option("--created-at <time>", "date of the record, RFC 3339 in UTC (default: now)")
+    .option("--number <n>", "minimum number of the record, if the site or the hub has a higher one than this checkout")
+    .action(async (drafts: string[], options: SignOptions) => {
+      const createdAt = options.createdAt ?? formatTimestamp(context.now);
+      if (!timestamp.safeParse(createdAt).success) {
+        throw new AppError("usage", `--created-at ${createdAt} is not a time`, { fix: "write 2026-01-31T12:00:00Z" });
+      }
+      const minNumber = Number(options.number ?? 1);
+      if (!positiveInteger.safeParse(minNumber).success) {
+        throw new AppError("usage", `--number ${options.number} is not a positive whole number`);
+      }
+      const roots = await readRootChain(context.repo());
+      const root = roots.newest.document;
+      const secretsOf = keptSecrets(context, context.repo(), roots);
+      const groupKeys = await readGroupKeys(options, context.path);
+      const files = drafts.map(context.path);
+      const records = await draftRecords(context.repo(), files, { root, createdAt, minNumber, groupKeys, secretsOf });
+      const keys = roleKeys(root, root.roles.site);
+      // Without a key, no record may lose the signatures that it has.
+      await signingKeys(context, options, root.fleet, keys);
+      const fileNames = await listFolder(join(context.repo(), "sites"));
+      for (const record of records) await writeRecord(record, fileNames, context.journal);
+      await signAndPrint(context, options, {
+        fleet: root.fleet,
+        files: records.map(({ file }) => file),
+        namespace: SITE_NAMESPACE,
+        keys,
+      });
+      if (records.some(({ content }) => content !== null)) await noteOfMissingValues(context);
+    });
+  addSiteInspectCommands(command, context);
+  addAcceptCommands(command, context);
+  addRetireCommand(command, context);
+  command.addCommand(siteLabelCommand(context));
+  for (const repair of [siteRestartCommand, siteSuspendCommand, siteResumeCommand]) command.addCommand(repair(context));
+  const act = async (site: string, verb: SiteVerb | "revert", options: VerbOptions, more: object = {}) => {
+    const { reason, who, output } = options;
+    const answer = await new HubClient(context, options).runSiteVerb(site, verb, {
+      reason,
+      ...(who && { who }),
+      ...more,
+    });
+    if (output === "json") context.printJson(answer);
+    else context.print(answer.words);
+  };
+  for (const verb of Object.keys(SITE_VERBS) as SiteVerb[]) {
+    withVerbOptions(command.command(`${verb} <id>`).description(VERB_DESCRIPTIONS[verb])).action(
+      (site: string, options: VerbOptions) => act(site, verb, options),
+    );
+  }
+  const revert = command
+    .command("revert <id> <bundle>")
+    .description("send one site back to its previous version; it stays there until a newer version or `retry`");
+  withVerbOptions(revert).action((site: string, bundle: string, options: VerbOptions) =>
+    act(site, "revert", options, { bundle }),
+  );
+  return command;
+}

@@ -1,0 +1,76 @@
+import { Argument, Command } from "commander";
+import { type PeopleList, peopleList } from "../../hub/common/contract/people.ts";
+import { coversBundle, coversLabels, type Grant, grantsFor, isLimited } from "../../hub/common/grants/grant.ts";
+import type { Labels } from "../../shared/documents/schema-types.ts";
+import { SITE_VERBS, VERBS } from "../../shared/run-verbs.ts";
+import type { Action } from "../../shared/user-roles.ts";
+import type { CliContext } from "../context.ts";
+import { HubClient } from "../hub-client.ts";
+import { type PersonOptions, withPersonOptions } from "./options.ts";
+import { findRun } from "./rollout-status.ts";
+import { findSite } from "./site-show.ts";
+
+const ALL_VERBS = [
+  ...new Set<Action>([
+    ...Object.keys(VERBS),
+    ...Object.keys(SITE_VERBS),
+    "join",
+    "logs",
+    "restart",
+    "suspend",
+    "images",
+  ] as Action[]),
+];
+
+interface Target {
+  bundle?: string;
+  labels?: Labels;
+}
+
+export function whoCanCommand(context: CliContext): Command {
+  const command = new Command("who-can")
+    .description("list the people who may do something; `join` stands for join files")
+    .addArgument(new Argument("<verb>", "what they may do").choices(ALL_VERBS))
+    .option("--rollout <name>", "for this rollout")
+    .option("--site <id>", "at this site");
+  return withPersonOptions(command).action(
+    async (verb: Action, options: PersonOptions & { rollout?: string; site?: string }) => {
+      const hub = new HubClient(context, options);
+      const list = await hub.get(peopleList, "/api/v1/people");
+      const target = {
+        ...(options.rollout !== undefined && { bundle: (await findRun(hub, options.rollout)).bundle }),
+        ...(options.site !== undefined && { labels: (await findSite(hub, options.site)).labels }),
+      };
+      const found = whoCan(list, verb, target);
+      if (options.output === "json") return context.printJson(found);
+      if (found.length === 0) return context.print(`${verb}: only the hub's shared token allows it`);
+      const rows = found.map(({ who, grants }) => [who, grants.map(describeGrant).join("; ")]);
+      context.printTable([["WHO", "ROLES"], ...rows]);
+    },
+  );
+}
+
+/** Those who may do it at all, or for the target. */
+export function whoCan({ people, groups }: PeopleList, verb: Action, { bundle, labels }: Target) {
+  const all = [
+    ...people.map(({ name, grants }) => ({ who: name, grants })),
+    ...groups.map(({ group, ...grant }) => ({ who: `members of ${group}`, grants: [grant] })),
+  ];
+  return all.flatMap(({ who, grants }) => {
+    const matching = grantsFor(grants, verb).filter(
+      (grant) =>
+        (bundle === undefined || coversBundle(grant, bundle)) && (labels === undefined || coversLabels(grant, labels)),
+    );
+    return matching.length === 0 ? [] : [{ who, grants: matching }];
+  });
+}
+
+function describeGrant(grant: Grant): string {
+  const { roles, bundles, sites } = grant;
+  if (!isLimited(grant)) return roles.join(", ");
+  const limits = [
+    ...(bundles === undefined ? [] : [`bundles ${bundles.join(", ")}`]),
+    ...(sites === undefined ? [] : [`sites ${JSON.stringify(sites)}`]),
+  ];
+  return `${roles.join(", ")} for ${limits.join(" at ")}`;
+}

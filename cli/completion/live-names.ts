@@ -1,0 +1,78 @@
+import { systemClock } from "../../shared/process/system-clock.ts";
+import { withTimeout } from "../../shared/process/with-timeout.ts";
+import type { CliContext } from "../context.ts";
+import { openRepository } from "../git/repository.ts";
+import { HubClient } from "../hub-client.ts";
+import { querySites } from "../inspect/site-query.ts";
+import { listBundles, listVersions } from "../inspect/versions.ts";
+import type { Candidate, NameKind } from "./complete-words.ts";
+
+/** A person waits with a finger on the Tab key. */
+const TIMEOUT_MS = 1_000;
+const MAX_SITES = 100;
+/** The characters of site ids, in their order. */
+const ID_CHARACTERS = "-0123456789abcdefghijklmnopqrstuvwxyz";
+
+/** The names that the hub or the repository has now; none where they do not answer in time. */
+export async function liveNames(context: CliContext, of: NameKind, options: NameOptions): Promise<Candidate[]> {
+  const hub = new HubClient(context, options.hub === undefined ? {} : { hub: options.hub });
+  try {
+    const names = SOURCES[of](hub, context, options);
+    return await withTimeout(names, { clock: systemClock, ms: TIMEOUT_MS, whenLate: () => [] });
+  } catch {
+    return [];
+  } finally {
+    // Else an unfinished request would keep the process alive.
+    await hub.close();
+  }
+}
+
+interface NameOptions {
+  hub: string | undefined;
+  /** What was typed of the name. */
+  typed: string;
+  /** Of a run. */
+  rollout?: string | undefined;
+}
+
+type NameSource = (hub: HubClient, context: CliContext, options: NameOptions) => Promise<Candidate[]>;
+
+const MAX_RUNS = 100;
+
+const SOURCES: Readonly<Record<NameKind, NameSource>> = {
+  site: async (hub, _context, { typed }) => {
+    const sites = await querySites(hub, { after: idBefore(typed), atMost: MAX_SITES });
+    return sites.map(({ id, condition }) => ({ text: id, description: condition }));
+  },
+  rollout: async (hub) => {
+    const { rollouts } = await hub.rollouts({ last: 1 });
+    return rollouts.map(({ name, version }) => ({ text: name, description: version ?? "" }));
+  },
+  run: async (hub, _context, { rollout }) => {
+    const { runs } = await hub.rollouts({ rollout, last: MAX_RUNS });
+    return runs
+      .filter((run) => run.rollout === rollout)
+      .map(({ id, version, phase }) => ({ text: id, description: `${version}, ${phase}` }));
+  },
+  batch: async (hub) =>
+    (await hub.joins()).batches.map(({ name, until }) => ({ text: name, description: `until ${until}` })),
+  bundle: async (_hub, context) => {
+    const repository = await openRepository(context.repo());
+    return (await listBundles(repository)).map((text) => ({ text }));
+  },
+  version: async (_hub, context, { typed }) => {
+    const repository = await openRepository(context.repo());
+    const [name = "", version] = typed.split("@");
+    const bundles = (await listBundles(repository)).filter((each) => each.startsWith(name));
+    if (version === undefined && bundles.length > 1) return bundles.map((each) => ({ text: `${each}@` }));
+    const versions = await Promise.all(bundles.map((each) => listVersions(repository, each)));
+    return versions.flat().map((each) => ({ text: `${each.name}@${each.version}`, description: each.state }));
+  },
+};
+
+/** An id that comes before all that begin with these characters: the hub skips those before it. */
+function idBefore(typed: string): string | undefined {
+  const place = ID_CHARACTERS.indexOf(typed.slice(-1));
+  const start = typed.slice(0, -1);
+  return typed === "" || place <= 0 ? start || undefined : `${start}${ID_CHARACTERS[place - 1]}zzzz`;
+}

@@ -1,0 +1,8 @@
+import { AppError } from "../shared/errors.ts";
+
+/** The same error with other details. Anything but an `AppError` is returned as it is. */
+export function withDetails<T>(error: T, changes: { message?: string; where?: string; fix?: string }): T | AppError {
+  if (!(error instanceof AppError)) return error;
+  const { message = error.message, ...details } = changes;
+  return new AppError(error.code, message, { where: error.where, fix: error.fix, ...details, cause: error });
+}

@@ -1,0 +1,170 @@
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { BUNDLE_MAX_BYTES, type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
+import type { VersionOrder } from "../../shared/documents/schema-types.ts";
+import { validate } from "../../shared/documents/validate.ts";
+import { AppError, formatError } from "../../shared/errors.ts";
+import type { SignedDocument } from "../../shared/ports.ts";
+import { unpackDocument } from "../../shared/source/packed-document.ts";
+import { verifyManifest } from "../../shared/verify/bundle.ts";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { branchHead, findBlobs, type Repository, readFiles } from "./repository.ts";
+import { reservationFiles } from "./reserved-versions.ts";
+import { gitText } from "./run-git.ts";
+
+export interface PublishedVersion {
+  commit: string;
+  digest: string;
+  manifest: BundleManifest;
+}
+
+export interface VersionEntry {
+  version: string;
+  pair: VersionOrder;
+  digest: string;
+}
+
+/** The branch of a bundle, as of the last fetch. Versions are sorted, the newest first. */
+export interface BundleHistory {
+  head: string | null;
+  versions: PublishedVersion[];
+  /** Older versions whose content the branch no longer has. Their names stay taken. */
+  archived: VersionEntry[];
+}
+
+export interface SignedHistory extends BundleHistory {
+  /** Versions that were published to a folder before origin had them. */
+  reserved: VersionEntry[];
+}
+
+export function versionOrder({ epoch, seq }: Pick<BundleManifest, "epoch" | "seq">): VersionOrder {
+  return [epoch, seq];
+}
+
+/** Every version that was ever published, the newest first. */
+export function allVersions({ versions, archived }: Omit<BundleHistory, "head">): VersionEntry[] {
+  const present = versions.map(({ manifest, digest }) => {
+    return { version: manifest.version, pair: versionOrder(manifest), digest };
+  });
+  return [...present, ...archived];
+}
+
+export async function readHistory(repository: Repository, name: string): Promise<BundleHistory> {
+  const head = await branchHead(repository, `bundles/${name}`);
+  if (head === null) return { head, versions: [], archived: [] };
+  const { folder } = repository;
+  const commits = (await gitText(folder, ["rev-list", "--first-parent", head])).split("\n");
+  const manifests = await findBlobs(
+    folder,
+    commits.map((commit) => `${commit}:bundle.json`),
+  );
+  const versions = manifests.map((body, index) => parsePublished(commits[index] ?? head, body, name));
+  const message = await gitText(folder, ["show", "-s", "--format=%b", commits.at(-1) ?? head]);
+  return { head, versions, archived: parseArchived(message) };
+}
+
+/**
+ * The history that the owners signed. It starts with the newest version that is valid under one of
+ * their roots, and follows the digest of the previous version in each manifest. All other commits
+ * are ignored, because anyone who can push may have made them. `all` is the branch as it is, and
+ * `leftOut` names the ignored versions that are newer, with the reason.
+ */
+export async function readSignedHistory(
+  repository: Repository,
+  name: string,
+  chain: readonly TrustedRoot[],
+): Promise<{ signed: SignedHistory; all: BundleHistory; leftOut: string[] }> {
+  const all = await readHistory(repository, name);
+  const leftOut: string[] = [];
+  let next: string | null | undefined;
+  const versions: PublishedVersion[] = [];
+  for (const version of all.versions) {
+    const { digest, manifest, commit } = version;
+    if (next === undefined) {
+      const error = verificationError(await readSignedManifest(repository.folder, commit), name, chain);
+      if (error !== null) leftOut.push(`${name}@${manifest.version}: ${formatError(error)}`);
+      else next = digest;
+    }
+    if (digest !== next) continue;
+    versions.push(version);
+    next = manifest.prev;
+  }
+  const reserved = await readReserved(repository, name, chain);
+  return { signed: { ...all, versions, reserved: reserved.entries }, all, leftOut: [...leftOut, ...reserved.leftOut] };
+}
+
+/** Only what the owners signed can reserve a number. */
+async function readReserved(
+  repository: Repository,
+  name: string,
+  chain: readonly TrustedRoot[],
+): Promise<{ entries: VersionEntry[]; leftOut: string[] }> {
+  const versions: PublishedVersion[] = [];
+  const leftOut: string[] = [];
+  for (const { path, bytes } of await readFiles(repository.folder, await reservationFiles(repository, name))) {
+    try {
+      const document = unpackDocument(bytes);
+      const error = verificationError(document, name, chain);
+      if (error !== null) throw error;
+      versions.push(parsePublished(path, Buffer.from(document.body), name));
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      leftOut.push(`reserved/${name} ${path}: ${formatError(error)}`);
+    }
+  }
+  return { entries: allVersions({ versions, archived: [] }).toSorted((a, b) => b.pair[1] - a.pair[1]), leftOut };
+}
+
+/**
+ * Null if the manifest is valid under any root, since keys may have left the root later. Otherwise
+ * the error under the newest root.
+ */
+function verificationError(document: SignedDocument, name: string, chain: readonly TrustedRoot[]): AppError | null {
+  let lastError: AppError | null = null;
+  for (const root of chain) {
+    try {
+      verifyManifest(document, name, root);
+      return null;
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      lastError = error;
+    }
+  }
+  return lastError;
+}
+
+/** The first commit of a restarted branch lists the versions that the branch no longer has. */
+export function branchStartMessage(version: string, archived: readonly VersionEntry[]): string {
+  if (archived.length === 0) return version;
+  const lines = archived.map((entry) => `${entry.version} ${entry.pair.join(".")} ${entry.digest}`);
+  return [version, "", "Published earlier, no longer on this branch:", ...lines].join("\n");
+}
+
+function parseArchived(message: string): VersionEntry[] {
+  return message.split("\n").flatMap((line) => {
+    const [, version, epoch, seq, digest] = /^(\S+) (\d+)\.(\d+) ([0-9a-f]{64})$/.exec(line) ?? [];
+    if (version === undefined || digest === undefined) return [];
+    return [{ version, pair: [Number(epoch), Number(seq)] as VersionOrder, digest }];
+  });
+}
+
+function parsePublished(commit: string, body: Buffer | null, name: string): PublishedVersion {
+  const where = `bundles/${name} ${commit.slice(0, 12)} bundle.json`;
+  if (body === null) throw new AppError("malformed", "the published version has no manifest", { where });
+  const manifest = validate(bundleManifest, parseCanonicalJson(body, where, BUNDLE_MAX_BYTES), where);
+  return { commit, digest: sha256Hex(body), manifest };
+}
+
+export async function readSignedManifest(folder: string, commit: string): Promise<SignedDocument> {
+  const names = (await gitText(folder, ["ls-tree", "--full-tree", "--name-only", commit])).split("\n");
+  const signatures = names.filter((name) => /^bundle\.json\.[^.]+\.sig$/.test(name));
+  const [body, ...texts] = await findBlobs(
+    folder,
+    ["bundle.json", ...signatures].map((name) => `${commit}:${name}`),
+  );
+  const keyOf = (name: string) => name.slice("bundle.json.".length, -".sig".length);
+  return {
+    body: body ?? Buffer.alloc(0),
+    signatures: new Map(signatures.map((name, index) => [keyOf(name), String(texts[index] ?? "")])),
+  };
+}

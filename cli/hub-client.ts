@@ -1,0 +1,361 @@
+import type * as z from "zod/mini";
+import {
+  type EventList,
+  eventList,
+  type FleetView,
+  fleetView,
+  type ReturnView,
+  type RolloutList,
+  type RunView,
+  returnView,
+  rolloutList,
+  runView,
+} from "../hub/common/contract/fleet.ts";
+import {
+  type JoinBatchView,
+  type JoinList,
+  joinBatchView,
+  joinList,
+  type NewJoinBatch,
+} from "../hub/common/contract/joins.ts";
+import { type LoginAnswer, loginAnswer, type loginCode } from "../hub/common/contract/login.ts";
+import { type LogList, type LogRequest, logList } from "../hub/common/contract/logs.ts";
+import { type AuditList, auditList } from "../hub/common/contract/people.ts";
+import { type RepairAnswer, type RepairBody, repairAnswer } from "../hub/common/contract/repair.ts";
+import {
+  type FleetVerbAnswer,
+  fleetVerbAnswer,
+  type ProblemCode,
+  problem,
+  type SiteVerbAnswer,
+  siteVerbAnswer,
+} from "../hub/common/contract/verb.ts";
+import { type FleetExport, fleetExport } from "../hub/views/fleet-export.ts";
+import { webAddressOf } from "../shared/documents/root.ts";
+import { validate } from "../shared/documents/validate.ts";
+import { AppError } from "../shared/errors.ts";
+import { HttpClient, type HttpRequest, type HttpResponse, readBody } from "../shared/http/http-client.ts";
+import type { FleetVerb, SiteVerb } from "../shared/run-verbs.ts";
+import type { CliContext } from "./context.ts";
+import { withDetails } from "./error-details.ts";
+import { gitTextOrNull } from "./git/run-git.ts";
+import { type Credentials, readCredentials } from "./login/credentials.ts";
+import { readRootChain } from "./sign/root-chain.ts";
+
+export interface HubOptions {
+  hub?: string;
+  tokenFile?: string;
+}
+
+const TIMEOUT_MS = 30_000;
+const ANSWER_MAX_BYTES = 256 * 1024 * 1024;
+const PROBLEM_MAX_BYTES = 64 * 1024;
+const EVENTS_PER_PAGE = 500;
+const UNAUTHORIZED = [401, 403];
+/** How a hub answers at a path that it does not know. */
+const NO_ROUTE = /^there is (?:nothing at |no verb \S+ for a site)/;
+const UNTRUSTED =
+  "run this in the fleet repository, and let --hub be the address in its root, which pins the certificate";
+
+interface EventQuery {
+  site?: string | undefined;
+  since?: string | undefined;
+  before?: number | undefined;
+}
+
+type Request = Pick<HttpRequest, "method" | "headers" | "body">;
+
+interface Connection {
+  http: HttpClient;
+  url: string;
+  login: Credentials["kind"];
+  /** As for `HttpClient`. */
+  pins: string;
+}
+
+/**
+ * The API of the hub that `--hub` or SKERRY_HUB names, or else the root in the fleet repository.
+ * The certificate that this root pins is trusted.
+ */
+export class HubClient {
+  readonly #context: CliContext;
+  readonly #options: HubOptions;
+  #connection: Promise<Connection> | undefined;
+
+  constructor(context: CliContext, options: HubOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  /** Ends requests that have no answer yet. */
+  async close(): Promise<void> {
+    (await this.#connection?.catch(() => undefined))?.http.close();
+  }
+
+  /** With the certificate that the root in the fleet repository pins. */
+  async address(): Promise<{ url: string; pins: string }> {
+    const { url, pins } = await this.#connect();
+    return { url, pins };
+  }
+
+  /** Whether the person has a login for the hub, or has named it. This sends no request. */
+  async isInUse(): Promise<boolean> {
+    const { login } = await this.#connect();
+    return login !== "none" || (this.#options.hub ?? this.#context.env["SKERRY_HUB"]) !== undefined;
+  }
+
+  /** For routes that hubs of version 0.1.0 lack: there it throws `unsupported`. */
+  get<T>(schema: z.ZodMiniType<T>, path: string, query: Readonly<Record<string, string | undefined>> = {}): Promise<T> {
+    const given = Object.entries(query).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+    return this.#request(schema, given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`);
+  }
+
+  /** For a change that names no person. */
+  async send<T>(schema: z.ZodMiniType<T>, path: string, request: Request): Promise<T> {
+    const { login } = await this.#connect();
+    if (login === "none") throw this.#loginError(login, "usage");
+    return this.#request(schema, path, request);
+  }
+
+  /** Null where the hub's mirror does not have it. The caller must read the body of a GET. */
+  async mirrorFile(method: "GET" | "HEAD", path: string, maxBytes: number): Promise<HttpResponse | null> {
+    const { http, url: where, login } = await this.#connect();
+    const url = `${where}/mirror/${path.split("/").map(encodeURIComponent).join("/")}`;
+    const request = { method, url, maxBytes: Math.max(maxBytes, PROBLEM_MAX_BYTES), expects: UNAUTHORIZED };
+    const response = await http.request(request).catch(unreachable(where));
+    const { status } = response;
+    if (status === 200 && method === "GET") return response;
+    const text = Buffer.from(await readBody(response)).toString();
+    if (status === 200 || status === 404) return status === 200 ? response : null;
+    if (method === "HEAD") return await this.mirrorFile("GET", path, maxBytes);
+    throw this.#refusal({ status, text, where }, login);
+  }
+
+  fleet(): Promise<FleetExport> {
+    return this.#request(fleetExport, "/api/v1/fleet/export?with=scope");
+  }
+
+  sites(): Promise<FleetView> {
+    return this.#request(fleetView, "/api/v1/fleet");
+  }
+
+  /**
+   * Newest first. `before`: the `next` of the last page. `since`: a time, which hubs of version
+   * 0.1.0 refuse with `usage`.
+   */
+  events({ site, since, before }: EventQuery): Promise<EventList> {
+    const page = { limit: String(EVENTS_PER_PAGE), before: before?.toString() };
+    return this.get(eventList, "/api/v1/events", { site, since, ...page });
+  }
+
+  /** Newest first. `before`: the `next` of the last page. */
+  audit(before?: number): Promise<AuditList> {
+    const query = before === undefined ? "" : `&before=${before}`;
+    return this.#request(auditList, `/api/v1/audit?limit=1000${query}`);
+  }
+
+  /**
+   * With a `commit` of `main`, the answer tells whether the hub has read it. Hubs before 0.3.0
+   * ignore the rest of the query, and send all runs.
+   */
+  rollouts({
+    last,
+    ...query
+  }: {
+    rollout?: string | undefined;
+    run?: string;
+    last?: number;
+    commit?: string;
+  }): Promise<RolloutList> {
+    return this.get(rolloutList, "/api/v1/rollouts", { ...query, last: last?.toString() });
+  }
+
+  revertPreview({ id, rollout }: Pick<RunView, "id" | "rollout">): Promise<ReturnView> {
+    return this.#request(returnView, `/api/v1/rollouts/${rollout}/runs/${id}/return`);
+  }
+
+  runVerb({ id, rollout }: Pick<RunView, "id" | "rollout">, verb: string, body: object): Promise<RunView> {
+    return this.#post(runView, `/api/v1/rollouts/${rollout}/runs/${id}/${verb}`, body);
+  }
+
+  runSiteVerb(site: string, verb: SiteVerb | "revert", body: object): Promise<SiteVerbAnswer> {
+    return this.#post(siteVerbAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
+  }
+
+  logs(site: string, request: LogRequest): Promise<LogList> {
+    return this.#post(logList, `/api/v1/sites/${encodeURIComponent(site)}/logs`, request);
+  }
+
+  repair(site: string, verb: RepairAnswer["verb"], body: RepairBody): Promise<RepairAnswer> {
+    return this.#post(repairAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
+  }
+
+  runFleetVerb(verb: FleetVerb, body: object): Promise<FleetVerbAnswer> {
+    return this.#post(fleetVerbAnswer, `/api/v1/fleet/${verb}`, body);
+  }
+
+  /** For Prometheus; empty where the hub gives none. */
+  async metrics(): Promise<string> {
+    const { status, text } = await this.#ask("/metrics", {});
+    return status === 200 ? text : "";
+  }
+
+  joins(): Promise<JoinList> {
+    return this.#request(joinList, "/api/v1/joins");
+  }
+
+  createJoinBatch(batch: NewJoinBatch): Promise<JoinBatchView> {
+    return this.#post(joinBatchView, "/api/v1/joins", batch);
+  }
+
+  async revokeJoinBatch(name: string, named: string | undefined): Promise<JoinBatchView> {
+    const who = named ?? (await this.#ownName());
+    const query = who === undefined ? "" : `?who=${encodeURIComponent(who)}`;
+    return this.#request(joinBatchView, `/api/v1/joins/${encodeURIComponent(name)}${query}`, { method: "DELETE" });
+  }
+
+  /** The page where a person lets `skerry login` in. */
+  async loginPage(asked: Readonly<Record<string, string>>): Promise<string> {
+    const path = `/login/command?${new URLSearchParams(asked)}`;
+    const answer = await this.#ask(path, {});
+    if (answer.status !== 200) throw this.#refusal(answer, "none");
+    return answer.where + path;
+  }
+
+  startSession(code: z.infer<typeof loginCode>): Promise<LoginAnswer> {
+    return this.#request(loginAnswer, "/login/command/session", jsonRequest(code));
+  }
+
+  async endSession(): Promise<void> {
+    await this.#ask("/logout", { method: "POST" });
+  }
+
+  async #post<T>(schema: z.ZodMiniType<T>, path: string, body: object & { who?: string | undefined }): Promise<T> {
+    const { login } = await this.#connect();
+    if (login === "none") throw this.#loginError(login, "usage");
+    return this.#request(schema, path, jsonRequest({ ...body, who: body.who ?? (await this.#ownName()) }));
+  }
+
+  /** The shared token does not say who sends a command. */
+  async #ownName(): Promise<string | undefined> {
+    if ((await this.#connect()).login !== "shared") return undefined;
+    const { repo, env } = this.#context;
+    return (await gitTextOrNull(repo(), ["config", "user.name"])) || env["USER"] || "unknown";
+  }
+
+  async #request<T>(schema: z.ZodMiniType<T>, path: string, request: Request = {}): Promise<T> {
+    const answer = await this.#ask(path, request);
+    if (answer.status < 300) return validate(schema, parseAnswer(answer), "answer");
+    throw this.#refusal(answer, (await this.#connect()).login);
+  }
+
+  #refusal(answer: Answer, login: Connection["login"]): AppError {
+    const { code, detail, fix } = validate(problem, parseAnswer(answer), "answer");
+    if (NO_ROUTE.test(detail)) {
+      const { where } = answer;
+      return new AppError("unsupported", "this hub is too old for this command", { where, fix: "upgrade the hub" });
+    }
+    if (code === "unauthorized" && login !== "token") return this.#loginError(login, "sender");
+    return new AppError(ERROR_CODES[code], detail, { fix });
+  }
+
+  #loginError(login: Connection["login"], code: AppError["code"]): AppError {
+    const { hub } = this.#options;
+    const command = `\`skerry login${hub === undefined ? "" : ` --hub ${hub}`}\``;
+    if (login === "session") return new AppError(code, "your session has ended", { fix: `run ${command}` });
+    return new AppError(code, "you are not signed in", {
+      fix: `run ${command}, or set --token-file, SKERRY_TOKEN_FILE or SKERRY_TOKEN`,
+    });
+  }
+
+  async #ask(path: string, request: Request): Promise<Answer> {
+    const { http, url: where } = await this.#connect();
+    const headers = { ...request.headers, "accept-encoding": "gzip" };
+    const options = { ...request, headers, url: where + path, maxBytes: ANSWER_MAX_BYTES, expects: UNAUTHORIZED };
+    const ask = async () => {
+      const response = await http.request(options);
+      return { status: response.status, text: Buffer.from(await readBody(response)).toString() };
+    };
+    const answer = await this.#context.progress.during("waiting for the hub", ask).catch(unreachable(where));
+    return { ...answer, where };
+  }
+
+  #connect(): Promise<Connection> {
+    this.#connection ??= this.#open();
+    return this.#connection;
+  }
+
+  async #open(): Promise<Connection> {
+    const { env, repo } = this.#context;
+    // Commands that only ask the hub work outside of a fleet repository, too.
+    const root = await readRootChain(repo()).catch(() => null);
+    const hubs = root?.newest.document.hubs ?? [];
+    const named = this.#options.hub ?? env["SKERRY_HUB"];
+    const address = named ?? hubs.map(webAddressOf).find((web) => web !== null);
+    if (address === undefined || !/^https?:\/\/[^/]/.test(address)) {
+      const source = this.#options.hub === undefined ? "SKERRY_HUB" : "--hub";
+      throw new AppError("usage", address === undefined ? "no hub is set" : `${source} is not an HTTP address`, {
+        fix: "set --hub or SKERRY_HUB to an address such as https://hub.example.com, or run this in the fleet repository",
+      });
+    }
+    const url = address.replace(/\/+$/, "");
+    const pinned = hubs.find((hub) => webAddressOf(hub) === new URL(url).origin);
+    const pins = pinned?.ca ?? "";
+    const login = await readCredentials(url, this.#options.tokenFile, this.#context);
+    const http = new HttpClient({
+      url,
+      ...(login.kind !== "none" && { authorization: `Bearer ${login.secret}` }),
+      ...(url.startsWith("https:") && { pins, proxy: env }),
+      idleTimeoutMs: TIMEOUT_MS,
+    });
+    return { http, url, login: login.kind, pins };
+  }
+}
+
+interface Answer {
+  status: number;
+  text: string;
+  /** The hub. */
+  where: string;
+}
+
+function unreachable(where: string): (cause: unknown) => never {
+  return (cause: unknown) => {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const isUntrusted = cause instanceof AppError && cause.code === "signature";
+    throw withDetails(cause, {
+      message: `cannot reach the hub: ${reason}`,
+      where,
+      ...(isUntrusted && { fix: UNTRUSTED }),
+    });
+  };
+}
+
+function parseAnswer({ status, text, where }: Answer): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new AppError("malformed", `not a hub: it answers HTTP ${status} without JSON`, { where, cause });
+  }
+}
+
+function jsonRequest(body: object): Request {
+  return {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: Buffer.from(JSON.stringify(body)),
+  };
+}
+
+const ERROR_CODES: Readonly<Record<ProblemCode, AppError["code"]>> = {
+  "bad-request": "usage",
+  unauthorized: "sender",
+  forbidden: "sender",
+  "not-found": "not-found",
+  conflict: "busy",
+  "too-large": "usage",
+  misdirected: "usage",
+  busy: "unreachable",
+  unavailable: "unreachable",
+  internal: "internal",
+};

@@ -1,0 +1,145 @@
+/** Checks the signatures of images with the user's cosign, by the rules of bundle.yaml. */
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { AppError } from "../../shared/errors.ts";
+import { readBundleSource } from "../build/bundle-source.ts";
+import { findTool } from "../build/content/run-tool.ts";
+import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { type CosignRule, ruleFor } from "../build/images/cosign-rules.ts";
+import { splitImage } from "../build/images/image-name.ts";
+import type { CliContext } from "../context.ts";
+import { type BundleFolder, missingPath, type Repository, readCommittedText } from "../git/repository.ts";
+import { inOneLine, runProcess } from "../run-process.ts";
+
+const AT_ONCE = 4;
+const TIMEOUT_MS = 180_000;
+/** The key comes from a commit, so there is no file to name. */
+const KEY_VARIABLE = "SKERRY_COSIGN_KEY";
+/** Cosign has no exit code of its own for each of these answers. */
+const NOT_SIGNED = /no signatures found|no matching (?:signatures|attestations)/;
+
+interface Check {
+  image: BundleManifest["images"][number];
+  rule: CosignRule;
+  /** The text of the public key, if the rule has one. */
+  key: string | undefined;
+  where: string;
+}
+
+/**
+ * Does nothing for a bundle without `cosign`. Throws the errors of all images at once: `signature`,
+ * or `unreachable` if cosign could not decide.
+ */
+export async function verifyImageSignatures(
+  context: CliContext,
+  bundle: BundleFolder,
+  { images }: Pick<BundleManifest, "images">,
+): Promise<void> {
+  const file = `${bundle.path}/bundle.yaml`;
+  const text = (await readCommittedText(bundle, file)) ?? "";
+  if (!/\bcosign\b/.test(text)) return;
+  const { cosign: rules, where } = readBundleSource(text, file);
+  if (rules.length === 0 || images.length === 0) return;
+  const program = await findTool(["cosign"], context.env["PATH"] ?? "");
+  if (program === null) {
+    throw new AppError("config", "the bundle requires signed images, and cosign is not on the PATH", {
+      where: where("/cosign"),
+      fix: "install cosign: https://docs.sigstore.dev/cosign/system_config/installation/",
+    });
+  }
+  const errors = new ErrorList();
+  const checks: Check[] = [];
+  for (const [index, rule] of rules.entries()) {
+    const own = images.filter(({ ref }) => ruleFor(rules, ref) === rule);
+    checks.push(...(await errors.attempt(() => checksOf(bundle, rule, own, where(`/cosign/${index}`)), [])));
+  }
+  const waiting = checks.values();
+  const work = async (): Promise<void> => {
+    for (const check of waiting) await errors.attempt(() => runCosign(context, program, check), undefined);
+  };
+  await context.progress.during("verifying images", () => Promise.all(Array.from({ length: AT_ONCE }, work)));
+  const faults = errors.sorted();
+  if (faults.length > 0) throw combineErrors(faults);
+  context.print(checks.map(({ image, rule }) => `verified ${image.ref}@${image.digest}: signed by ${signerOf(rule)}`));
+  const others = images.filter(({ ref }) => ruleFor(rules, ref) === undefined);
+  context.printNotes(
+    "warning",
+    others.map(({ ref }) => `${where("/cosign")}: no rule is for ${ref}, so its signature is not checked`),
+  );
+}
+
+/** With the rules of the version's commit; in a clone without it, with those of the last commit. */
+export async function verifyImagesOfVersion(
+  context: CliContext,
+  { folder, commit }: Repository,
+  manifest: BundleManifest,
+): Promise<void> {
+  const { path } = manifest.source;
+  const source = { folder, path, treeish: manifest.source.commit };
+  const hasSource = (await readCommittedText(source, `${path}/bundle.yaml`)) !== null;
+  await verifyImageSignatures(context, hasSource ? source : { ...source, treeish: commit }, manifest);
+}
+
+async function checksOf(
+  bundle: BundleFolder,
+  rule: CosignRule,
+  images: BundleManifest["images"],
+  where: string,
+): Promise<Check[]> {
+  // Otherwise a misspelt name would switch the check off.
+  if (images.length === 0 && rule.images !== undefined) {
+    throw new AppError("config", `the rule for ${rule.images} applies to no image of the bundle`, {
+      where,
+      fix: "correct or remove it; each image gets the first rule that matches",
+    });
+  }
+  const key = rule.key === undefined ? undefined : await readKey(bundle, `${bundle.path}/${rule.key}`, where);
+  return images.map((image) => ({ image, rule, key, where }));
+}
+
+async function readKey(bundle: BundleFolder, path: string, where: string): Promise<string> {
+  const key = await readCommittedText(bundle, path);
+  if (key === null) throw missingPath(path, where);
+  if (key.includes("-----BEGIN PUBLIC KEY-----")) return key;
+  throw new AppError("key", `${path} is not a public key`, {
+    where,
+    fix: "write it with `cosign public-key --key KEY`",
+  });
+}
+
+async function runCosign(
+  { env, folder }: CliContext,
+  program: string,
+  { image, rule, key, where }: Check,
+): Promise<void> {
+  const flags = Object.entries({
+    key: key && `env://${KEY_VARIABLE}`,
+    "certificate-identity": rule.identity,
+    "certificate-identity-regexp": rule.identityPattern,
+    "certificate-oidc-issuer": rule.issuer,
+    "insecure-ignore-tlog": rule.transparencyLog === false,
+  }).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));
+  // By digest: the tag may name other content by now.
+  const args = ["verify", ...flags, "--", `${splitImage(image.ref).name}@${image.digest}`];
+  const options = { cwd: folder, env: { ...env, [KEY_VARIABLE]: key }, timeout: TIMEOUT_MS };
+  const { error, stderr } = await runProcess(program, args, { ...options, killSignal: "SIGKILL" });
+  if (error === null) return;
+  const said = inOneLine(/^Error: ([^]*?)\n.*error during command execution/m.exec(stderr)?.[1] ?? stderr);
+  const name = `${image.ref}@${image.digest}`;
+  const needsLog = rule.key !== undefined && rule.transparencyLog !== false;
+  const hint = needsLog ? "; if you sign without a transparency log, write `transparencyLog: false`" : "";
+  if (!NOT_SIGNED.test(said)) {
+    const reason = error.killed ? `it did not end within ${TIMEOUT_MS / 1000} s` : said || error.message;
+    throw new AppError("unreachable", `cosign cannot verify ${name}: ${reason}`, {
+      where,
+      fix: `check the rule, and the access to the registry and to Sigstore${hint}`,
+    });
+  }
+  throw new AppError("signature", `${name} has no valid signature of ${signerOf(rule)}: ${said}`, {
+    where,
+    fix: `sign this digest with \`cosign sign\`, or use a signed image${hint}`,
+  });
+}
+
+function signerOf({ key, identity, identityPattern, issuer }: CosignRule): string {
+  return key === undefined ? `${identity ?? identityPattern} at ${issuer}` : `the key ${key}`;
+}

@@ -1,0 +1,121 @@
+import type { AgentRights } from "../../shared/documents/root.ts";
+import { dnsLabel } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { addressProblem, httpsAddressOf } from "../../shared/http/source-address.ts";
+import { combineErrors } from "../build/error-list.ts";
+import { repositoryName } from "../git/repository.ts";
+
+/** What people say about a new fleet. */
+export interface SetupOptions {
+  hub?: string;
+  fleet?: string;
+  rights?: AgentRights;
+  git?: string;
+}
+
+/** All that is decided about a new fleet. */
+export interface FleetSetup {
+  fleet: string;
+  hub: HubAddress;
+  rights: AgentRights;
+  /** Where the hub reads the fleet repository. */
+  git: string;
+}
+
+interface HubAddress {
+  host: string;
+  port: number;
+}
+
+/** Only root may listen on 443, and k3s takes it for its ingress. */
+const DEFAULT_PORT = 8443;
+
+export const RIGHTS_EXPLAINED: Readonly<Record<AgentRights, readonly string[]>> = {
+  follow: [
+    "Each agent grants itself the rights that a new root asks for, without a command at the site.",
+    "For this it is as powerful as cluster-admin: the root key controls the cluster of every site.",
+  ],
+  fixed: [
+    "Each agent keeps the rights that it got when it was installed.",
+    "A new namespace or kind needs `skerry-agent install` at each site again.",
+  ],
+};
+
+/** `origin`: of the fleet repository. Throws `usage` for all wrong options at once. */
+export function fleetSetup(options: SetupOptions, origin: string): FleetSetup {
+  const { fleet = repositoryName(origin).split("/").at(-1)?.toLowerCase() ?? "", rights = "follow" } = options;
+  const hub = parseHubAddress(options.hub ?? "");
+  const git = httpsAddressOf(options.git ?? origin) ?? options.git ?? origin;
+  const errors: AppError[] = [];
+  const refuse = (message: string, fix: string) => errors.push(new AppError("usage", message, { fix }));
+  if (hub === null) {
+    refuse(
+      options.hub === undefined ? "the hub has no address" : `--hub ${options.hub} is not a host name or IPv4 address`,
+      `add --hub HOST or --hub HOST:PORT, by which the sites reach the hub; the default port is ${DEFAULT_PORT}`,
+    );
+  }
+  if (!dnsLabel.safeParse(fleet).success) {
+    refuse(`${fleet} is not the name of a fleet`, "add --fleet NAME, with lower-case letters, digits and `-`");
+  }
+  if (addressProblem(git) !== null || !URL.canParse(git) || new URL(git).username + new URL(git).password !== "") {
+    refuse(
+      `the hub cannot read the fleet repository at ${options.git === undefined ? "the address of origin" : "this address"}`,
+      "add --git with its HTTPS address, without a user or password; for a token, add --git-token-file",
+    );
+  }
+  if (hub === null || errors.length > 0) throw combineErrors(errors);
+  return { fleet, hub, rights, git };
+}
+
+/** `HOST`, `HOST:PORT`, or an address as a browser shows it. Null for anything else. */
+export function parseHubAddress(text: string): HubAddress | null {
+  const [, scheme, host, port] = /^(https:\/\/)?([a-z0-9][a-z0-9.-]*)(?::(\d+))?\/?$/.exec(text.toLowerCase()) ?? [];
+  const number = Number(port ?? (scheme === undefined ? DEFAULT_PORT : 443));
+  return host === undefined || number < 1 || number > 65_535 ? null : { host, port: number };
+}
+
+/** As the root names it. */
+export function hubUrl({ host, port }: HubAddress): string {
+  return `mqtts://${host}:${port}`;
+}
+
+/** The draft of the first root. */
+export function rootYaml({ fleet, hub, rights }: FleetSetup): string {
+  return `# Who may sign what. After a change: skerry root rotate --from root.yaml, skerry root sign, skerry publish
+fleet: ${JSON.stringify(fleet)}
+keys:
+  root: keys/root.pub
+  site: keys/site.pub
+  release: keys/release.pub # for the delegations in \`bundles\`
+  hub: keys/hub.pub
+roles:
+  root: { keys: [root], threshold: 1 } # signs the next root
+  site: { keys: [site], threshold: 1 } # says who a site is
+  assign: { keys: [hub], threshold: 1 } # tells sites which version to run
+hubs:
+  - { url: "${hubUrl(hub)}", ca: keys/hub.crt }
+${RIGHTS_EXPLAINED[rights].map((line) => `# ${line}`).join("\n")}
+rights: ${rights}
+# Who signs which bundles, and for which namespaces. \`skerry bundle add\` adds a delegation.
+bundles: []
+`;
+}
+
+/** `digest`: of the first root. With relative paths, the folder can move to another machine. */
+export function hubYaml({ fleet, hub, git }: FleetSetup, digest: string, hasGitToken: boolean): string {
+  return `fleet: ${JSON.stringify(fleet)}
+dataDir: data
+root: { digest: "${digest}" }
+repository:
+  git: ${JSON.stringify(git)}
+  ${hasGitToken ? "tokenFile: git-token" : "# tokenFile: git-token # for a private repository"}
+poll: 10s
+assignKey: assign
+tls:
+  names: ["${hub.host}"]
+  https: { port: ${hub.port} }
+  certFile: tls.pem
+  keyFile: tls.pem
+http: { tokenFile: token } # has the role admin; remove this line when people have their own tokens
+`;
+}

@@ -1,0 +1,48 @@
+import type { JoinBatchView } from "../../hub/common/contract/joins.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+
+const DAY_MS = 86_400_000;
+/** Long enough to publish a root with a new certificate, and for most sites to fetch it. */
+const SOON_MS = 21 * DAY_MS;
+const BACKUP_MS = 2 * DAY_MS;
+
+export interface EndingSoon {
+  what: string;
+  /** When it ends, or has ended. */
+  until: string;
+  fix: string;
+}
+
+/**
+ * What an operator has to renew soon. `metrics`: the hub's text for Prometheus; empty where it has
+ * none.
+ */
+export function endingSoon(now: number, batches: readonly JoinBatchView[], metrics: string): EndingSoon[] {
+  const certificate = valueOf(metrics, "skerry_hub_certificate_expiry_timestamp_seconds");
+  const backup = valueOf(metrics, 'skerry_hub_last_success_timestamp_seconds{of="backup"}');
+  const open = batches.filter(
+    ({ until, revoked, asked, limit, sites = limit }) => revoked === null && Date.parse(until) > now && asked < sites,
+  );
+  return [
+    ...(certificate !== null && certificate - now < SOON_MS
+      ? [{ what: "certificate of the hub", until: certificate, fix: "renew it; a pinned one needs a new root first" }]
+      : []),
+    ...(backup !== null && now - backup > BACKUP_MS
+      ? [{ what: "newest backup of the hub", until: backup, fix: "run `skerry-hub backup`, best each day" }]
+      : []),
+    ...open
+      .filter(({ until }) => Date.parse(until) - now < SOON_MS)
+      .map(({ name, until }) => ({
+        what: `join files of ${name}`,
+        until: Date.parse(until),
+        fix: "create new ones if machines still have to join",
+      })),
+  ].map(({ until, ...rest }) => ({ ...rest, until: formatTimestamp(until) }));
+}
+
+/** Milliseconds; null where the metric is not there. */
+function valueOf(metrics: string, name: string): number | null {
+  const line = metrics.split("\n").find((each) => each.startsWith(`${name} `));
+  const seconds = Number(line?.slice(name.length + 1).split(" ")[0]);
+  return line === undefined || Number.isNaN(seconds) ? null : seconds * 1000;
+}

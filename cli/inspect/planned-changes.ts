@@ -1,0 +1,61 @@
+import { join } from "node:path";
+import type { FleetExport } from "../../hub/views/fleet-export.ts";
+import type { Rollout } from "../../shared/documents/rollout.ts";
+import { AppError } from "../../shared/errors.ts";
+import { readBundleSource } from "../build/bundle-source.ts";
+import { openRepository, type Repository } from "../git/repository.ts";
+import type { HubClient } from "../hub-client.ts";
+import { downloadLines } from "../images/download-size.ts";
+import { hubImages } from "../images/hub-images.ts";
+import { imageMirrorOf } from "../images/version-images.ts";
+import { readText } from "../sign/signed-files.ts";
+import { DELETES, diffBundles } from "./diff-bundles.ts";
+import { findVersion } from "./versions.ts";
+
+/**
+ * What a rollout's version changes at these sites, for each version that they run. The content
+ * comes from the fleet repository in `folder`; outside of one, there are no lines.
+ */
+export async function plannedChanges(
+  folder: string,
+  { bundle, version }: Pick<Rollout, "bundle" | "version">,
+  { sites, versions }: Pick<FleetExport, "sites" | "versions">,
+  hub: HubClient | null,
+): Promise<string[]> {
+  const repository = await orNull(openRepository(folder));
+  if (repository === null) return [];
+  const target = await orNull(findVersion(repository, bundle, version));
+  if (target === null) {
+    const unknown = `${bundle}@${version} is not published or built here, so its changes are not shown; run \`git fetch\``;
+    return [(await isRemovalInWorkTree(repository, bundle, version)) ? DELETES : unknown];
+  }
+  const running = Map.groupBy(sites, ({ runs }) => {
+    const digest = runs.find((item) => item.bundle === bundle)?.digest;
+    return digest && versions.find((each) => each.bundle === bundle && each.digest.startsWith(digest))?.version;
+  });
+  const lines = target.manifest.remove === true ? [DELETES] : [];
+  for (const [from, { length }] of running) {
+    const before = from === undefined || from === version ? null : await orNull(findVersion(repository, bundle, from));
+    if (before === null) continue;
+    lines.push(`changes since ${from} (sites: ${length}):`, ...diffBundles(before, target).map((line) => `  ${line}`));
+  }
+  const { platforms, hub: isAtHub = true } = (await imageMirrorOf(repository.folder, target.manifest)) ?? {};
+  if (hub === null || platforms === undefined || !isAtHub) return lines;
+  const counts = new Map([...running].map(([from, { length }]) => [from, length]));
+  // A limited role cannot read the mirror.
+  const downloads = await orNull(downloadLines(hubImages(hub), { bundle, version, platforms, running: counts }));
+  return [...lines, ...(downloads ?? [])];
+}
+
+async function isRemovalInWorkTree({ folder }: Repository, bundle: string, version: string): Promise<boolean> {
+  const file = join(folder, "bundles", bundle, "bundle.yaml");
+  const source = await orNull(readText(file).then((text) => readBundleSource(text, file)));
+  return source?.version === version && source.policy.remove === true;
+}
+
+function orNull<T>(result: Promise<T>): Promise<T | null> {
+  return result.catch((error: unknown) => {
+    if (error instanceof AppError) return null;
+    throw error;
+  });
+}

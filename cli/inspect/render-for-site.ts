@@ -1,0 +1,49 @@
+import { join } from "node:path";
+import { AppError } from "../../shared/errors.ts";
+import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { render } from "../../shared/render/render.ts";
+import { verifyFiles, verifyForSite } from "../../shared/verify/bundle.ts";
+import { type VerifiedFile, verifyStoredFile } from "../../shared/verify/bundle-file.ts";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { verifySiteRecord } from "../../shared/verify/site-record.ts";
+import { readSignedDocument } from "../sign/signed-files.ts";
+import type { VersionContent } from "./versions.ts";
+
+/**
+ * The objects that a site applies, by the same code as at the site, and with its signed record. The
+ * values of a rollout are not known here, and encrypted values are shown as `sealed:<hash>`. A
+ * version that is not published yet needs no signatures.
+ */
+export async function renderForSite(
+  folder: string,
+  version: VersionContent,
+  site: string,
+  root: TrustedRoot,
+): Promise<KubeObject[]> {
+  const where = `sites/${site}.json`;
+  const signed = await readSignedDocument(join(folder, where));
+  if (signed === null) {
+    const fix = `correct the site id, or sign a record: \`skerry site sign ${site}.yaml --key FILE\``;
+    throw new AppError("not-found", `site ${site} has no record`, { where, fix });
+  }
+  const record = verifySiteRecord(signed, site, root);
+  // A site without any committed version, and without a synced clock.
+  const view = { record, marks: null, known: [], now: 0, synced: false };
+  const verified = verifyForSite(
+    version.document,
+    version.manifest.name,
+    version.state === "built" ? withoutThresholds(root) : root,
+    view,
+  );
+  const bytesOf = new Map(version.files.map(({ path, bytes }) => [path, bytes]));
+  const files = verified.manifest.files.map(({ path, sha256 }): [string, VerifiedFile] => {
+    return [sha256, verifyStoredFile(sha256, bytesOf.get(path) ?? new Uint8Array())];
+  });
+  return render(verifyFiles(verified, new Map(files)), { record, hubValues: {} }).objects.map(({ object }) => object);
+}
+
+/** The same root, but bundles need no signature. */
+function withoutThresholds(root: TrustedRoot): TrustedRoot {
+  const bundles = root.document.bundles.map((delegation) => ({ ...delegation, threshold: 0 }));
+  return { ...root, document: { ...root.document, bundles } };
+}

@@ -1,0 +1,88 @@
+import { join } from "node:path";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { BUNDLE_NAMESPACE, type BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { delegationFor } from "../../shared/documents/root.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import type { SignedDocument } from "../../shared/ports.ts";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { readStagedBundle } from "../build/staged-bundle.ts";
+import {
+  allVersions,
+  readHistory,
+  readSignedManifest,
+  type VersionEntry,
+  versionOrder,
+} from "../git/bundle-history.ts";
+import { filesAt, type Repository, readFiles } from "../git/repository.ts";
+import { gitText } from "../git/run-git.ts";
+import { validSigners } from "../sign/signers.ts";
+
+/** A version with its content: a published one as of the last fetch, or one that was built here. */
+export interface VersionContent {
+  state: "published" | "built";
+  digest: string;
+  manifest: BundleManifest;
+  document: SignedDocument;
+  files: { path: string; bytes: Uint8Array }[];
+}
+
+export interface VersionSummary extends VersionEntry {
+  name: string;
+  state: "published" | "built" | "published, content no longer on the branch";
+}
+
+/** Names of all bundles that are published or were built here, sorted. */
+export async function listBundles({ folder, origin }: Repository): Promise<string[]> {
+  const base = origin === "" ? "refs/heads/bundles/" : "refs/remotes/origin/bundles/";
+  const refs = await gitText(folder, ["for-each-ref", "--format=%(refname)", base]);
+  const published = refs.split("\n").flatMap((ref) => (ref === "" ? [] : [ref.slice(base.length)]));
+  const built = (await listFolder(join(folder, ".skerry"))).filter((name) => !name.startsWith("."));
+  return [...new Set([...published, ...built])].toSorted();
+}
+
+/** Versions that were built but not published, then the published ones, the newest first. */
+export async function listVersions(repository: Repository, name: string): Promise<VersionSummary[]> {
+  const history = await readHistory(repository, name);
+  const published = allVersions(history).map((entry, index): VersionSummary => {
+    const state = index < history.versions.length ? "published" : "published, content no longer on the branch";
+    return { name, ...entry, state };
+  });
+  const entries = await listFolder(join(repository.folder, ".skerry", name));
+  const staged = await Promise.all(
+    entries
+      .filter((entry) => !entry.startsWith("."))
+      .map((version) => readStagedBundle(repository.folder, name, version)),
+  );
+  const built = staged.map(({ manifest, document }): VersionSummary => {
+    const { version } = manifest;
+    return { name, version, pair: versionOrder(manifest), state: "built", digest: sha256Hex(document.body) };
+  });
+  return [...built.filter(({ digest }) => published.every((other) => other.digest !== digest)), ...published];
+}
+
+/** The published version, or else the one that was built here. Throws `not-found`. */
+export async function findVersion(repository: Repository, name: string, version: string): Promise<VersionContent> {
+  const { folder } = repository;
+  const { versions } = await readHistory(repository, name);
+  const published = versions.find(({ manifest }) => manifest.version === version);
+  if (published === undefined) {
+    const staged = await readStagedBundle(folder, name, version);
+    return { state: "built", digest: sha256Hex(staged.document.body), ...staged };
+  }
+  const { manifest, digest, commit } = published;
+  const committed = await readFiles(folder, await filesAt(folder, commit, "files/"));
+  const content = new Map(committed.map(({ path, bytes }) => [path, bytes]));
+  const files = manifest.files.map(({ path }) => ({ path, bytes: content.get(`files/${path}`) ?? Buffer.alloc(0) }));
+  return { state: "published", digest, manifest, document: await readSignedManifest(folder, commit), files };
+}
+
+/** Names of the keys that signed a version and may do so, and how many the root requires. */
+export function readSigners(
+  { manifest, document }: VersionContent,
+  root: TrustedRoot,
+): { keys: string[]; threshold: number } {
+  const delegation = delegationFor(root.document, manifest.name);
+  if (delegation === undefined) return { keys: [], threshold: 0 };
+  const allowed = [...root.keys].filter(([name]) => delegation.keys.includes(name));
+  return { keys: validSigners(document, BUNDLE_NAMESPACE, allowed), threshold: delegation.threshold };
+}

@@ -1,0 +1,130 @@
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import type { JoinStatement } from "../../shared/messages/join.ts";
+import type { Candidates } from "./candidates.ts";
+import { type JoiningBox, matchBoxes } from "./match-boxes.ts";
+import type { ListedSite } from "./site-list.ts";
+
+export interface AcceptedBox {
+  row: ListedSite;
+  box: JoiningBox;
+}
+
+/** What a machine asks for that the operator must look at. */
+export interface Notice {
+  /** Undefined where it is not known. */
+  site: string | undefined;
+  message: string;
+}
+
+export interface AcceptPlan {
+  accepted: readonly AcceptedBox[];
+  /** Somebody may be trying to get in. */
+  alarms: readonly Notice[];
+  waiting: readonly Notice[];
+  /** Sites for which no machine has asked, and that have no record or need a new one. */
+  missing: readonly string[];
+}
+
+export interface AcceptOptions {
+  /** The present records, by site. */
+  records: ReadonlyMap<string, SiteRecord>;
+  /** Only these sites; empty: all. */
+  only: ReadonlySet<string>;
+  /** Machines with a join file that others have, too, may get secrets. */
+  withSecrets: boolean;
+  /** The secret variables that a machine would get. */
+  newValues?: (machine: AcceptedBox) => readonly string[];
+  /** Sites that have a record get new keys. */
+  replace: boolean;
+  /** Report keys of machines that were replaced. They may be stolen. */
+  replaced?: ReadonlySet<string>;
+}
+
+/** Decides which machines become sites. Nothing of what the hub says is trusted. */
+export function planAccept(
+  { sites, isShared, boxes, rejected }: Candidates,
+  { records, only, withSecrets, newValues, replace, replaced = new Set() }: AcceptOptions,
+): AcceptPlan {
+  const alarms: Notice[] = rejected.map(({ request, reason }) => {
+    return { site: undefined, message: `a request of ${request.firstSeen} is refused: ${reason}` };
+  });
+  const waiting: Notice[] = [];
+  const wait = (site: string | undefined, { statement }: JoiningBox, reason: string) =>
+    waiting.push({ site, message: `${describeMachine(statement)} waits: ${reason}` });
+  const isOther = (site: string, { statement }: JoiningBox) =>
+    records.get(site)?.reportKeys.includes(statement.reportKey) === false;
+
+  const isReplaced = ({ statement }: JoiningBox) => replaced.has(statement.reportKey);
+  for (const box of boxes.filter(isReplaced)) {
+    wait(box.statement.site, box, "it was replaced before; to use it again, install it with new keys");
+  }
+  const { matched, contested, unmatched, missing } = matchBoxes(
+    sites,
+    boxes.filter((box) => !isReplaced(box)),
+  );
+  const accepted: AcceptedBox[] = [];
+  const consider = (row: ListedSite, box: JoiningBox) => {
+    const { site } = row;
+    const secrets = [...row.groups, ...(newValues?.({ row, box }) ?? [])];
+    if (isOther(site, box) && !replace) {
+      wait(site, box, `${site} has a record with other keys; if its machine was replaced, run \`skerry site replace\``);
+    } else if (secrets.length > 0 && isShared && !withSecrets) {
+      const reason = `${site} would get the secrets of ${secrets.join(" and ")}, and its join file is not for it alone`;
+      wait(site, box, `${reason}; if you trust all who had the file, add --with-secrets`);
+    } else accepted.push({ row, box });
+  };
+  for (const { row, box } of matched) consider(row, box);
+  for (const { row, boxes: claims, reason } of contested) {
+    const { site } = row;
+    const known = replace || !records.has(site) ? undefined : claims.find((box) => !isOther(site, box));
+    if (known !== undefined) {
+      for (const box of new Set([known, ...claims])) consider(row, box);
+      continue;
+    }
+    const machines = claims.map(({ statement }) => describeMachine(statement)).join(", ");
+    const fix = "create a new join file for the right one";
+    alarms.push({ site, message: `${reason}, so none is accepted: ${machines}; ${fix}` });
+  }
+  for (const { box, reason } of unmatched) wait(box.statement.site, box, reason);
+
+  const isWanted = ({ site }: { site: string | undefined }) =>
+    only.size === 0 || (site !== undefined && only.has(site));
+  return {
+    accepted: accepted.filter(({ row }) => isWanted(row)),
+    alarms: alarms.filter(isWanted),
+    waiting: waiting.filter(isWanted),
+    missing: missing.filter((row) => isWanted(row) && (replace || !records.has(row.site))).map(({ site }) => site),
+  };
+}
+
+/** The plans of several batches. One site in two of them is an alarm. */
+export function mergePlans(plans: readonly AcceptPlan[]): AcceptPlan {
+  const accepted = plans.flatMap((plan) => plan.accepted);
+  const bySite = Map.groupBy(accepted, ({ row }) => row.site);
+  const isUnique = (site: string) => bySite.get(site)?.length === 1;
+  const contested = [...bySite.keys()].filter((site) => !isUnique(site));
+  const alarms = contested.map((site) => ({
+    site,
+    message: `machines of several batches ask to be ${site}, so none is accepted; name one with --batch`,
+  }));
+  return {
+    accepted: accepted.filter(({ row }) => isUnique(row.site)),
+    alarms: [...plans.flatMap((plan) => plan.alarms), ...alarms],
+    waiting: plans.flatMap((plan) => plan.waiting),
+    missing: [...new Set(plans.flatMap((plan) => plan.missing))].filter((site) => !bySite.has(site)),
+  };
+}
+
+/**
+ * 1 after an alarm. 3, as `rollout status` for "not yet", where nothing is accepted while a machine
+ * or a site waits. `isRerun`: an earlier run has done some of the sites. It ended with 0 although
+ * others were missing, and so does this one.
+ */
+export function exitCodeOf({ accepted, alarms, waiting, missing }: AcceptPlan, isRerun: boolean): number {
+  if (alarms.length > 0) return 1;
+  return accepted.length === 0 && (waiting.length > 0 || (missing.length > 0 && !isRerun)) ? 3 : 0;
+}
+
+export function describeMachine({ hostname, serial }: Pick<JoinStatement, "hostname" | "serial">): string {
+  return serial === undefined ? hostname : `${hostname} (serial number ${serial})`;
+}

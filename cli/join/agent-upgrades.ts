@@ -1,0 +1,18 @@
+import { AGENT_NAMESPACE, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import type { ListedSite } from "./site-list.ts";
+
+const BUNDLE = "agent";
+
+/**
+ * Why no rollout can upgrade the agents of these sites; null where it can. An agent gets its rights
+ * when it is installed, so later it takes a person at each site, unless it follows the root.
+ */
+export function upgradeProblem(root: RootDocument, sites: readonly Pick<ListedSite, "bundles">[]): string | null {
+  if (root.rights !== "follow" && delegationFor(root, BUNDLE)?.namespaces.includes(AGENT_NAMESPACE) !== true) {
+    return `no rollout can upgrade these agents: the root has no delegation for the bundle \`${BUNDLE}\` in ${AGENT_NAMESPACE}`;
+  }
+  const without = sites.filter(({ bundles }) => !matchesAnyPattern(bundles, BUNDLE)).length;
+  if (without === 0) return null;
+  return `no rollout can upgrade the agents of ${without} of these sites: their \`bundles\` do not include \`${BUNDLE}\``;
+}

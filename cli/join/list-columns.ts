@@ -1,0 +1,74 @@
+import { editDistance } from "../../shared/closest-match.ts";
+import { labelKey } from "../../shared/documents/schema-types.ts";
+
+/** What the header of a list of sites means. */
+
+/** With their other spellings, in lower case and without spaces or punctuation. */
+const FIELDS = {
+  site: ["siteid", "id"],
+  bundles: ["bundle"],
+  serial: ["serialnumber", "serialno", "serialnr", "sn", "servicetag"],
+  hostname: ["host"],
+  groups: [],
+  displayName: ["shopname", "storename"],
+  address: [],
+} as const satisfies Record<string, readonly string[]>;
+/** Labels that Skerry itself reads. */
+const LABELS = { zone: ["timezone", "tz"], lat: ["latitude"], lon: ["longitude", "lng"] } as const;
+const SPELLINGS: Readonly<Record<string, readonly string[]>> = { ...FIELDS, ...LABELS };
+/** As labels, they would leave a machine unchecked, or a site without its secrets. */
+const EASILY_MISSPELLED = ["serial", "hostname", "groups"];
+
+export type Field = keyof typeof FIELDS;
+export type Column = { field: Field; label?: never } | { field?: never; label: string };
+
+/** How many of the columns that each list needs are among these. */
+export function countRequired(header: readonly string[]): number {
+  return ["site", "bundles"].filter((field) => header.some((title) => meaningOf(title, header) === field)).length;
+}
+
+/** A text is why the column cannot be read. `fleetLabels`: the labels that sites have already. */
+export function columnOf(title: string, header: readonly string[], fleetLabels: ReadonlySet<string>): Column | string {
+  const exact = /^label: ?(.*)$/i.exec(title)?.[1] ?? (fleetLabels.has(title) ? title : undefined);
+  const meaning = meaningOf(title, header);
+  // These never were labels, whatever labels the fleet has.
+  const isReserved = ["site", "bundles", ...EASILY_MISSPELLED].includes(title.toLowerCase());
+  if (meaning !== undefined && (exact === undefined || isReserved)) {
+    return meaning in FIELDS ? { field: meaning as Field } : { label: meaning };
+  }
+  const similar = EASILY_MISSPELLED.find((field) => editDistance(simplify(title), field) === 1);
+  if (exact === undefined && similar !== undefined) {
+    return `the column ${title} is ambiguous: name it ${similar}, or label:${title.toLowerCase()} if it is a label`;
+  }
+  // A capital inside of a name, as in `storeType`, is meant.
+  const label = exact ?? (/[a-z][A-Z]/.test(title) ? title : title.toLowerCase());
+  if (label === "" || labelKey.safeParse(label).success) return { label };
+  const example =
+    label
+      .toLowerCase()
+      .match(/[a-z0-9]+/g)
+      ?.join("-") ?? "region";
+  return `the column ${title} cannot be a label: write a name such as ${example}, or delete the column`;
+}
+
+/** Another spelling counts only where the header does not have the name itself. */
+function meaningOf(title: string, header: readonly string[]): string | undefined {
+  const word = simplify(title);
+  return Object.entries(SPELLINGS).find(([name, others]) => {
+    const spellings = [name.toLowerCase(), ...others];
+    return word === spellings.find((spelling) => header.some((each) => simplify(each) === spelling));
+  })?.[0];
+}
+
+function simplify(title: string): string {
+  return title.toLowerCase().replaceAll(/[\s_./#-]/g, "");
+}
+
+/** A label has no slash, comma or leading minus, so time zones and places need another spelling. */
+export function labelValueOf(label: string, cell: string): string {
+  if (label === "zone") return cell.replaceAll("/", ".");
+  const negative = label === "lat" ? "S" : label === "lon" ? "W" : undefined;
+  const [, sign, whole, fraction] = /^([-+−]?)(\d{1,3})(?:[.,](\d+))?$/.exec(cell) ?? [];
+  if (negative === undefined || whole === undefined) return cell;
+  return `${whole}${fraction === undefined ? "" : `.${fraction}`}${sign === "" || sign === "+" ? "" : negative}`;
+}

@@ -1,0 +1,182 @@
+import * as z from "zod/mini";
+import { bundlePattern, dnsLabel, type Labels, labels, siteId } from "../../shared/documents/schema-types.ts";
+import { detailText } from "../../shared/documents/site-details.ts";
+import { parseJsonPointer, validationIssues } from "../../shared/documents/validate.ts";
+import { AppError } from "../../shared/errors.ts";
+import { combineErrors } from "../build/error-list.ts";
+import { type Column, columnOf, countRequired, type Field, labelValueOf } from "./list-columns.ts";
+import { isFormula, readSheet, type SheetRow } from "./spreadsheet.ts";
+
+/** One row of the operator's list of sites. */
+export interface ListedSite {
+  site: string;
+  /** What the machine must report. Left out: anything. */
+  serial?: string;
+  hostname?: string;
+  displayName?: string;
+  address?: string;
+  bundles: string[];
+  groups: string[];
+  labels: Labels;
+}
+
+/** What vendors leave in the firmware of machines without a serial number. */
+const PLACEHOLDER_SERIAL =
+  /^(?:to be filled by o\.?e\.?m\.?|default string|system serial number|not specified|not applicable|none|n\/a|unknown|invalid|oem|0+|1234567890?|123456789|x+|\.+|-+)$/i;
+/** Long numbers, as a spreadsheet saves them if their cells are not formatted as text. */
+const SHORTENED_NUMBER = /^\d+(?:[.,]\d+)?e\+\d+$/i;
+
+const listedSite = z.strictObject({
+  site: siteId,
+  serial: z.optional(
+    z.string().check(
+      z.refine(isRealSerial, "is the placeholder of a vendor: use the column hostname for this site"),
+      z.refine((serial) => !SHORTENED_NUMBER.test(serial), "was shortened by a spreadsheet: format the column as text"),
+    ),
+  ),
+  hostname: z.optional(z.string().check(z.maxLength(128))),
+  displayName: z.optional(detailText),
+  address: z.optional(detailText),
+  bundles: z.array(bundlePattern).check(z.minLength(1, "is empty: name one or more bundles, such as `pos base-*`")),
+  groups: z.array(dnsLabel),
+  labels,
+});
+
+interface Row {
+  site: ListedSite;
+  line: number;
+}
+
+/**
+ * Reads a CSV file as spreadsheets save it. A column with the name of one of `fleetLabels` stays
+ * that label. Throws all errors at once, each with its line.
+ */
+export function readSiteList(text: string, file: string, fleetLabels: ReadonlySet<string> = new Set()): ListedSite[] {
+  return readRows(text, file, fleetLabels, ["site", "bundles"]).sites;
+}
+
+/** The label columns of a list, by site; null for an empty cell. It needs no column `bundles`. */
+export function readLabelList(
+  text: string,
+  file: string,
+  fleetLabels: ReadonlySet<string>,
+): Map<string, Record<string, string | null>> {
+  const { sites, columns } = readRows(text, file, fleetLabels, ["site"]);
+  const empty = Object.fromEntries(columns.flatMap(({ label }) => (label ? [[label, null]] : [])));
+  return new Map(sites.map(({ site, labels }) => [site, { ...empty, ...labels }]));
+}
+
+function readRows(
+  text: string,
+  file: string,
+  fleetLabels: ReadonlySet<string>,
+  required: readonly Field[],
+): { sites: ListedSite[]; columns: Column[] } {
+  const [header = { cells: [], line: 1 }, ...body] = readSheet(text, file, countRequired);
+  const columns = readHeader(header, file, fleetLabels, required);
+  const schema = required.includes("bundles") ? listedSite : z.extend(listedSite, { bundles: z.array(z.string()) });
+  const errors: AppError[] = [];
+  const rows: Row[] = [];
+  for (const { cells, line } of body) {
+    const where = `${file}:${line}`;
+    const problems = cellProblems(cells, header.cells);
+    const site = rowOf(cells, columns);
+    const parsed = schema.safeParse(site, { reportInput: true });
+    if (problems.length > 0) errors.push(...problems.map((problem) => new AppError("malformed", problem, { where })));
+    else if (parsed.success) rows.push({ site, line });
+    else errors.push(...rowErrors(parsed.error, site, where));
+  }
+  for (const column of ["site", "serial", "hostname"] as const) errors.push(...duplicates(rows, column, file));
+  if (errors.length > 0) throw combineErrors(errors);
+  if (rows.length > 0) return { sites: rows.map(({ site }) => site), columns };
+  throw new AppError("schema", "the list has no sites", { where: file, fix: "write one line for each site" });
+}
+
+export function isRealSerial(serial: string): boolean {
+  return serial.trim().length > 1 && !PLACEHOLDER_SERIAL.test(serial.trim());
+}
+
+function readHeader(
+  { cells, line }: SheetRow,
+  file: string,
+  fleetLabels: ReadonlySet<string>,
+  required: readonly Field[],
+): Column[] {
+  const where = `${file}:${line}`;
+  const read = cells.map((title) => columnOf(title, cells, fleetLabels));
+  const columns = read.filter((column) => typeof column !== "string");
+  const names = columns.map(({ field, label }) => field ?? (label && `for the label ${label}`));
+  const missing = required.find((name) => !names.includes(name));
+  if (missing !== undefined) {
+    const fix = "write a line such as site,serial,hostname,bundles,groups,region above the sites";
+    throw new AppError("schema", `there is no column ${missing}`, { where, fix });
+  }
+  const twice = names.filter((name, index) => name !== "" && names.indexOf(name) !== index);
+  const problems = [
+    ...read.filter((column) => typeof column === "string"),
+    ...twice.map((name) => `there are two columns ${name}`),
+  ];
+  if (problems.length > 0) throw combineErrors(problems.map((problem) => new AppError("schema", problem, { where })));
+  return columns;
+}
+
+function cellProblems(cells: readonly string[], header: readonly string[]): string[] {
+  const isShifted = cells.length <= header.findLastIndex(Boolean) || cells.slice(header.length).some(Boolean);
+  if (isShifted) {
+    return [
+      `the row has ${cells.length} cells and the header ${header.length}: quote a text that contains the separator`,
+    ];
+  }
+  return cells.flatMap((cell, index) =>
+    isFormula(cell) ? [`${header[index]} "${cell}" is a formula or its error: write the value itself`] : [],
+  );
+}
+
+function rowOf(cells: readonly string[], columns: readonly Column[]): ListedSite {
+  const fields: Partial<Record<Field, string>> = {};
+  const labels: [string, string][] = [];
+  for (const [index, { field, label }] of columns.entries()) {
+    const cell = cells[index] ?? "";
+    if (cell === "") continue;
+    if (field === undefined) labels.push([label, labelValueOf(label, cell)]);
+    else fields[field] = cell;
+  }
+  const { site = "", bundles = "", groups = "", ...optional } = fields;
+  return {
+    site,
+    ...optional,
+    bundles: splitWords(bundles),
+    groups: splitWords(groups),
+    labels: Object.fromEntries(labels),
+  };
+}
+
+function splitWords(text: string): string[] {
+  return text.split(/[\s,;]+/).filter((word) => word !== "");
+}
+
+function rowErrors({ issues }: z.core.$ZodError, { labels, ...site }: ListedSite, where: string): AppError[] {
+  return validationIssues(issues).map(({ path, message }) => {
+    const [key = "", ...rest] = parseJsonPointer(path);
+    const column = key === "labels" ? (rest[0] ?? "") : key;
+    const cell = key === "labels" ? labels[column] : site[key as Field];
+    const value = Array.isArray(cell) ? cell[Number(rest[0])] : cell;
+    const fix =
+      key === "labels" && /name$/i.test(column) ? "for the name of a shop, name the column displayName" : undefined;
+    return new AppError("schema", `${column || "(no name)"} ${value ? `"${value}" ` : ""}${message}`, { where, fix });
+  });
+}
+
+function duplicates(rows: readonly Row[], column: "site" | "serial" | "hostname", file: string): AppError[] {
+  const firstLines = new Map<string, number>();
+  return rows.flatMap(({ site: { [column]: value }, line }) => {
+    if (value === undefined) return [];
+    const key = value.toLowerCase();
+    const first = firstLines.get(key);
+    if (first !== undefined) {
+      return [new AppError("schema", `${column} ${value} is also in line ${first}`, { where: `${file}:${line}` })];
+    }
+    firstLines.set(key, line);
+    return [];
+  });
+}

@@ -1,0 +1,66 @@
+import { parse } from "csv-parse/sync";
+import { AppError } from "../../shared/errors.ts";
+
+export interface SheetRow {
+  cells: string[];
+  line: number;
+}
+
+const DELIMITERS = [",", ";", "\t", "|"];
+/** So many lines are searched for the header. */
+const TITLE_LINES = 30;
+
+/**
+ * Reads a CSV file as spreadsheets save it. Lines above the header, such as a title or `sep=;`, and
+ * empty rows are left out. The header is the line and delimiter with the highest `rateHeader`, and
+ * is the first row of the result. The result is empty if no line is rated above 0.
+ * `clean` gives the text of a cell.
+ */
+export function readSheet(
+  text: string,
+  file: string,
+  rateHeader: (cells: string[]) => number,
+  clean: (cell: string) => string = textOf,
+): SheetRow[] {
+  const lines = text.replace(/^\u{feff}/u, "").split(/\r\n|\r|\n/);
+  const [header] = lines
+    .slice(0, TITLE_LINES)
+    .flatMap((line, index) =>
+      DELIMITERS.map((delimiter) => {
+        const cells = line.split(delimiter).map((cell) => cell.replaceAll('"', "").trim());
+        return { index, delimiter, rating: rateHeader(cells) };
+      }),
+    )
+    .toSorted((a, b) => b.rating - a.rating);
+  if (header === undefined || header.rating === 0) return [];
+  // Empty lines in place of the title keep the numbers of the others.
+  const table = lines.map((line, index) => (index < header.index ? "" : line)).join("\n");
+  try {
+    const rows = parse(table, {
+      delimiter: header.delimiter,
+      info: true,
+      relax_column_count: true,
+      relax_quotes: true,
+      skip_empty_lines: true,
+      trim: true,
+    }) as unknown as { record: string[]; info: { lines: number } }[];
+    return rows
+      .map(({ record, info }) => ({ cells: record.map(clean), line: info.lines }))
+      .filter(({ cells }) => cells.some((cell) => cell !== ""));
+  } catch (cause) {
+    if (!(cause instanceof Error)) throw cause;
+    const line = "lines" in cause ? `:${String(cause.lines)}` : "";
+    throw new AppError("malformed", `not a valid CSV file: ${cause.message}`, { where: `${file}${line}`, cause });
+  }
+}
+
+/** A formula, or the error of one, such as `#N/A`. */
+export function isFormula(cell: string): boolean {
+  return /^(?:=|#(?:N\/A|NV|[A-Z/0]+[!?])$)/.test(cell);
+}
+
+/** People write `="0047"` or `'0047` to keep the zeros of a number. */
+function textOf(cell: string): string {
+  const text = cell.replaceAll(/\s+/g, " ").trim().normalize();
+  return /^="([^"]*)"$/.exec(text)?.[1] ?? text.replace(/^'(?=[\d+=@-])/, "");
+}

@@ -1,0 +1,46 @@
+import "../shared/process/require-node.ts";
+import { createInterface } from "node:readline";
+import { buffer } from "node:stream/consumers";
+import { runSkerry } from "./program.ts";
+
+// A reader that closes the pipe early, such as `head`, must not stop a command halfway.
+for (const stream of [process.stdout, process.stderr]) {
+  stream.on("error", (error: NodeJS.ErrnoException) => {
+    if (error.code !== "EPIPE") throw error;
+  });
+}
+
+function readLine(question: string): Promise<string> {
+  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  return new Promise<string>((resolve) => {
+    lines.once("close", () => resolve(""));
+    lines.question(question, resolve);
+  }).finally(() => lines.close());
+}
+
+async function readHidden(question: string): Promise<Buffer> {
+  if (!process.stdin.isTTY) return buffer(process.stdin);
+  // Without an output, nothing is echoed.
+  const lines = createInterface({ input: process.stdin, terminal: true });
+  process.stderr.write(question);
+  const line = await new Promise<string>((resolve) => lines.once("close", () => resolve("")).once("line", resolve));
+  lines.close();
+  process.stderr.write("\n");
+  return Buffer.from(line);
+}
+
+const { stdout, env } = process;
+const hasColour = stdout.isTTY && !env["NO_COLOR"] && env["TERM"] !== "dumb";
+
+process.exitCode = await runSkerry(process.argv.slice(2), {
+  folder: process.cwd(),
+  now: Date.now(),
+  env,
+  ...(process.stderr.isTTY && { writeStatus: (text: string) => void process.stderr.write(text) }),
+  readLine,
+  readHidden,
+  isOutputClosed: () => stdout.destroyed,
+  ...(stdout.isTTY && { terminal: { columns: stdout.columns || 80, hasColour } }),
+  print: (line) => stdout.write(`${line}\n`),
+  printError: (line) => process.stderr.write(`${line}\n`),
+});

@@ -1,0 +1,39 @@
+import type { FactsView } from "../../hub/common/contract/facts.ts";
+import type { SiteRow } from "../../hub/common/contract/site.ts";
+import { NODE_TRAITS } from "../../hub/common/texts/facts-text.ts";
+
+export type FactColumn = readonly [title: string, cell: (facts: FactsView) => string];
+
+const ofNodes = (trait: (typeof NODE_TRAITS)[number]) => (facts: FactsView) =>
+  [...new Set(facts.nodes.map((node) => node[trait]))].toSorted().join("; ");
+const nodeCount = ({ nodes, moreNodes = 0, forbidden }: FactsView) =>
+  forbidden === "nodes" ? "" : `${nodes.length + moreNodes}`;
+const notReady = ({ nodes }: FactsView) => nodes.flatMap((node) => (node.notReadySince ? node.name : [])).join("; ");
+
+function leastFree({ nodes, diskFree }: FactsView): string {
+  const known = [diskFree, ...nodes.map((node) => node.diskFree)].filter((free) => free !== undefined);
+  return known.length === 0 ? "" : `${Math.min(...known)}`;
+}
+
+export const WIDE_FACTS: readonly FactColumn[] = [
+  ["NODES", nodeCount],
+  ["KUBERNETES", ofNodes("kubernetes")],
+];
+
+/** Each title has a space, so that no label and no bundle can have the same. */
+export const CSV_FACTS: readonly FactColumn[] = [
+  ["node count", nodeCount],
+  ["nodes not ready", notReady],
+  ...NODE_TRAITS.map((trait): FactColumn => [`node ${trait}`, ofNodes(trait)]),
+  ["disk free percent", leastFree],
+  ["certificate ends", ({ certificateEnds = "" }) => certificateEnds],
+  // A spreadsheet would get a number with a minus as text.
+  ["clock error seconds", ({ clockErrorSeconds }) => `${Math.abs(clockErrorSeconds)}`],
+  ["root number", ({ root }) => `${root}`],
+  ["machine warnings", ({ warnings }) => warnings.map(({ message }) => message).join("; ")],
+];
+
+/** None where no site reports facts. */
+export function factColumns(columns: readonly FactColumn[], sites: readonly SiteRow[]): readonly FactColumn[] {
+  return sites.some(({ facts }) => facts !== undefined) ? columns : [];
+}

@@ -1,0 +1,166 @@
+import { stringify } from "yaml";
+import type { SiteRow } from "../../hub/common/contract/site.ts";
+import { CONDITION, CONNECTION } from "../../hub/common/texts/labels.ts";
+import { ownCause } from "../../hub/common/texts/site-reason.ts";
+import { ownValue } from "../../shared/own-value.ts";
+import { plainText } from "../../shared/plain-text.ts";
+import type { CliContext } from "../context.ts";
+import { CSV_FACTS, factColumns, WIDE_FACTS } from "./fact-columns.ts";
+import { type Cell, formatTable } from "./table.ts";
+import { toned } from "./tone.ts";
+
+export const SITE_FORMATS = ["wide", "json", "yaml", "csv"] as const;
+export type SiteFormat = (typeof SITE_FORMATS)[number];
+
+export function printSites(context: CliContext, sites: readonly SiteRow[], format: SiteFormat | undefined): void {
+  switch (format) {
+    case "json":
+      return context.printJson(sites);
+    case "yaml":
+      return context.print(stringify(sites, { lineWidth: 0 }).trimEnd().split("\n"));
+    case "csv":
+      return context.print(formatCsv(csvRows(sites)));
+    case "wide":
+      // Nothing is cut, as with kubectl.
+      return context.print(formatTable(withNames(wideRows(sites), sites)));
+    case undefined:
+      return context.printTable(withNames(rowsOf(sites), sites));
+  }
+}
+
+/** Adds a second column where a site has a display name. */
+function withNames(rows: Cell[][], sites: readonly SiteRow[]): Cell[][] {
+  if (sites.every(({ displayName }) => displayName === undefined)) return rows;
+  const names = ["NAME", ...sites.map(({ displayName = "-" }) => displayName)];
+  return rows.map((row, index) => row.toSpliced(1, 0, names[index] ?? ""));
+}
+
+function rowsOf(sites: readonly SiteRow[]): Cell[][] {
+  const rows = sites.map((site): Cell[] => [
+    site.id,
+    toned(site.condition, CONDITION[site.condition].tone),
+    bundlesOf(site),
+    problemsOf(site),
+  ]);
+  return [["SITE", "CONDITION", "BUNDLES", "WHY NOT"], ...rows];
+}
+
+function wideRows(sites: readonly SiteRow[]): Cell[][] {
+  const facts = factColumns(WIDE_FACTS, sites);
+  const rows = sites.map((site) => [
+    site.id,
+    site.condition,
+    CONNECTION[site.connection],
+    site.lastHeard ?? "-",
+    site.agent ?? "-",
+    ...facts.map(([, cell]) => (site.facts && cell(site.facts)) || "-"),
+    labelsOf(site) || "-",
+    bundlesOf(site),
+    problemsOf(site),
+  ]);
+  return [
+    [
+      "SITE",
+      "CONDITION",
+      "CONNECTION",
+      "LAST HEARD",
+      "AGENT",
+      ...facts.map(([title]) => title),
+      "LABELS",
+      "BUNDLES",
+      "WHY NOT",
+    ],
+    ...rows,
+  ];
+}
+
+/**
+ * A column for each label and each bundle, so that a spreadsheet can filter by them. New columns
+ * come last, because programs read the others by their place.
+ */
+function csvRows(sites: readonly SiteRow[]): string[][] {
+  const labels = [...new Set(sites.flatMap((site) => Object.keys(site.labels)))].toSorted();
+  const bundles = [...new Set(sites.flatMap((site) => site.bundles.map(({ bundle }) => bundle)))].toSorted();
+  const facts = factColumns(CSV_FACTS, sites);
+  const details = (["displayName", "address"] as const).filter((key) => sites.some((site) => key in site));
+  const rows = sites.map((site) => [
+    site.id,
+    site.condition,
+    site.connection,
+    site.lastHeard ?? "",
+    site.agent ?? "",
+    ...details.map((key) => site[key] ?? ""),
+    ...labels.map((name) => ownValue(site.labels, name) ?? ""),
+    ...bundles.map((name) => site.bundles.find(({ bundle }) => bundle === name)?.version ?? ""),
+    reasonsOf(site),
+    ...facts.map(([, cell]) => (site.facts === undefined ? "" : cell(site.facts))),
+  ]);
+  return [
+    [
+      "site",
+      "condition",
+      "connection",
+      "last heard",
+      "agent",
+      ...details,
+      ...labels,
+      ...bundles,
+      "why not",
+      ...facts.map(([title]) => title),
+    ],
+    ...rows,
+  ];
+}
+
+export function labelsOf({ labels }: Pick<SiteRow, "labels">): string {
+  return Object.entries(labels)
+    .map(([key, value]) => `${key}=${value}`)
+    .join(",");
+}
+
+function bundlesOf({ bundles }: SiteRow): string {
+  return bundles.map(bundleText).join(", ") || "-";
+}
+
+/** `pos 1.0.0 -> 1.1.0` where the site should run another version. */
+export function bundleText({ bundle, version, digest, wanted }: SiteRow["bundles"][number]): string {
+  const current = version ?? digest?.slice(0, 12) ?? "-";
+  const next = wanted === null || wanted.digest === digest ? "" : ` -> ${wanted.version ?? wanted.digest.slice(0, 12)}`;
+  return `${bundle} ${current}${next}`;
+}
+
+/** Warnings come first, because a narrow terminal cuts the end. */
+function problemsOf(site: SiteRow): string {
+  const reasons = reasonsOf(site);
+  const warnings = (site.facts?.warnings ?? []).map(({ message }) => message).filter((text) => !reasons.includes(text));
+  return [...warnings, reasons].filter(Boolean).join("; ") || "-";
+}
+
+/** With the name of the bundle where the site has several. */
+function reasonsOf(site: SiteRow): string {
+  const { bundles } = site;
+  const ofBundles = bundles.flatMap(({ bundle, why }) =>
+    why === null ? [] : [bundles.length === 1 ? why : `${bundle}: ${why}`],
+  );
+  return [causeOf(site), ...ofBundles].filter((reason) => reason !== null).join("; ");
+}
+
+/** Why the site is not healthy; null where it is, or where its bundles say why. */
+export function causeOf(site: SiteRow): string | null {
+  const isSaid = ownCause(site) === null && site.bundles.some(({ why }) => why !== null);
+  return isSaid ? null : (site.cause?.message ?? null);
+}
+
+/** A spreadsheet runs a cell that begins with one of these as a formula. */
+const FORMULA = /^\s*[=+\-@]/;
+
+/** RFC 4180, a line for each row. A cell that looks like a formula gets a `'`, and stays text. */
+export function formatCsv(rows: readonly (readonly string[])[]): string[] {
+  return rows.map((row) => row.map(formatCell).join(","));
+}
+
+function formatCell(cell: string): string {
+  const text = plainText(cell);
+  const safe = FORMULA.test(text) ? `'${text}` : text;
+  return /[",]|^\s|\s$/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+}

@@ -1,0 +1,103 @@
+import { styleText } from "node:util";
+import { plainText } from "../../shared/plain-text.ts";
+
+/** What standard output is connected to. */
+export interface Terminal {
+  columns: number;
+  hasColour: boolean;
+}
+
+export type Tone = "good" | "bad" | "warn" | "moving" | "quiet";
+/** A cell that is coloured in a terminal. */
+export type Cell = string | { text: string; tone: Tone };
+
+const GAP = 2;
+/** A column is not made narrower than this. */
+const MIN_WIDTH = 8;
+const COLOURS = { good: "green", bad: "red", warn: "yellow", moving: "cyan", quiet: "gray" } as const;
+
+/**
+ * Rows as lines, with each column as wide as its widest cell. In a terminal the widest columns are
+ * cut until a row fits on a line, but never the first, which names the row.
+ */
+export function formatTable(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
+  const texts = rows.map((row) => row.map((cell) => plainText(textOf(cell))));
+  const natural = (rows[0] ?? []).map((_, column) => Math.max(...texts.map((row) => displayWidth(row[column] ?? ""))));
+  const widths = terminal === undefined ? natural : fit(natural, terminal.columns);
+  return texts.map((row, index) => {
+    const cells = row.map((text, column) => {
+      const width = widths[column] ?? 0;
+      const cut = cutTo(text, width);
+      const padding = column === row.length - 1 ? "" : " ".repeat(Math.max(0, width - displayWidth(cut)));
+      return colour(cut, rows[index]?.[column], terminal) + padding;
+    });
+    return cells.join(" ".repeat(GAP)).trimEnd();
+  });
+}
+
+/** Names with their text. In a terminal, long texts continue below their first line. */
+export function formatDetails(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
+  const names = rows.map(([name = ""]) => plainText(textOf(name)));
+  const indent = Math.max(0, ...names.map(displayWidth)) + GAP;
+  const room = Math.max(MIN_WIDTH, (terminal?.columns ?? Number.POSITIVE_INFINITY) - indent);
+  return rows.flatMap(([name, value = ""], row) =>
+    wrap(plainText(textOf(value)), room).map((line, index) => {
+      const first = index === 0 ? (names[row] ?? "") : "";
+      const padding = " ".repeat(indent - displayWidth(first));
+      return `${colour(first, name, terminal)}${padding}${colour(line, value, terminal)}`.trimEnd();
+    }),
+  );
+}
+
+/** Columns of a text in a terminal: two for an ideograph or an emoji, none for an accent. */
+export function displayWidth(text: string): number {
+  // The most frequent case.
+  if (/^[\x20-\x7e]*$/.test(text)) return text.length;
+  return [...text].reduce((sum, char) => {
+    if (/[\p{M}\u200b-\u200d]/u.test(char)) return sum;
+    return (
+      sum +
+      (/[\p{Emoji_Presentation}\p{Ideographic}\u1100-\u115f\u3000-\u30ff\uac00-\ud7a3\uff01-\uff60]/u.test(char)
+        ? 2
+        : 1)
+    );
+  }, 0);
+}
+
+function fit(natural: readonly number[], columns: number): number[] {
+  const widths = [...natural];
+  const room = columns - GAP * (widths.length - 1);
+  for (let excess = widths.reduce((sum, width) => sum + width, 0) - room; excess > 0; excess -= 1) {
+    const widest = Math.max(...widths.slice(1));
+    if (widest <= MIN_WIDTH) break;
+    widths[widths.lastIndexOf(widest)] = widest - 1;
+  }
+  return widths;
+}
+
+function cutTo(text: string, width: number): string {
+  if (displayWidth(text) <= width) return text;
+  const chars = [...text];
+  while (displayWidth(chars.join("")) > width - 1) chars.pop();
+  return `${chars.join("").trimEnd()}…`;
+}
+
+function wrap(text: string, width: number): string[] {
+  const lines = [""];
+  for (const word of text.split(" ")) {
+    const line = lines.at(-1) ?? "";
+    const longer = line === "" ? word : `${line} ${word}`;
+    if (line === "" || displayWidth(longer) <= width) lines[lines.length - 1] = longer;
+    else lines.push(word);
+  }
+  return lines;
+}
+
+function textOf(cell: Cell): string {
+  return typeof cell === "string" ? cell : cell.text;
+}
+
+function colour(text: string, cell: Cell | undefined, terminal: Terminal | undefined): string {
+  if (typeof cell !== "object" || terminal?.hasColour !== true || text === "") return text;
+  return styleText(COLOURS[cell.tone], text, { validateStream: false });
+}

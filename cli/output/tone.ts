@@ -1,0 +1,17 @@
+import type { Tone as PageTone } from "../../hub/common/texts/labels.ts";
+import type { Cell, Tone } from "./table.ts";
+
+const TONES: Readonly<Partial<Record<PageTone, Tone>>> = {
+  good: "good",
+  bad: "bad",
+  warn: "warn",
+  moving: "moving",
+  away: "quiet",
+  unknown: "warn",
+};
+
+/** A cell with the colour that the hub's page gives it. */
+export function toned(text: string, tone: PageTone): Cell {
+  const known = TONES[tone];
+  return known === undefined ? text : { text, tone: known };
+}

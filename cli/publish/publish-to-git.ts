@@ -1,0 +1,64 @@
+import { AppError } from "../../shared/errors.ts";
+import type { Journal } from "../../shared/ports.ts";
+import type { StagedBundle } from "../build/staged-bundle.ts";
+import { fetchOrigin, type Repository } from "../git/repository.ts";
+import { runGit } from "../git/run-git.ts";
+import type { BranchUpdate } from "../git/write-commit.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import { prepareBundleBranch } from "./bundle-branch.ts";
+import { prepareTrustBranches } from "./trust-branches.ts";
+import type { LeftOut } from "./trust-documents.ts";
+
+export interface PublishResult {
+  /** Branches that changed. */
+  branches: string[];
+  leftOut: LeftOut;
+  warnings?: string[];
+}
+
+/** Pushes the signed documents, and the version if there is one. Local branches stay. */
+export async function publishToGit(
+  repository: Repository,
+  roots: RootChain,
+  staged: StagedBundle | null,
+  journal: Journal,
+): Promise<PublishResult> {
+  await fetchOrigin(repository);
+  journal("publish.commit", "before");
+  const { updates, leftOut } = await prepareTrustBranches(repository, roots);
+  const bundle = staged === null ? null : await prepareBundleBranch(repository, staged, roots.chain);
+  if (bundle !== null) updates.push(bundle);
+  journal("publish.commit", "after");
+  if (updates.length > 0) await push(repository, updates, journal);
+  return { branches: updates.map(({ branch }) => branch), leftOut };
+}
+
+/** Some servers, such as Azure DevOps, do not support an atomic push. */
+export async function push(repository: Repository, updates: readonly BranchUpdate[], journal: Journal): Promise<void> {
+  try {
+    await pushOnce(repository, updates, ["--atomic"], journal);
+  } catch (cause) {
+    if (!(cause instanceof AppError) || !cause.message.includes("does not support --atomic push")) throw cause;
+    for (const update of updates) await pushOnce(repository, [update], [], journal);
+  }
+}
+
+async function pushOnce(
+  { folder, origin }: Repository,
+  updates: readonly BranchUpdate[],
+  options: readonly string[],
+  journal: Journal,
+): Promise<void> {
+  const leases = updates.map(({ branch, expected }) => `--force-with-lease=refs/heads/${branch}:${expected ?? ""}`);
+  const refspecs = updates.map(({ branch, commit }) => `${commit}:refs/heads/${branch}`);
+  journal("publish.push", "before");
+  try {
+    const args = ["push", "--quiet", ...options, "--no-verify", ...leases, "origin", ...refspecs];
+    await runGit(folder, args, { failure: "unreachable" });
+  } catch (cause) {
+    if (!(cause instanceof AppError) || !cause.message.includes("stale info")) throw cause;
+    const fix = "run this command again";
+    throw new AppError("busy", "another publisher pushed at the same time", { where: origin, fix, cause });
+  }
+  journal("publish.push", "after");
+}

@@ -1,0 +1,101 @@
+import type { TrustDocument } from "../../hub/common/mirror/document-files.ts";
+import { packedPath, writeDocuments, writeIndex } from "../../hub/common/mirror/mirror-documents.ts";
+import { type MirrorFolder, withMirrorLock } from "../../hub/common/mirror/mirror-folder.ts";
+import { listVersions, writeVersion } from "../../hub/common/mirror/mirror-version.ts";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { dnsLabel } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { Journal, SignedDocument } from "../../shared/ports.ts";
+import { type MirrorIndex, mirrorPath, readIndex, unpackSignedDocument } from "../../shared/source/mirror-layout.ts";
+import { packDocument } from "../../shared/source/packed-document.ts";
+import type { StagedBundle } from "../build/staged-bundle.ts";
+import { readSignedHistory, type VersionEntry } from "../git/bundle-history.ts";
+import type { Repository } from "../git/repository.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import type { PublishResult } from "./publish-to-git.ts";
+import { isAtOrigin, reserveNumber } from "./reserve-number.ts";
+import { compareWithPublished, readTrustDocuments, versionTaken } from "./trust-documents.ts";
+
+/**
+ * Writes the signed documents, and a bundle version if there is one, to the folder of a mirror.
+ * Readers start at the index, which is written last, so an interrupted run publishes nothing.
+ */
+export async function publishToMirror(
+  repository: Repository,
+  folder: string,
+  roots: RootChain,
+  staged: StagedBundle | null,
+  journal: Journal,
+): Promise<PublishResult> {
+  const { branches, leftOut } = await readTrustDocuments(repository.folder, roots);
+  return withMirrorLock(folder, journal, async (mirror) => {
+    const published = await mirror.read(mirrorPath.index);
+    const before = published === null ? { bundles: {}, sites: {} } : readIndex(published);
+    const documents = await changedDocuments(mirror, [...branches.values()].flat());
+    const warnings: string[] = [];
+    if (staged !== null) {
+      const { signed } = await readSignedHistory(repository, staged.manifest.name, roots.chain);
+      const isNew = !(await isListed(mirror, staged, signed.reserved));
+      if (!isAtOrigin(signed, staged))
+        warnings.push(...(await reserveNumber(repository, roots.chain, staged, journal)));
+      if (isNew) leftOut.push(...(await writeVersion(mirror, staged)));
+    }
+    await writeDocuments(mirror, documents);
+    const index = await writeIndex(mirror);
+    return { branches: changedBranches(before, index), leftOut, warnings };
+  });
+}
+
+/** Documents that the mirror does not have yet, or with fewer signatures. */
+async function changedDocuments(mirror: MirrorFolder, documents: readonly TrustDocument[]): Promise<TrustDocument[]> {
+  const changed: TrustDocument[] = [];
+  for (const document of documents) {
+    const { path, signed } = document;
+    const packed = await mirror.read(packedPath(path));
+    const published = packed === null ? null : unpackSignedDocument(packed);
+    const result = compareWithPublished(document, published?.body ?? null);
+    if (result === "stays") continue;
+    const kept = result === "added" && published !== null ? published.signatures : [];
+    // Key names become parts of paths, and anyone may have written to the mirror.
+    const named = [...kept].filter(([key]) => dnsLabel.safeParse(key).success);
+    const merged: SignedDocument = { body: signed.body, signatures: new Map([...named, ...signed.signatures]) };
+    if (published === null || !packDocument(merged).equals(packDocument(published))) {
+      changed.push({ path, signed: merged });
+    }
+  }
+  return changed;
+}
+
+/** Changed parts of the index, under the names of the Git branches with the same content. */
+function changedBranches(before: MirrorIndex, after: MirrorIndex): string[] {
+  const entriesOf = ({ bundles, sites, trust }: MirrorIndex) =>
+    new Map<string, string>([
+      ["trust", String(trust)],
+      ...Object.entries(sites).map(([group, id]): [string, string] => [`sites-${group}`, id]),
+      ...Object.entries(bundles).map(([name, entry]): [string, string] => [`bundles/${name}`, String(entry)]),
+    ]);
+  const old = entriesOf(before);
+  return [...entriesOf(after)].flatMap(([name, id]) => (old.get(name) === id ? [] : [name]));
+}
+
+/** Throws `equivocation` if the version does not belong to the history of the others. */
+async function isListed(
+  mirror: MirrorFolder,
+  { manifest, document }: StagedBundle,
+  reserved: readonly VersionEntry[],
+): Promise<boolean> {
+  const { name, version, seq, prev } = manifest;
+  const list = await listVersions(mirror, name);
+  const listed = list.find((entry) => entry.version === version);
+  if (listed?.digest === sha256Hex(document.body)) return true;
+  if (listed !== undefined) throw versionTaken(name, version);
+  const conflict = list.find(({ pair: [, otherSeq], digest: other }) => {
+    const mayBeBefore = other === prev || reserved.some(({ digest }) => digest === other);
+    return otherSeq === seq || (otherSeq === seq - 1 && !mayBeBefore);
+  });
+  if (conflict === undefined) return false;
+  throw new AppError("equivocation", `the version does not follow version ${conflict.version} of the mirror`, {
+    where: `bundles/${name} ${version}`,
+    fix: "run `git fetch`, or publish that version to origin; then build, sign and publish this one again",
+  });
+}

@@ -1,0 +1,83 @@
+import { join } from "node:path";
+import * as z from "zod/mini";
+import type { TrustDocument } from "../../hub/common/mirror/document-files.ts";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { positiveInteger } from "../../shared/documents/schema-types.ts";
+import { AppError, formatError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { recordBranch } from "../../shared/source/source.ts";
+import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
+import { verifySiteRecord } from "../../shared/verify/site-record.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import { readSignedDocument } from "../sign/signed-files.ts";
+
+const numbered = z.object({ number: positiveInteger });
+
+/** What was not published and why, one line each. */
+export type LeftOut = string[];
+
+/** All valid roots, site records and the head, grouped by the branch that they are published to. */
+export async function readTrustDocuments(
+  folder: string,
+  roots: RootChain,
+): Promise<{ branches: Map<string, TrustDocument[]>; leftOut: LeftOut }> {
+  const leftOut: LeftOut = roots.pending === undefined ? [] : [formatError(roots.pending)];
+  const isValid = (verify: () => void): boolean => {
+    try {
+      verify();
+      return true;
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      leftOut.push(formatError(error));
+      return false;
+    }
+  };
+  const trust = roots.documents.map((signed, index) => ({ path: `root/${index + 1}.json`, signed }));
+  const head = await readSignedDocument(join(folder, "head.json"));
+  if (head !== null && isValid(() => verifyFleetHead(head, roots.newest, null)))
+    trust.push({ path: "head.json", signed: head });
+  const branches = new Map<string, TrustDocument[]>([["trust", trust]]);
+  const names = await listFolder(join(folder, "sites"));
+  for (const file of names) {
+    const site = /^(.+)\.json$/.exec(file)?.[1];
+    const signed = site === undefined ? null : await readSignedDocument(join(folder, "sites", file), names);
+    if (site === undefined || signed === null || !isValid(() => verifySiteRecord(signed, site, roots.newest))) continue;
+    const branch = recordBranch(sha256Hex(site));
+    branches.set(branch, [...(branches.get(branch) ?? []), { path: `sites/${file}`, signed }]);
+  }
+  return { branches, leftOut };
+}
+
+/**
+ * How a document changes the published one: `added` if it is new or has more signatures, `replaced`
+ * if it is newer, `stays` if the published one is newer. Throws `equivocation` if the same number
+ * is published with other content.
+ */
+export function compareWithPublished(
+  { path, signed }: TrustDocument,
+  published: Uint8Array | null,
+): "added" | "replaced" | "stays" {
+  if (published === null || Buffer.compare(published, signed.body) === 0) return "added";
+  const [theirs, ours] = [numberOf(published), numberOf(signed.body)];
+  if (!path.startsWith("root/") && ours !== theirs) return ours > theirs ? "replaced" : "stays";
+  throw new AppError("equivocation", `number ${theirs} is already published with other content`, {
+    where: path,
+    fix: "run `git pull`, and give your document the next number",
+  });
+}
+
+/** 0 if the document is not valid: anyone who can push may have written it. */
+function numberOf(body: Uint8Array): number {
+  try {
+    return numbered.parse(JSON.parse(Buffer.from(body).toString())).number;
+  } catch {
+    return 0;
+  }
+}
+
+export function versionTaken(name: string, version: string): AppError {
+  return new AppError("equivocation", "this version is already published with other content", {
+    where: `bundles/${name} ${version}`,
+    fix: "raise `version` in bundle.yaml: a published version is never replaced",
+  });
+}

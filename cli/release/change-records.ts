@@ -1,0 +1,166 @@
+/** Changes many site records at once, from what their signers have signed before. */
+import { join } from "node:path";
+import { parseDocument } from "yaml";
+import { signedDocuments, siteOfPath } from "../../hub/repository/signed-documents.ts";
+import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
+import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-record.ts";
+import { NO_SECRETS, secretsOf } from "../../shared/documents/site-secrets.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import type { SignedDocument } from "../../shared/ports.ts";
+import { recordBranch } from "../../shared/source/source.ts";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { verifySiteRecord } from "../../shared/verify/site-record.ts";
+import { branchHead, filesAt, type Repository, readFiles } from "../git/repository.ts";
+import { signSites } from "../join/publish-sites.ts";
+import { draftOf } from "../join/site-drafts.ts";
+import { publishToGit } from "../publish/publish-to-git.ts";
+import { readRootChain } from "../sign/root-chain.ts";
+import { readSignedDocument, readTextOrEmpty, writeUnsigned } from "../sign/signed-files.ts";
+import { readSiteRecord, type SiteDraft } from "../sign/write-site-records.ts";
+import { missingSigners, waitsForSigner } from "./own-keys.ts";
+import type { Workplace } from "./workplace.ts";
+
+const NAMED_SITES = 10;
+
+export interface SignedSite {
+  /** The newest record with enough signatures. */
+  record: SiteRecord;
+  /** What the site has. It is older than `record` after an interrupted command. */
+  published: SiteRecord;
+}
+
+export interface RecordChange extends SignedSite {
+  next: SiteRecord;
+}
+
+/**
+ * Sites that are not retired. Anyone who can push can change the files in `sites/`, so only signed
+ * content is signed again.
+ */
+export async function readSignedSites({ context, checkout }: Workplace, root: TrustedRoot): Promise<SignedSite[]> {
+  const { folder } = checkout.repository;
+  const atOrigin = await readPublishedRecords(checkout.repository);
+  const names = await listFolder(join(folder, "sites"));
+  const sites: SignedSite[] = [];
+  for (const id of names.flatMap((name) => siteOfPath(`sites/${name}`) ?? [])) {
+    const path = `sites/${id}.json`;
+    const local = validRecord(await readSignedDocument(join(folder, path), names), id, root);
+    const published = validRecord(atOrigin.get(path) ?? null, id, root);
+    const record = local ?? published;
+    if (record === null) context.printNotes("left out", [`${path} does not have enough valid signatures`]);
+    else if (published !== null && published.number > record.number) {
+      throw new AppError("record", `record ${published.number} is published, and this checkout has ${record.number}`, {
+        where: path,
+        fix: "ask the person who signed it to push their commit, and run `git pull`",
+      });
+    } else if (record.retired !== true) sites.push({ record, published: published ?? record });
+  }
+  return sites;
+}
+
+async function readPublishedRecords(repository: Repository): Promise<ReadonlyMap<string, SignedDocument>> {
+  const { folder } = repository;
+  const branches = [..."0123456789abcdef"].map(async (digit) => {
+    const head = await branchHead(repository, recordBranch(digit));
+    return head === null ? [] : readFiles(folder, await filesAt(folder, head, "sites/"));
+  });
+  return signedDocuments((await Promise.all(branches)).flat());
+}
+
+function validRecord(document: SignedDocument | null, site: string, root: TrustedRoot): SiteRecord | null {
+  try {
+    return document === null ? null : verifySiteRecord(document, site, root);
+  } catch (error) {
+    if (error instanceof AppError) return null;
+    throw error;
+  }
+}
+
+/** Those that the sites do not have yet. */
+export function pendingChanges(changes: readonly RecordChange[]): RecordChange[] {
+  return changes.filter(
+    ({ record, published, next }) => !equalJson(next, record) || record.number !== published.number,
+  );
+}
+
+/** `s-1, s-2 and 798 more` */
+export function nameSites(changes: readonly SignedSite[]): string {
+  const more = changes.length > NAMED_SITES ? ` and ${changes.length - NAMED_SITES} more` : "";
+  const named = changes.slice(0, NAMED_SITES).map(({ record }) => record.id);
+  return named.join(", ") + more;
+}
+
+/** The drafts are written again from the records, so other edits of them would be lost. */
+export async function requireNoDraftEdits({ checkout }: Workplace, changes: readonly RecordChange[]): Promise<void> {
+  const edited = new Set(await checkout.changedFiles(["sites"]));
+  for (const { next } of changes) {
+    const where = `sites/${next.id}.yaml`;
+    if (!edited.has(where)) continue;
+    const draft: unknown = parseDocument(await readTextOrEmpty(join(checkout.repository.folder, where))).toJS();
+    // An interrupted command leaves this draft.
+    if (equalJson(draft, draftOf(next))) continue;
+    throw new AppError("usage", "the file has changes that are not committed, and would be replaced", {
+      where,
+      fix: "sign it with `skerry site sign` and commit it, or put the changes aside with `git stash`",
+    });
+  }
+}
+
+/**
+ * A new record takes its number and its group keys from the file. So the file must have the signed
+ * record, or the next one, which another signer has begun to sign.
+ */
+async function restoreRecords({ context, checkout }: Workplace, changes: readonly RecordChange[], root: number) {
+  for (const { record, next } of changes) {
+    const file = join(checkout.repository.folder, "sites", `${record.id}.json`);
+    const present = await readSiteRecord(file).catch(() => null);
+    const isNext = equalJson(present, { ...next, root, number: record.number + 1 }, ["createdAt"]);
+    if (!isNext && !equalJson(present, record)) await writeUnsigned(file, canonicalJson(record), context.journal);
+  }
+}
+
+/**
+ * Signs, commits, pushes and publishes the records. Throws `threshold` after the push if others
+ * must sign them, too: they run `command`.
+ */
+export async function publishRecords(
+  place: Workplace,
+  changes: readonly RecordChange[],
+  subject: string,
+  command: string,
+): Promise<void> {
+  const { context, checkout, keys } = place;
+  const { repository } = checkout;
+  const roots = await readRootChain(repository.folder);
+  const root = roots.newest.document;
+  const rule = { root, role: root.roles.site, namespace: SITE_NAMESPACE };
+  await restoreRecords(place, changes, root.number);
+  const drafts = changes.map(({ next }) => draftOf(next));
+  const secrets = new Map(changes.map(({ next }) => [next.id, secretsOf(next)]));
+  const options = {
+    keyFiles: await keys.filesFor(rule),
+    groupKeys: new Map(),
+    secretsOf: ({ id }: SiteDraft) => Promise.resolve(secrets.get(id) ?? NO_SECRETS),
+  };
+  const signing = () => signSites(context, repository.folder, roots.newest, drafts, options);
+  const { incomplete } = await context.progress.during("signing", signing, { mayPrompt: true });
+  const ids = new Set(drafts.map(({ id }) => id));
+  // Also the signatures of the records before, which are deleted now.
+  const files = (await checkout.changedFiles(["sites"])).filter((file) => ids.has(file.split(/[/.]/)[1] ?? ""));
+  await checkout.commit(files, subject);
+  await checkout.push();
+  const path = `sites/${incomplete[0]}.json`;
+  const first = incomplete.length === 0 ? null : await readSignedDocument(join(repository.folder, path));
+  const missing = first && missingSigners(first, rule);
+  if (missing !== null) throw waitsForSigner(path, missing, checkout.continuation(command));
+  const publish = () => publishToGit(repository, roots, null, context.journal);
+  const { branches, leftOut } = await context.progress.during("publishing", publish, { mayPrompt: true });
+  context.print(branches.length === 0 ? "already published" : `published ${branches.join(", ")}`);
+  context.printNotes("left out", leftOut);
+}
+
+/** A command line that a shell reads as these words. */
+export function shellLine(words: readonly string[]): string {
+  return words.map((word) => (/^[\w./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
+}

@@ -1,0 +1,145 @@
+import { AppError } from "../../shared/errors.ts";
+import type { CliContext } from "../context.ts";
+import { withDetails } from "../error-details.ts";
+import { commitFiles } from "../git/commit-files.ts";
+import { branchHead, fetchOrigin, openRepository, type Repository } from "../git/repository.ts";
+import { gitText, gitTextOrNull, runGit } from "../git/run-git.ts";
+
+const MAIN = "main";
+/** A clone of an empty repository has the default branch of Git, whatever the server calls it. */
+const NAMES_OF_MAIN: ReadonlySet<string> = new Set([MAIN, "master"]);
+/** Marks the commits that may be replaced on a branch for review. */
+const TRAILER = "Committed-with: skerry";
+const OWN_BRANCHES = /^(?:main|trust|sites-[0-9a-f]|(?:bundles|reserved)(?:\/.*)?)$/;
+
+export interface CheckoutOptions {
+  /** Push to this branch instead of `main`. */
+  branch?: string | undefined;
+  dryRun?: boolean | undefined;
+}
+
+/**
+ * Fetches, and checks that the checkout can be pushed. It never pulls: people must not sign commits
+ * that they have not seen.
+ */
+export async function openCheckout(context: CliContext, { branch, dryRun }: CheckoutOptions): Promise<Checkout> {
+  const repository = await openRepository(context.repo());
+  const { folder } = repository;
+  if (branch !== undefined) await requireReviewBranch(folder, branch);
+  await context.progress.during("fetching", () => fetchOrigin(repository), { mayPrompt: true });
+  const main = await branchHead(repository, MAIN);
+  const checkout = new Checkout(context, repository, main, branch);
+  if (dryRun === true || main === null) return checkout;
+  const current = await gitText(folder, ["branch", "--show-current"]);
+  if (branch === undefined && current !== "" && !NAMES_OF_MAIN.has(current)) {
+    throw new AppError("usage", `this checkout is on the branch ${current}, and the command pushes to main`, {
+      fix: `run \`git switch main\`, or add --branch ${current}`,
+    });
+  }
+  const behind = Number(await gitText(folder, ["rev-list", "--count", `HEAD..${main}`]));
+  if (behind === 0) return checkout;
+  throw new AppError("busy", `main of origin has ${behind} commit${behind === 1 ? "" : "s"} that this checkout lacks`, {
+    fix: "run `git pull --rebase --autostash origin main`, and this command again",
+  });
+}
+
+async function requireReviewBranch(folder: string, branch: string): Promise<void> {
+  const isValid = (await gitTextOrNull(folder, ["check-ref-format", "--branch", branch])) === branch;
+  if (isValid && !OWN_BRANCHES.test(branch)) return;
+  throw new AppError("usage", `--branch ${branch} cannot be a branch for review`, {
+    fix: "use a name such as release/pos",
+  });
+}
+
+/** Commits in the operator's checkout, and pushes to `main` or to a branch for review. */
+export class Checkout {
+  /** As it was before the first commit. */
+  readonly repository: Repository;
+  /** `main` of origin before the first push; null if it has none. */
+  readonly main: string | null;
+  readonly review: string | undefined;
+  readonly #context: CliContext;
+
+  constructor(context: CliContext, repository: Repository, main: string | null, review: string | undefined) {
+    this.#context = context;
+    this.repository = repository;
+    this.main = main;
+    this.review = review;
+  }
+
+  /** The line that another person runs to go on with `command`. */
+  continuation(command: string): string {
+    const { review } = this;
+    if (review === undefined) return `git pull && ${command}`;
+    return `git fetch && git switch -C ${review} origin/${review} && ${command} --branch ${review}`;
+  }
+
+  /** Files below these paths that differ from the last commit. */
+  async changedFiles(paths: readonly string[]): Promise<string[]> {
+    const status = ["status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"];
+    const files = (await runGit(this.repository.folder, status)).toString().split("\0");
+    const wanted = new Set(paths);
+    const isWanted = (file: string): boolean =>
+      wanted.has(file) || (file.includes("/") && isWanted(file.slice(0, file.lastIndexOf("/"))));
+    return files.map((line) => line.slice(3)).filter(isWanted);
+  }
+
+  /** Commits the changes below these paths, if there are any. `author`: as for `commitFiles`. */
+  async commit(paths: readonly string[], subject: string, author?: string): Promise<void> {
+    const files = await this.changedFiles(paths);
+    if (files.length === 0) return;
+    this.#context.journal("publish.commit", "before");
+    await this.#switchToReview();
+    const commit = await commitFiles(this.repository, files, `${subject}\n\n${TRAILER}`, author);
+    this.#context.journal("publish.commit", "after");
+    if (commit !== null) this.#context.print(`committed ${commit}: ${subject}`);
+  }
+
+  async push(): Promise<void> {
+    const { repository, review } = this;
+    const { folder, origin } = repository;
+    const branch = review ?? MAIN;
+    const remote = await branchHead(repository, branch);
+    if (remote !== null && (await this.#isPushed(remote))) return;
+    if (review !== undefined && remote !== null) await this.#requireReplaceable(remote, `origin/${review}`);
+    const lease = review === undefined ? [] : [`--force-with-lease=refs/heads/${review}:${remote ?? ""}`];
+    this.#context.journal("publish.push", "before");
+    const args = ["push", "--quiet", ...lease, "origin", `HEAD:refs/heads/${branch}`];
+    const head = await gitText(folder, ["rev-parse", "HEAD"]);
+    await runGit(folder, args, { failure: "unreachable" }).catch((cause: unknown) => {
+      const isRace = cause instanceof AppError && /fetch first|non-fast-forward|stale info/.test(cause.message);
+      const fix = isRace
+        ? "run `git pull --rebase origin main`, and this command again"
+        : "run this command again; if main is protected, add --branch NAME";
+      throw withDetails(cause, { where: origin, fix });
+    });
+    // A clone of a single branch does not do this for other branches.
+    await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);
+    this.#context.journal("publish.push", "after");
+    this.#context.print(`pushed ${branch}`);
+  }
+
+  /** A pipeline makes the same commits again at each run, until they are merged. */
+  async #isPushed(remote: string): Promise<boolean> {
+    const part = this.review === undefined ? "" : "^{tree}";
+    const ids = await gitText(this.repository.folder, ["rev-parse", `${remote}${part}`, `HEAD${part}`]);
+    return new Set(ids.split("\n")).size === 1;
+  }
+
+  async #switchToReview(): Promise<void> {
+    const { review } = this;
+    const { folder } = this.repository;
+    if (review === undefined || (await gitText(folder, ["branch", "--show-current"])) === review) return;
+    const local = await gitTextOrNull(folder, ["rev-parse", "--verify", "--quiet", `refs/heads/${review}`]);
+    if (local !== null) await this.#requireReplaceable(local, review);
+    await runGit(folder, ["checkout", "--quiet", "-B", review]);
+  }
+
+  async #requireReplaceable(commit: string, branch: string): Promise<void> {
+    const ofPeople = ["--no-merges", "--invert-grep", `--grep=^${TRAILER}$`];
+    if ((await gitText(this.repository.folder, ["rev-list", ...ofPeople, `HEAD..${commit}`])) === "") return;
+    throw new AppError("busy", `the branch ${branch} has commits of people, which this checkout lacks`, {
+      fix: "merge or delete the branch, or name another one with --branch",
+    });
+  }
+}

@@ -1,0 +1,46 @@
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { AppError } from "../../shared/errors.ts";
+
+/** These say when and where a version was built, and not what it contains. */
+const PROVENANCE = ["version", "seq", "prev", "createdAt", "source"];
+/** These depend on the place of a version in the history. */
+const POSITION = ["floor", "from"];
+
+export interface KnownVersions {
+  /** Names that are published or reserved, the newest first. */
+  taken: readonly string[];
+  /** Published versions that can be used again, the preferred one first. */
+  reusable: readonly BundleManifest[];
+}
+
+/**
+ * The version for a build: the one that a person named, else a published one with the same content,
+ * else the next one. `wanted` is the version of `--version`.
+ */
+export function chooseVersion(built: BundleManifest, { taken, reusable }: KnownVersions, wanted?: string): string {
+  const named = wanted ?? built.version;
+  if (!taken.includes(named)) return named;
+  const same = reusable.find((other) => (wanted ?? other.version) === other.version && hasSameContent(built, other));
+  if (same !== undefined) return same.version;
+  if (wanted !== undefined) {
+    throw new AppError("equivocation", `${built.name}@${wanted} is already published with other content`, {
+      fix: "name another version, or leave --version out: a published version is never replaced",
+    });
+  }
+  let next = taken[0] ?? named;
+  while (taken.includes(next)) next = raiseLastNumber(next);
+  return next;
+}
+
+function hasSameContent(a: BundleManifest, b: BundleManifest): boolean {
+  return equalJson(a, b, a.version === b.version ? PROVENANCE : [...PROVENANCE, ...POSITION]);
+}
+
+/** Build metadata does not count for `requires`, so it is left out. */
+function raiseLastNumber(version: string): string {
+  const [name = ""] = version.split("+");
+  const [, before, digits = "", after] = /^(.*?)(\d+)(\D*)$/.exec(name) ?? [];
+  if (before === undefined) return `${name}.1`;
+  return `${before}${String(BigInt(digits) + 1n).padStart(digits.length, "0")}${after}`;
+}

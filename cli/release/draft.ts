@@ -1,0 +1,39 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { decodeText } from "../../shared/files/decode-text.ts";
+import type { Journal } from "../../shared/ports.ts";
+import { type BundleFolder, findBlobs, type Repository } from "../git/repository.ts";
+import { writeEditedTree, writeWorkTree } from "../git/write-commit.ts";
+import { writeJournaled } from "../sign/signed-files.ts";
+
+/**
+ * A bundle's folder with changes that are not on disk yet. So a release is built and checked before
+ * it changes a file.
+ */
+export interface Draft extends BundleFolder {
+  /** By path from the top of the repository; null deletes the file. */
+  edits: ReadonlyMap<string, string | Uint8Array | null>;
+}
+
+export async function openDraft(repository: Repository, path: string): Promise<Draft> {
+  return { folder: repository.folder, path, treeish: await writeWorkTree(repository, path), edits: new Map() };
+}
+
+export async function withFile(draft: Draft, file: string, content: string | Uint8Array | null): Promise<Draft> {
+  const [before = null] = await findBlobs(draft.folder, [`${draft.treeish}:${file}`]);
+  if (isSame(before, content, file)) return draft;
+  const treeish = await writeEditedTree(draft.folder, draft.treeish, file, content);
+  return { ...draft, treeish, edits: new Map([...draft.edits, [file, content]]) };
+}
+
+function isSame(before: Buffer | null, content: string | Uint8Array | null, file: string): boolean {
+  if (before === null || content === null) return before === content;
+  return typeof content === "string" ? decodeText(before, file) === content : before.equals(content);
+}
+
+export async function saveDraft({ folder, edits }: Draft, journal: Journal): Promise<void> {
+  for (const [file, content] of edits) {
+    if (content === null) await rm(join(folder, file), { force: true });
+    else await writeJournaled(join(folder, file), content, journal);
+  }
+}

@@ -1,0 +1,178 @@
+/** The next root for a bundle that needs a delegation, or more rights in it. */
+import { join } from "node:path";
+import { isMap, isSeq } from "yaml";
+import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
+import {
+  AGENT_NAMESPACE,
+  type Delegation,
+  delegationFor,
+  ROOT_NAMESPACE,
+  type RootDocument,
+  requiresTwoSignatures,
+} from "../../shared/documents/root.ts";
+import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { groupKindOf, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { parseRoot } from "../../shared/verify/root.ts";
+import type { ObjectFile } from "../build/content/manifests.ts";
+import type { CliContext } from "../context.ts";
+import { rightsNotes } from "../sign/new-rights.ts";
+import { type RootChain, readRootChain } from "../sign/root-chain.ts";
+import { readSignedDocument, readTextOrEmpty, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
+import { editYaml } from "./edit-yaml.ts";
+import { missingSigners, waitsForSigner } from "./own-keys.ts";
+import { keyPath } from "./second-key.ts";
+import type { Workplace } from "./workplace.ts";
+
+/** The key that `skerry init` makes for bundles. */
+const RELEASE_KEY = "release";
+export const ROOT_PATHS = ["root", "root.yaml"];
+
+/** The files that a next root with this delegation changes. */
+export function rootPaths(delegation: Delegation | undefined): string[] {
+  return [...ROOT_PATHS, ...(delegation?.keys.map(keyPath) ?? [])];
+}
+
+export function namespacesOf(files: readonly ObjectFile[]): string[] {
+  const names = files.map(({ object }) =>
+    groupKindOf(object) === "Namespace" ? refOf(object).name : refOf(object).namespace,
+  );
+  return [...new Set(names)].filter((name) => name !== "").toSorted();
+}
+
+/**
+ * The delegation that allows a bundle these namespaces; null if the root has it already. It never
+ * allows more kinds than `*`, which has none that give power over the cluster.
+ */
+export function delegationToAdd(
+  root: RootDocument,
+  bundle: string,
+  namespaces: readonly string[],
+  like?: string,
+): Delegation | null {
+  const present = delegationFor(root, bundle);
+  const missing = namespaces.filter((name) => !matchesAnyPattern(present?.namespaces ?? [], name));
+  if (present !== undefined && missing.length === 0) return null;
+  if (missing.includes(AGENT_NAMESPACE)) {
+    throw new AppError("privilege", `the namespace ${AGENT_NAMESPACE} gives power over the agent`, {
+      fix: "write this delegation into root.yaml yourself, and run `skerry root rotate`",
+    });
+  }
+  if (present !== undefined) return { ...present, pattern: bundle, namespaces: [...present.namespaces, ...missing] };
+  const { keys, threshold } = signersFor(root, like);
+  const isRestricted = root.bundles.length > 0 && root.bundles.every(({ podSecurity }) => podSecurity === "restricted");
+  const delegation = { pattern: bundle, keys, threshold, epoch: 1, namespaces: missing, kinds: ["*"] };
+  return { ...delegation, ...(isRestricted && { podSecurity: "restricted" }) };
+}
+
+function signersFor(root: RootDocument, like: string | undefined): Pick<Delegation, "keys" | "threshold"> {
+  if (like !== undefined) {
+    const model = delegationFor(root, like);
+    if (model !== undefined) return model;
+    throw new AppError("undelegated", `--like ${like}: the root has no delegation for this bundle`);
+  }
+  const ordinary = root.bundles.filter((delegation) => !requiresTwoSignatures(delegation));
+  const [first] = ordinary;
+  if (first === undefined && RELEASE_KEY in root.keys) return { keys: [RELEASE_KEY], threshold: 1 };
+  const signers = ({ keys, threshold }: Delegation) => `${threshold} ${keys.toSorted().join()}`;
+  if (first !== undefined && ordinary.every((other) => signers(other) === signers(first))) return first;
+  throw new AppError("usage", "the root does not tell who should sign a new bundle", {
+    fix: "run `skerry bundle add NAME --like OTHER`, where OTHER is a bundle with the same signers",
+  });
+}
+
+export function withDelegation(root: RootDocument, delegation: Delegation, now: number): RootDocument {
+  const isPresent = root.bundles.some(({ pattern }) => pattern === delegation.pattern);
+  const bundles = isPresent
+    ? root.bundles.map((other) => (other.pattern === delegation.pattern ? delegation : other))
+    : [...root.bundles, delegation];
+  return { ...root, number: root.number + 1, createdAt: formatTimestamp(now), bundles };
+}
+
+export async function printNextRoot(
+  { context, checkout }: Workplace,
+  { chain, newest }: RootChain,
+  next: RootDocument,
+  { pattern, keys, threshold, namespaces, kinds, podSecurity }: Delegation,
+): Promise<void> {
+  const level = podSecurity === undefined ? "" : `; Pod Security ${podSecurity}`;
+  const rights = `namespaces ${namespaces.join(", ") || "none"}; kinds ${kinds.join(", ")}${level}`;
+  context.print(`sign root ${next.number}: ${pattern} is signed by ${threshold} of ${keys.join(", ")}; ${rights}`);
+  context.print(newKeys(newest.document, next).map(([name, line]) => `  new key ${name}: ${line}`));
+  if (threshold > (delegationFor(newest.document, pattern)?.threshold ?? threshold)) {
+    const note = `sites keep the version of ${pattern} that they run, but accept no other with fewer than ${threshold} signatures`;
+    context.printNotes("warning", [note]);
+  }
+  context.print((await rightsNotes(checkout.repository.folder, chain, next)).map((note) => `  ${note}`));
+}
+
+function newKeys(current: RootDocument, next: RootDocument): [name: string, line: string][] {
+  return Object.entries(next.keys).filter(([name]) => !Object.hasOwn(current.keys, name));
+}
+
+/**
+ * Writes, signs and commits the next root. Throws `threshold` after a push if others must sign it,
+ * too: they run `command`. `secondKey`: the name of a key that the delegation gains.
+ */
+export async function signNextRoot(
+  { context, checkout, keys }: Workplace,
+  root: RootDocument,
+  delegation: Delegation,
+  command: string,
+  secondKey?: string,
+): Promise<void> {
+  const { folder } = checkout.repository;
+  const path = `root/${root.number}.json`;
+  const file = join(folder, path);
+  const content = canonicalJson(root);
+  parseRoot({ body: Buffer.from(content), signatures: new Map() });
+  const pending = await readSignedDocument(file);
+  if (pending !== null && !equalJson(parseRoot(pending).document, root, ["createdAt"])) {
+    throw new AppError("busy", `root ${root.number} has other changes, and waits for signatures`, {
+      where: path,
+      fix: "sign it first with `skerry root sign`, or delete it",
+    });
+  }
+  const current = (await readRootChain(folder)).newest.document;
+  // The next signer of the root names this file in the command.
+  if (secondKey !== undefined && (await readTextOrEmpty(join(folder, keyPath(secondKey)))) === "") {
+    await writeJournaled(join(folder, keyPath(secondKey)), `${root.keys[secondKey]} ${secondKey}\n`, context.journal);
+  }
+  const before = current.bundles.find(({ pattern }) => pattern === delegation.pattern);
+  const keyNames = newKeys(current, root).map(([name]) => name);
+  await updateRootDraft(join(folder, "root.yaml"), { delegation, before, keyNames }, context);
+  if (pending === null) await writeUnsigned(file, content, context.journal);
+  const rule = { root, role: root.roles.root, namespace: ROOT_NAMESPACE };
+  const missing = missingSigners(await keys.sign(file, rule), rule);
+  await checkout.commit(rootPaths(delegation), `Delegate ${delegation.pattern} in root ${root.number}`);
+  if (missing === null) return;
+  await checkout.push();
+  throw waitsForSigner(`root ${root.number}`, missing, checkout.continuation(command));
+}
+
+/** Otherwise the next `skerry root rotate` would drop the delegation. Other edits of it stay. */
+async function updateRootDraft(
+  file: string,
+  { delegation, before, keyNames }: { delegation: Delegation; before: Delegation | undefined; keyNames: string[] },
+  context: CliContext,
+): Promise<void> {
+  const text = await readTextOrEmpty(file);
+  if (text === "") {
+    return context.printNotes("warning", ["there is no root.yaml here: add the delegation to your draft of the root"]);
+  }
+  const changed = editYaml(text, (document) => {
+    for (const name of keyNames) if (isMap(document.get("keys"))) document.setIn(["keys", name], keyPath(name));
+    const list = document.get("bundles", true);
+    if (!isSeq(list)) return;
+    const present = (list.toJS(document) as Partial<Delegation>[]).findIndex(
+      (each) => each.pattern === delegation.pattern,
+    );
+    if (list.items.length === 0) list.flow = false;
+    if (present === -1) return list.add(document.createNode(delegation, { flow: true }));
+    for (const [key, value] of Object.entries(delegation)) {
+      const isSame = equalJson(value, before?.[key as keyof Delegation] ?? null);
+      if (!isSame) list.setIn([present, key], document.createNode(value, { flow: true }));
+    }
+  });
+  await writeJournaled(file, changed, context.journal);
+}

@@ -1,0 +1,47 @@
+/** The files that the first release of a bundle writes. People change them later. */
+import { AppError } from "../../shared/errors.ts";
+import { versionInYaml } from "./edit-yaml.ts";
+
+/** In a smaller fleet, people try things out and do not want to wait. */
+const SOAK_FROM_SITES = 10;
+
+/** `files`: those in the bundle's folder `path`, relative to it. */
+export function firstBundleYaml(name: string, path: string, files: readonly string[]): string {
+  return `kind: BundleSource/v1
+name: ${name}
+version: 0.1.0 # \`skerry release\` raises it
+content: ${contentOf(name, path, files)}
+scope: [{ sites: {} }] # the sites that may run it; {} matches all
+# All objects must be healthy for holdFor before the deadline. Otherwise the site rolls back.
+# A crash later than holdFor is not rolled back, so keep it longer than your application warms up.
+health: { holdFor: 30s, deadline: 10m }
+restartOnChange: true # Pods restart when a ConfigMap or Secret of theirs changes
+`;
+}
+
+function contentOf(name: string, path: string, files: readonly string[]): string {
+  if (files.some((file) => /(?:^|\/)Chart\.yaml$/.test(file))) {
+    throw new AppError("config", "a chart needs a bundle.yaml that names its namespace and values", {
+      where: path,
+      fix: `write one with \`content: { helm: chart, values: values.yaml, namespace: ${name} }\``,
+    });
+  }
+  const folder = files.every((file) => file.startsWith("manifests/") || !/\.(?:ya?ml|json)$/.test(file))
+    ? "manifests"
+    : ".";
+  const prefix = folder === "." ? "" : `${folder}/`;
+  const isKustomize = ["kustomization.yaml", "kustomization.yml"].some((file) => files.includes(prefix + file));
+  return `{ ${isKustomize ? "kustomize" : "manifests"}: ${folder} }`;
+}
+
+/** The waves fit a fleet of any size, because the file stays while the fleet grows. */
+export function firstRolloutYaml(bundle: string, version: string, sites: number): string {
+  return `kind: Rollout/v1
+bundle: ${bundle}
+version: ${versionInYaml(version)}
+sites: {} # all sites in the scope of the bundle that have it in their record
+waves: # the remaining sites form the last wave; the first failure pauses the run
+  - { name: canary, take: 5%, soak: ${sites < SOAK_FROM_SITES ? '"0"' : "10m"} } # soak: how long they must stay healthy
+pace: { ramp: 2 } # two sites may update for each one that is healthy on the version
+`;
+}

@@ -1,0 +1,207 @@
+import { join } from "node:path";
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
+import { readBundleSource } from "../build/bundle-source.ts";
+import { MissingRights } from "../build/checks/missing-rights.ts";
+import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { MissingDigest } from "../build/images/lock-file.ts";
+import type { CliContext } from "../context.ts";
+import { allVersions, readSignedHistory } from "../git/bundle-history.ts";
+import { filesAt, type Repository, readCommittedText } from "../git/repository.ts";
+import { findVersion, readSigners, type VersionContent } from "../inspect/versions.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import type { Checkout } from "./checkout.ts";
+import { chooseVersion } from "./choose-version.ts";
+import { type Draft, openDraft, withFile } from "./draft.ts";
+import { editYaml, withVersion } from "./edit-yaml.ts";
+import { delegationToAdd, namespacesOf, withDelegation } from "./extend-root.ts";
+import { firstBundleYaml } from "./first-files.ts";
+import { repairLines } from "./repair-keys.ts";
+import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
+import { readSecondKey, withSecondKey } from "./second-key.ts";
+import { lockCharts, setChartVersions } from "./update-charts.ts";
+import { updateImages } from "./update-images.ts";
+
+export interface ReleaseRequest {
+  /** The name of the folder in `bundles/`. */
+  folder: string;
+  images: readonly string[];
+  /** `NAME:VERSION` for charts of repositories. */
+  charts?: readonly string[] | undefined;
+  version?: string | undefined;
+  /** Release a version that removes the bundle from its sites. */
+  remove?: boolean;
+  /** Widen the delegation to what the objects need. */
+  delegate?: boolean | undefined;
+  /** The file of a key, for a delegation that needs two. */
+  secondKey?: string | undefined;
+}
+
+export interface ReleasePlan {
+  name: string;
+  version: string;
+  /** With the version in its bundle.yaml. */
+  draft: Draft;
+  /** The content of the version. Its number and source commit are not final. */
+  built: BuiltBundle;
+  isPublished: boolean;
+  /** The version that it replaces, for a diff. */
+  before: VersionContent | null;
+  /** The root that the version needs, and the delegation that is new in it. */
+  root: RootDocument;
+  newDelegation: Delegation | null;
+  delegates: boolean;
+  /** The name of the key that `--second-key` adds to the delegation. */
+  secondKey: string | undefined;
+  rollouts: RolloutOfBundle[];
+  /** Those of `rollouts` that must get the version. */
+  outdated: RolloutOfBundle[];
+  /** Those that people took back from this version. */
+  wentBack: RolloutOfBundle[];
+}
+
+/** Builds and checks everything that a release needs, and changes no file. */
+export async function planRelease(
+  context: CliContext,
+  checkout: Checkout,
+  roots: RootChain,
+  request: ReleaseRequest,
+): Promise<ReleasePlan> {
+  const { printNotes } = context;
+  const { repository } = checkout;
+  const opened = await openBundle(context, repository, request.folder);
+  const file = `${opened.path}/bundle.yaml`;
+  const errors = new ErrorList();
+  const draft = request.remove ? await asRemoval(opened) : await updateSources(context, opened, request, errors);
+  const text = (await readCommittedText(draft, file)) ?? "";
+  const source = readBundleSource(text, file);
+  const { name } = source;
+  const rollouts = await rolloutsToRelease(checkout, source);
+  const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
+  const current = roots.newest.document;
+  const buildUnder = async (base: RootDocument, newDelegation: Delegation | null) => {
+    const root = newDelegation === null ? base : withDelegation(base, newDelegation, context.now);
+    return { root, newDelegation, ...(await tryBuild(repository, draft, root, history)) };
+  };
+  const first = await buildUnder(current, await firstDelegation(draft, name, current));
+  const wider = request.delegate ? await widerRights(context, first.faults, current, repository, request) : null;
+  const { root, newDelegation, built, faults, warnings } =
+    wider === null ? first : await buildUnder(wider.root, wider.delegation);
+  const isLocked = errors.sorted().length === 0;
+  if (built === null || !isLocked) {
+    printNotes("warning", warnings);
+    errors.add(faults.filter((fault) => isLocked || !(fault instanceof MissingDigest)));
+    throw combineErrors(errors.sorted());
+  }
+  const { signed, all } = await readSignedHistory(repository, name, roots.chain);
+  const published = signed.versions.map(({ manifest }) => manifest.version);
+  if (request.remove && published.length === 0) {
+    throw new AppError("not-found", `no version of ${name} is published, so no site has it`, {
+      fix: `delete the folder ${draft.path}`,
+    });
+  }
+  const taken = [...new Set([...published, ...[...allVersions(all), ...signed.reserved].map((each) => each.version)])];
+  // Content that is deployed needs no release, even if a newer version exists.
+  const preferred = [request.version, ...rollouts.map(({ deployed }) => deployed), published[0]];
+  const known = [...new Set(preferred)].filter((each): each is string => published.includes(each ?? ""));
+  const contents = await Promise.all(known.map((each) => findVersion(repository, name, each)));
+  const reusable = contents.flatMap((content): BundleManifest[] => {
+    const { keys, threshold } = readSigners(content, roots.newest);
+    return keys.length >= threshold ? [content.manifest] : [];
+  });
+  const version = chooseVersion(built.manifest, { taken, reusable }, request.version);
+  const isPublished = published.includes(version);
+  const behind = rollouts.filter(({ deployed }) => deployed !== version);
+  const wentBack: RolloutOfBundle[] = [];
+  for (const rollout of isPublished && request.version === undefined ? behind : []) {
+    if (await hasNamed(checkout, rollout.file, version)) wentBack.push(rollout);
+  }
+  return {
+    name,
+    version,
+    draft: await withFile(draft, file, withVersion(text, version)),
+    built,
+    isPublished,
+    before: contents.find(({ manifest }) => manifest.version !== version) ?? null,
+    root,
+    newDelegation,
+    delegates: request.delegate === true,
+    secondKey: wider?.secondKey,
+    rollouts,
+    outdated: behind.filter((rollout) => !wentBack.includes(rollout)),
+    wentBack,
+  };
+}
+
+/** Errors of images go to `errors`, because the build can still find all others. */
+async function updateSources(
+  context: CliContext,
+  opened: Draft,
+  { charts = [], images }: ReleaseRequest,
+  errors: ErrorList,
+): Promise<Draft> {
+  const { draft, changes } = await lockCharts(await setChartVersions(opened, charts), "ranges", context.env);
+  context.print(changes);
+  return await errors.attempt(() => updateImages(draft, images, context), draft);
+}
+
+/** The folder as it is in the work tree, with a bundle.yaml if it has none. */
+export async function openBundle(context: CliContext, repository: Repository, name: string): Promise<Draft> {
+  const path = `bundles/${name}`;
+  const folders = await listFolder(join(repository.folder, "bundles"));
+  if (!folders.includes(name)) {
+    throw new AppError("not-found", `there is no folder ${path}`, {
+      fix: `put the manifests into it, or name one of: ${folders.join(", ") || "(none)"}`,
+    });
+  }
+  const draft = await openDraft(repository, path);
+  const files = (await filesAt(draft.folder, draft.treeish, `${path}/`)).map((file) =>
+    file.path.slice(path.length + 1),
+  );
+  if (files.includes("bundle.yaml")) return draft;
+  return withFile(draft, `${path}/bundle.yaml`, firstBundleYaml(name, path, files) + (await repairLines(context)));
+}
+
+/** What still means something in a version without objects. */
+const KEPT_IN_REMOVAL: ReadonlySet<string> = new Set(["kind", "name", "version", "scope", "prune", "hold", "epoch"]);
+
+async function asRemoval(draft: Draft): Promise<Draft> {
+  const file = `${draft.path}/bundle.yaml`;
+  const before = (await readCommittedText(draft, file)) ?? "";
+  readBundleSource(before, file);
+  const text = editYaml(before, (document) => {
+    for (const key of Object.keys(document.toJS() as object)) if (!KEPT_IN_REMOVAL.has(key)) document.delete(key);
+    document.set("remove", true);
+  });
+  return withFile(await withFile(draft, file, text), `${draft.path}/lock.yaml`, null);
+}
+
+/** Without `--delegate`, only a new bundle gets namespaces, and none of Kubernetes itself. */
+async function firstDelegation(draft: Draft, name: string, root: RootDocument): Promise<Delegation | null> {
+  if (delegationFor(root, name) !== undefined) return null;
+  const namespaces = namespacesOf((await readBundle(draft)).files);
+  return delegationToAdd(
+    root,
+    name,
+    namespaces.filter((namespace) => !namespace.startsWith("kube-")),
+  );
+}
+
+/** What `--delegate` grants. Null if no right is missing, or if a second key is. */
+async function widerRights(
+  { path }: CliContext,
+  faults: readonly AppError[],
+  root: RootDocument,
+  { folder }: Repository,
+  { secondKey }: ReleaseRequest,
+): Promise<{ root: RootDocument; delegation: Delegation; secondKey?: string } | null> {
+  const missing = faults.find((fault) => fault instanceof MissingRights);
+  if (missing === undefined) return null;
+  const { needed, lacksKey } = missing;
+  if (secondKey === undefined || needed.threshold < 2) return lacksKey ? null : { root, delegation: needed };
+  const key = await readSecondKey(path(secondKey), root, folder);
+  return { ...withSecondKey(root, needed, key), secondKey: key.name };
+}

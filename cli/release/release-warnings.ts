@@ -1,0 +1,34 @@
+import { join } from "node:path";
+import type { SiteView } from "../../hub/common/contract/fleet.ts";
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { isAtLeast } from "../../shared/semver.ts";
+import { missingValueWarnings } from "../secrets/missing-values.ts";
+import { readSiteRecord } from "../sign/write-site-records.ts";
+import { warnOfOldAgents } from "./old-agents.ts";
+import type { ReleasePlan } from "./plan-release.ts";
+import { hasRestarts, unseenChanges } from "./unseen-changes.ts";
+import type { Workplace } from "./workplace.ts";
+
+/** The first agent that restarts Pods. Releases that older ones can run never ask the hub. */
+const RESTARTING_AGENT = "0.4.0";
+
+/** Names the workloads and the sites at which a version will not have its whole effect. */
+export async function warnOfLostEffects({ context, checkout }: Workplace, plan: ReleasePlan): Promise<void> {
+  const { name, built, before } = plan;
+  const { minAgent, scope } = built.manifest;
+  if (before !== null) context.printNotes("warning", unseenChanges(before, built));
+  context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
+  const isConcerned = async ({ id }: SiteView): Promise<boolean> => {
+    const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`));
+    if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
+    return scope.some(({ sites }) => matchesLabels(sites, record.labels));
+  };
+  if (minAgent !== undefined && isAtLeast(minAgent, RESTARTING_AGENT)) {
+    const effect = "they refuse this version and keep what they run";
+    await warnOfOldAgents(context, { needed: minAgent, isConcerned, effect });
+  } else if (hasRestarts(built)) {
+    const effect = "they restart no Pod for a changed ConfigMap or Secret";
+    await warnOfOldAgents(context, { needed: RESTARTING_AGENT, isConcerned, effect });
+  }
+}

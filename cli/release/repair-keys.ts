@@ -1,0 +1,40 @@
+import * as z from "zod/mini";
+import { AppError } from "../../shared/errors.ts";
+import { isAtLeast } from "../../shared/semver.ts";
+import type { CliContext } from "../context.ts";
+import { HubClient } from "../hub-client.ts";
+import { ANSWER_MS } from "./old-agents.ts";
+
+/** Older hubs and agents refuse a version that has the key `repair`. */
+const REPAIR_SINCE = "0.4.0";
+const apiDocument = z.object({ info: z.object({ version: z.string() }) });
+
+/** The lines of a new bundle.yaml about what the hub may ask of sites. */
+export async function repairLines(context: CliContext): Promise<string> {
+  const repair = "repair: { sites: {}, restart: true, suspendAtMost: 4h }";
+  return `# Allows \`skerry site restart\` and \`skerry site suspend\`. Hub and agents must be ${REPAIR_SINCE} or newer.
+${(await isRepairKnown(context)) ? repair : `# ${repair}`}
+# Allows \`skerry site logs\` at these sites. Logs can contain secrets.
+# logs: { sites: {} }
+`;
+}
+
+/** False where the hub cannot tell. A new bundle may go to any site, so all of them count. */
+async function isRepairKnown(context: CliContext): Promise<boolean> {
+  const hub = new HubClient(context, {});
+  const timer = setTimeout(() => void hub.close(), ANSWER_MS);
+  try {
+    if (!(await hub.isInUse())) return false;
+    const { info } = await hub.get(apiDocument, "/api/v1/openapi.json");
+    const agents = (await hub.sites()).sites
+      .filter(({ condition }) => condition !== "retired")
+      .map(({ agent }) => agent);
+    return [info.version, ...agents].every((version) => isAtLeast(version ?? "", REPAIR_SINCE));
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return false;
+  } finally {
+    clearTimeout(timer);
+    await hub.close();
+  }
+}

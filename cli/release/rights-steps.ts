@@ -1,0 +1,55 @@
+/** Tells people which rights a bundle lacks, and all steps that grant them. */
+import { join } from "node:path";
+import { Document } from "yaml";
+import type { Delegation } from "../../shared/documents/root.ts";
+import type { MissingRights } from "../build/checks/missing-rights.ts";
+import type { CliContext } from "../context.ts";
+import { fleetFolder } from "../private-folder.ts";
+import { shellLine } from "./change-records.ts";
+
+/** The lines below the error. Commands begin with `$`. */
+export function rightsSteps(missing: MissingRights, env: CliContext["env"]): string[] {
+  const { needed, lacksKey, root } = missing;
+  const reasons = [...missing.reasons].map(([right, refusals]) => {
+    const [first, ...others] = new Set(refusals.map(({ where }) => where));
+    return `- ${right} (${first}${others.length === 0 ? "" : `, and ${others.length} more`})`;
+  });
+  // A key `second` of the root may belong to another person.
+  const second = Object.hasOwn(root.keys, "second") ? `second-${root.number}` : "second";
+  const hasFixedRights = root.rights !== "follow" && needed.kinds.some((kind) => kind.includes("Role.rbac."));
+  return [
+    ...reasons,
+    "Change these objects, or allow them by this delegation under `bundles` in root.yaml:",
+    `  - ${inOneLine({ ...needed, keys: lacksKey ? [...needed.keys, second] : needed.keys })}`,
+    ...(needed.threshold > 1 ? [`Each version then needs ${needed.threshold} signatures.`] : []),
+    ...(hasFixedRights ? ["An agent with fixed rights must also get the rights that the Roles grant."] : []),
+    ...commands(missing, second, env),
+  ];
+}
+
+function commands({ where = "", lacksKey, root }: MissingRights, second: string, env: CliContext["env"]): string[] {
+  const folder = /^bundles\/([^/]+)$/.exec(where)?.[1];
+  if (folder === undefined) {
+    const key = lacksKey ? `Add a public key with the name ${second} to \`keys\` there. ` : "";
+    return [`${key}Then sign the next root:`, "  $ skerry root rotate --from root.yaml", "  $ skerry root sign"];
+  }
+  const release = shellLine(["skerry", "release", folder, "--delegate"]);
+  const effect = "writes the delegation, signs the next root with your root key, and releases";
+  if (!lacksKey) return [`This command ${effect}:`, `  $ ${release}`];
+  // There, later releases find the key.
+  const keys = join(fleetFolder(env, root.fleet) ?? "..", "keys");
+  const file = shellLine([join(keys, second)]);
+  return [
+    "That needs a second key. If you have none, the first command makes one.",
+    `The second command ${effect}:`,
+    `  $ mkdir -p ${shellLine([keys])} && ssh-keygen -q -t ed25519 -N '' -f ${file}`,
+    `  $ ${release} --second-key ${file}`,
+    "Two keys on one machine protect no more than one. It is safer to name the .pub file of",
+    "another person with --second-key: the command then says what this person must run.",
+  ];
+}
+
+function inOneLine({ pattern, keys, threshold, epoch, namespaces, kinds, podSecurity }: Delegation): string {
+  const ordered = { pattern, keys, threshold, epoch, namespaces, kinds, podSecurity };
+  return new Document(ordered, { flow: true, compat: "yaml-1.1" }).toString({ lineWidth: 0 }).trim();
+}

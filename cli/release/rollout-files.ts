@@ -1,0 +1,83 @@
+import { join } from "node:path";
+import { parseDocument } from "yaml";
+import { openRolloutFile } from "../../hub/repository/rollout-file.ts";
+import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import type { BundleSource } from "../build/bundle-source.ts";
+import { findBlobs } from "../git/repository.ts";
+import { gitText } from "../git/run-git.ts";
+import { readText } from "../sign/signed-files.ts";
+import type { Checkout } from "./checkout.ts";
+
+export interface RolloutOfBundle {
+  name: string;
+  /** From the top of the repository. */
+  file: string;
+  /** In the work tree; null for a file that the release creates. */
+  text: string | null;
+  /** The version that the hub reads on `main` of origin; null if the file is not there. */
+  deployed: string | null;
+  sites: LabelSelector;
+}
+
+/** All rollout files of the work tree that name a bundle. Throws if one of them is not valid. */
+export async function rolloutsOf({ repository, main }: Checkout, bundle: string): Promise<RolloutOfBundle[]> {
+  const { folder } = repository;
+  const rollouts: RolloutOfBundle[] = [];
+  for (const entry of (await listFolder(join(folder, "rollouts"))).filter((name) => name.endsWith(".yaml"))) {
+    const file = `rollouts/${entry}`;
+    const text = await readText(join(folder, file));
+    if (valueIn(text, "bundle") !== bundle) continue;
+    const { spec } = openRolloutFile(Buffer.from(text), file);
+    const [pushed = null] = main === null ? [] : await findBlobs(folder, [`${main}:${file}`]);
+    const deployed = pushed === null ? null : valueIn(String(pushed), "version");
+    rollouts.push({ name: entry.slice(0, -".yaml".length), file, text, deployed, sites: spec.sites });
+  }
+  return rollouts;
+}
+
+/** A broken file of another bundle must not stop a release, so nothing is validated here. */
+function valueIn(text: string, key: string): string {
+  return String(parseDocument(text, { schema: "failsafe" }).get(key));
+}
+
+/**
+ * The rollouts that get a new version. Of several files, some may be meant to stay behind, so
+ * bundle.yaml must name those that follow.
+ */
+export async function rolloutsToRelease(checkout: Checkout, source: BundleSource): Promise<RolloutOfBundle[]> {
+  const all = await rolloutsOf(checkout, source.name);
+  const names = all.map(({ name }) => name);
+  if (source.rollouts !== undefined) {
+    const unknown = source.rollouts.find((name) => !names.includes(name));
+    if (unknown === undefined) return all.filter(({ name }) => source.rollouts?.includes(name));
+    throw new AppError("not-found", `there is no rollouts/${unknown}.yaml for the bundle ${source.name}`, {
+      where: source.where("/rollouts"),
+      fix: "correct the name, or write the file",
+    });
+  }
+  if (all.length === 1 || (all.length > 1 && source.policy.remove === true)) return all;
+  if (all.length > 1) {
+    throw new AppError("config", `${all.length} rollout files name the bundle ${source.name}`, {
+      where: source.where("/name"),
+      fix: `say in bundle.yaml which of them a release changes: \`rollouts: [${names.join(", ")}]\``,
+    });
+  }
+  const file = `rollouts/${source.name}.yaml`;
+  if ((await listFolder(join(checkout.repository.folder, "rollouts"))).includes(`${source.name}.yaml`)) {
+    throw new AppError("config", `the file is not a rollout of the bundle ${source.name}`, {
+      where: file,
+      fix: "correct its `bundle`, or write a rollout file with another name",
+    });
+  }
+  return [{ name: source.name, file, text: null, deployed: null, sites: {} }];
+}
+
+/** Whether the file on `main` has ever named this version. */
+export async function hasNamed({ repository, main }: Checkout, file: string, version: string): Promise<boolean> {
+  if (main === null) return false;
+  const line = `(^|[{, ])version: *["']?${version.replaceAll(/[.+]/g, "[$&]")}($|[^0-9A-Za-z.+-])`;
+  const log = ["-c", "log.showSignature=false", "log", "-1", "--format=%H", "--no-patch", `-G${line}`];
+  return (await gitText(repository.folder, [...log, main, "--", file])) !== "";
+}

@@ -1,0 +1,283 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
+import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../shared/documents/rollout-authorization.ts";
+import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { isInScope } from "../../shared/verify/bundle.ts";
+import { buildBundle } from "../build/build-bundle.ts";
+import { requireDelegation } from "../build/history-position.ts";
+import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
+import { readSignedHistory } from "../git/bundle-history.ts";
+import { lastChange } from "../git/repository.ts";
+import { gitTextOrNull } from "../git/run-git.ts";
+import { verifyImageSignatures } from "../images/verify-signatures.ts";
+import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
+import { DELETES, diffBundles } from "../inspect/diff-bundles.ts";
+import { findVersion } from "../inspect/versions.ts";
+import { verifyStaged } from "../publish/bundle-branch.ts";
+import { publishToGit } from "../publish/publish-to-git.ts";
+import { publishToMirror } from "../publish/publish-to-mirror.ts";
+import { type RootChain, readRootChain } from "../sign/root-chain.ts";
+import { readSignedDocument, readText, writeJournaled } from "../sign/signed-files.ts";
+import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
+import { readSiteRecord } from "../sign/write-site-records.ts";
+import type { Checkout } from "./checkout.ts";
+import { saveDraft } from "./draft.ts";
+import { editYaml, withVersion } from "./edit-yaml.ts";
+import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
+import { firstRolloutYaml } from "./first-files.ts";
+import { type MissingSigners, missingSigners, type SigningRule, signersOf, waitsForSigner } from "./own-keys.ts";
+import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
+import { printCommit } from "./print-commit.ts";
+import { warnOfLostEffects } from "./release-warnings.ts";
+import type { RolloutOfBundle } from "./rollout-files.ts";
+import { keyPath } from "./second-key.ts";
+import type { Workplace } from "./workplace.ts";
+
+/**
+ * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step
+ * leaves what is done already, so a call after an interruption or by a second signer goes on.
+ */
+export async function release(place: Workplace, request: ReleaseRequest, mirror: MirrorOptions): Promise<ReleasePlan> {
+  const { context, checkout, keys } = place;
+  const roots = await readRootChain(checkout.repository.folder);
+  const planning = () => planRelease(context, checkout, roots, request);
+  const plan = await context.progress.during(`building bundles/${request.folder}`, planning);
+  const { name, version, root, draft, newDelegation } = plan;
+  await verifyImageSignatures(context, draft, plan.built.manifest);
+  const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
+  for (const { file, deployed } of plan.wentBack) {
+    context.print(`${file} went back from ${version} to ${deployed}; add --version ${version} to roll it out again`);
+  }
+  if (plan.isPublished && !place.dryRun) {
+    const { repository } = checkout;
+    const published = await findVersion(repository, name, version);
+    await publishImagesOf(context, repository.folder, published.manifest, mirror);
+    await copyToFolder(place, roots, { ...published, file: "" }, mirror);
+  }
+  if (plan.isPublished && toSign.length === 0) {
+    context.print(`${name}@${version}: nothing is new`);
+    return plan;
+  }
+  const sites = await countSites(place, plan);
+  if (newDelegation !== null) await printNextRoot(place, roots, root, newDelegation);
+  await warnOfLostEffects(place, plan);
+  await printPlan(place, plan);
+  await printRollouts(place, plan, toSign, sites);
+  if (place.dryRun) return plan;
+  if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
+  else if (!plan.isPublished) await keys.require(bundleRule(root, name), `${name}@${version}`);
+  await requireRolloutsForOthers(place, plan);
+  const command = `skerry release ${request.folder}`;
+  const author = await authorOfChange(checkout, plan);
+  await saveDraft(draft, context.journal);
+  await checkout.commit([draft.path], `${request.remove ? "Remove" : "Release"} ${name} ${version}`, author);
+  if (newDelegation !== null) await signNextRoot(place, root, newDelegation, withRights(command, plan), plan.secondKey);
+  // An interrupted release may have left its root.
+  else await checkout.commit(rootFilesOf(plan), `Delegate ${name} in root ${root.number}`);
+  if (!plan.isPublished) await publishVersion(place, plan, command, mirror);
+  const unsigned = await writeRollouts(place, plan, toSign, sites);
+  const files = (await listFolder(join(draft.folder, "rollouts"))).map((file) => `rollouts/${file}`);
+  const paths = files.filter((file) => toSign.some((rollout) => file.startsWith(`rollouts/${rollout.name}.`)));
+  await checkout.commit([...paths, signaturesPath(name)], `Roll out ${name} ${version}`, author);
+  await checkout.push();
+  if (unsigned !== null) throw waitsForSigner(unsigned.file, unsigned.missing, checkout.continuation(command));
+  if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${version}`);
+  return plan;
+}
+
+/** Only a release that can sign a root commits the files of one. */
+function rootFilesOf({ root, name, newDelegation, before, delegates }: ReleasePlan): string[] {
+  return newDelegation !== null || before === null || delegates ? rootPaths(delegationFor(root, name)) : [];
+}
+
+/** The command by which the next signer comes to the same root. */
+function withRights(command: string, { delegates, secondKey }: ReleasePlan): string {
+  if (!delegates) return command;
+  return `${command} --delegate${secondKey === undefined ? "" : ` --second-key ${keyPath(secondKey)}`}`;
+}
+
+async function printPlan({ context }: Workplace, plan: ReleasePlan): Promise<void> {
+  const { name, version, built, before } = plan;
+  const { manifest } = built;
+  context.printNotes("warning", built.warnings);
+  const changes = before === null ? "" : `, with these changes since ${before.manifest.version}`;
+  context.print(`${plan.isPublished ? "use the published" : "sign"} ${name}@${version}${changes}:`);
+  // The floor rises with every version, and is not final here.
+  const base = { manifest: { ...(before ?? built).manifest, floor: manifest.floor }, files: before?.files ?? [] };
+  context.print(diffBundles(base, built).map((line) => `  ${line}`));
+  if (manifest.remove === true) context.print(`  ${DELETES}`);
+}
+
+/** Anyone who can push can change a rollout file, so its signers see all of it. */
+async function printRollouts(place: Workplace, plan: ReleasePlan, toSign: readonly RolloutOfBundle[], sites: number) {
+  const { context } = place;
+  const { version, draft } = plan;
+  await printCommit(place, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits.keys());
+  for (const { file, deployed } of plan.outdated)
+    context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
+  for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
+    const lines = nextRollout(plan, rollout, sites).trimEnd().split(/\r?\n/);
+    context.print(
+      `sign ${rollout.file}:`,
+      lines.map((line) => `  ${line}`),
+    );
+  }
+}
+
+/** The last signer rolls out, and would do so without the changes that only this checkout has. */
+async function requireRolloutsForOthers({ checkout, keys }: Workplace, plan: ReleasePlan): Promise<void> {
+  const { root, name } = plan;
+  const [where] = await checkout.changedFiles(plan.outdated.map(({ file }) => file));
+  if (where === undefined || plan.isPublished) return;
+  for (const role of [bundleRule(root, name).role, ...(plan.newDelegation === null ? [] : [root.roles.root])]) {
+    if ((await keys.filesFor({ root, role })).length >= role.threshold) continue;
+    throw new AppError("usage", "the file is not committed, so the next signer would roll out without it", {
+      where,
+      fix: "commit it, and run this command again",
+    });
+  }
+}
+
+/**
+ * The sites of a first rollout. Throws if the fleet has sites and no record lists the bundle: the
+ * hub would refuse the rollout.
+ */
+async function countSites(
+  { checkout, context }: Workplace,
+  { name, draft, outdated, built }: ReleasePlan,
+): Promise<number> {
+  if (outdated.every(({ deployed }) => deployed !== null)) return 0;
+  const folder = join(checkout.repository.folder, "sites");
+  const files = (await listFolder(folder)).filter((file) => file.endsWith(".json"));
+  const records = await Promise.all(files.map((file) => readSiteRecord(join(folder, file))));
+  const listing = records.flatMap((record) =>
+    record !== null && matchesAnyPattern(record.bundles, name) ? record : [],
+  );
+  const count = listing.filter((record) => isInScope(built.manifest, record)).length;
+  if (count < listing.length)
+    context.print(`the scope includes ${count} of ${listing.length} sites: a rollout leaves out the others`);
+  if (listing.length > 0 || files.length === 0) return count;
+  throw new AppError("record", `no site record lists the bundle ${name}`, {
+    fix: `run \`skerry bundle add ${draft.path.slice("bundles/".length)}\` first; --selector chooses the sites`,
+  });
+}
+
+/** The author of a rollout's commit cannot approve it, so a pipeline keeps the person. */
+async function authorOfChange({ repository }: Checkout, { before, draft }: ReleasePlan): Promise<string | undefined> {
+  const range = before === null ? "HEAD" : `${before.manifest.source.commit}..HEAD`;
+  const log = ["-c", "log.showSignature=false", "log", "-1", "--no-merges", "--format=%an <%ae>"];
+  return (await gitTextOrNull(repository.folder, [...log, range, "--", draft.path])) || undefined;
+}
+
+function bundleRule(root: RootDocument, name: string): SigningRule {
+  return { root, role: requireDelegation(root, name, `root/${root.number}.json`), namespace: BUNDLE_NAMESPACE };
+}
+
+/** Signatures of a version wait here, in Git, until there are enough. */
+function signaturesPath(bundle: string): string {
+  return `signatures/${bundle}`;
+}
+
+async function publishVersion(place: Workplace, plan: ReleasePlan, command: string, mirror: MirrorOptions) {
+  const { context, checkout, keys } = place;
+  const { name, version, draft } = plan;
+  const { journal } = context;
+  const { folder } = checkout.repository;
+  const roots = await readRootChain(folder);
+  // Later commits, such as that of the first signature, must not change the bytes.
+  const repository = await lastChange(checkout.repository, draft.path);
+  const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
+  const built = await buildBundle(repository, draft.path, roots.newest.document, history);
+  const file = await stageBundle(folder, built, journal);
+  const rule = bundleRule(roots.newest.document, name);
+  const shared = join(folder, signaturesPath(name));
+  for (const entry of await listFolder(shared)) {
+    const signature = (await readText(join(shared, entry))).replaceAll("\r\n", "\n");
+    const [signer] = signersOf({ body: built.body, signatures: new Map([[entry, signature]]) }, rule);
+    if (signer !== undefined) await writeJournaled(`${file}.${signer}.sig`, signature, journal);
+  }
+  const document = await keys.sign(file, rule);
+  const missing = missingSigners(document, rule);
+  if (missing !== null) {
+    for (const [signer, text] of document.signatures)
+      await writeJournaled(join(shared, `${signer}.sig`), text, journal);
+    await checkout.commit([signaturesPath(name)], `Sign ${name} ${version}`);
+  }
+  // The version names its source commit, so origin gets that first.
+  await checkout.push();
+  if (missing !== null) throw waitsForSigner(`${name}@${version}`, missing, checkout.continuation(command));
+  const staged = { file, manifest: built.manifest, document, files: built.files };
+  verifyStaged(staged, roots.newest);
+  await publishImagesOf(context, folder, staged.manifest, mirror);
+  // Roots and site records go with the version, so the hub has them before it reads the rollout.
+  const publish = () => publishToGit(repository, roots, staged, journal);
+  const { leftOut } = await context.progress.during("publishing", publish, { mayPrompt: true });
+  context.print(`published ${name}@${version} sha256:${built.digest}`);
+  context.printNotes("left out", leftOut);
+  await copyToFolder(place, roots, staged, mirror);
+}
+
+async function copyToFolder(
+  { context, checkout }: Workplace,
+  roots: RootChain,
+  version: StagedBundle,
+  { to }: MirrorOptions,
+): Promise<void> {
+  if (to === undefined) return;
+  const { branches } = await publishToMirror(checkout.repository, context.path(to), roots, version, context.journal);
+  if (branches.length > 0) context.print(`published to ${to}: ${branches.join(", ")}`);
+}
+
+function rolloutRule(root: RootDocument): SigningRule | null {
+  const role = root.roles.move;
+  return role === undefined ? null : { root, role, namespace: ROLLOUT_AUTHORIZATION_NAMESPACE };
+}
+
+/** Rollouts that name the version, and whose authorization another person has begun to sign. */
+async function halfSigned({ repository }: Checkout, { root, rollouts, version }: ReleasePlan) {
+  const rule = rolloutRule(root);
+  const found: RolloutOfBundle[] = [];
+  for (const rollout of rollouts.filter(({ deployed }) => deployed === version)) {
+    const signed = await readSignedDocument(join(repository.folder, "rollouts", `${rollout.name}.move.json`));
+    const isOfFile = signed !== null && Buffer.from(signed.body).includes(sha256Hex(rollout.text ?? ""));
+    if (rule !== null && isOfFile && missingSigners(signed, rule) !== null) found.push(rollout);
+  }
+  return found;
+}
+
+function nextRollout({ name, version, built }: ReleasePlan, { text }: RolloutOfBundle, sites: number): string {
+  const next = text === null ? firstRolloutYaml(name, version, sites) : withVersion(text, version);
+  // A removal has no variables, and the hub refuses values without one.
+  const dropsValues = built.manifest.remove === true && /^values:/m.test(next);
+  return dropsValues ? editYaml(next, (yaml) => yaml.delete("values")) : next;
+}
+
+/** Returns a file that others must sign, too; null if there is none. */
+async function writeRollouts(
+  { context: { journal }, keys }: Workplace,
+  plan: ReleasePlan,
+  rollouts: readonly RolloutOfBundle[],
+  sites: number,
+): Promise<{ file: string; missing: MissingSigners } | null> {
+  const { root } = plan;
+  const { folder } = plan.draft;
+  await rm(join(folder, signaturesPath(plan.name)), { recursive: true, force: true });
+  journal("build.write", "after");
+  const rule = rolloutRule(root);
+  let unsigned: { file: string; missing: MissingSigners } | null = null;
+  for (const rollout of rollouts) {
+    const { name, file, text } = rollout;
+    const next = nextRollout(plan, rollout, sites);
+    if (next !== text) await writeJournaled(join(folder, file), next, journal);
+    if (rule === null) continue;
+    const authorization = await writeRolloutAuthorization(folder, name, root, journal);
+    const missing = missingSigners(await keys.sign(authorization, rule), rule);
+    if (missing !== null) unsigned = { file, missing };
+  }
+  return unsigned;
+}

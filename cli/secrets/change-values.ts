@@ -1,0 +1,78 @@
+/** Signs a change of `sealed/values.json`, and the site records that follow from it. */
+import { join } from "node:path";
+import { canonicalJson } from "../../shared/documents/canonical-json.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { SignedDocument } from "../../shared/ports.ts";
+import { nameSites, publishRecords, type RecordChange, requireNoDraftEdits } from "../release/change-records.ts";
+import { missingSigners, waitsForSigner } from "../release/own-keys.ts";
+import { rolloutsOf } from "../release/rollout-files.ts";
+import type { Workplace } from "../release/workplace.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import { writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
+import { documentAt, SIGN_COMMAND, siteRule } from "./read-values-file.ts";
+import { changesByBundle } from "./seal-records.ts";
+import { VALUES_FOLDER, VALUES_PATH, type ValuesFile } from "./values-file.ts";
+
+export function nextDocument(file: ValuesFile): SignedDocument {
+  return { body: Buffer.from(canonicalJson(file)), signatures: new Map() };
+}
+
+/** Adds the user's signatures, and commits. Returns the error to throw if others must sign, too. */
+async function commitValues(
+  { context, checkout, keys }: Workplace,
+  { newest }: RootChain,
+  { body, signatures }: SignedDocument,
+  subject: string,
+): Promise<AppError | null> {
+  const { folder } = checkout.repository;
+  const rule = siteRule(newest.document);
+  const file = join(folder, VALUES_PATH);
+  await writeUnsigned(file, Buffer.from(body).toString(), context.journal);
+  for (const [name, text] of signatures) await writeJournaled(`${file}.${name}.sig`, text, context.journal);
+  const signed = await keys.sign(file, rule);
+  const paths = (await checkout.changedFiles([VALUES_FOLDER])).filter((path) => path.startsWith(VALUES_PATH));
+  await checkout.commit(paths, subject);
+  const committed = await documentAt(folder, "HEAD", VALUES_PATH);
+  if (committed === null || committed.signatures.size < signed.signatures.size) {
+    throw new AppError("config", "Git ignores the file or its signatures", {
+      where: VALUES_PATH,
+      fix: "correct .gitignore",
+    });
+  }
+  const missing = missingSigners(signed, rule);
+  return missing && waitsForSigner(VALUES_PATH, missing, checkout.continuation(SIGN_COMMAND));
+}
+
+/** Each step leaves what is done, so `secret sign` goes on after an interruption. */
+export async function publishValues(
+  place: Workplace,
+  roots: RootChain,
+  document: SignedDocument,
+  changes: readonly RecordChange[],
+  subject: string,
+): Promise<void> {
+  const { context, checkout, keys } = place;
+  if (changes.length > 0) context.print(`sign ${nameSites(changes)}`);
+  await requireNoDraftEdits(place, changes);
+  if (place.dryRun) return context.print("dry run: nothing was changed");
+  await keys.require(siteRule(roots.newest.document), VALUES_PATH);
+  const waits = await commitValues(place, roots, document, subject);
+  const sites = changes.length === 1 ? nameSites(changes) : `${changes.length} sites`;
+  if (changes.length === 0) await checkout.push();
+  else await publishRecords(place, changes, `Change the secret values of ${sites}`, SIGN_COMMAND);
+  if (waits !== null) throw waits;
+  await printNextRuns(place, changes);
+}
+
+/** A site keeps the values of its old record until it is assigned again. */
+export async function printNextRuns({ context, checkout }: Workplace, changes: readonly RecordChange[]): Promise<void> {
+  for (const [bundle, changed] of changesByBundle(changes)) {
+    for (const { name, deployed } of await rolloutsOf(checkout, bundle)) {
+      if (deployed === null) continue;
+      const next = `\`skerry rollout start ${name} --reason "new secret values"\``;
+      context.print(
+        `${bundle} gets other secret values at ${nameSites(changed)} with its next release, or with ${next}`,
+      );
+    }
+  }
+}

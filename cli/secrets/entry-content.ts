@@ -1,0 +1,67 @@
+/** The encrypted part of an entry of `sealed/values.json`. */
+import { createHmac } from "node:crypto";
+import * as z from "zod/mini";
+import { ageDecrypt, ageEncrypt } from "../../shared/crypto/age-file.ts";
+import type { AgeIdentity } from "../../shared/crypto/age-key.ts";
+import { padded } from "../../shared/crypto/sealed-value.ts";
+import { stringifySorted } from "../../shared/documents/canonical-json.ts";
+import { AppError } from "../../shared/errors.ts";
+import { ownValue } from "../../shared/own-value.ts";
+import { withDetails } from "../error-details.ts";
+import { type Entry, VALUES_PATH, type ValuesFile, variableOf } from "./values-file.ts";
+
+const entryContent = z.strictObject({
+  /** Random, in hexadecimal. Random values and the keys of `sealValue` derive from it. */
+  seed: z.string(),
+  /** Of a shared entry. */
+  value: z.optional(z.string()),
+  /** Of a list, by site. */
+  values: z.optional(z.record(z.string(), z.string())),
+});
+
+export type EntryContent = z.infer<typeof entryContent>;
+
+/** The first line of the plaintext. With it, a ciphertext is of no use in another entry. */
+function placeOf(entry: Entry): string {
+  const { id, bundle, name, kind } = entry;
+  return `${JSON.stringify([id, bundle, name, kind, entry.kind === "list" ? "" : stringifySorted(entry.selector)])}\n`;
+}
+
+export function encryptEntry(entry: Entry, content: EntryContent, readers: ValuesFile["readers"]): Entry {
+  const plaintext = padded(placeOf(entry) + JSON.stringify(content));
+  return { ...entry, encrypted: ageEncrypt(plaintext, Object.values(readers)) };
+}
+
+/** No error quotes the plaintext. */
+export function decryptEntry(entry: Entry, key: AgeIdentity): EntryContent {
+  const where = `${VALUES_PATH} ${variableOf(entry)}`;
+  const place = placeOf(entry);
+  try {
+    const text = ageDecrypt(entry.encrypted, [key]).toString();
+    if (text.startsWith(place)) return entryContent.parse(JSON.parse(text.slice(place.length)));
+  } catch (error) {
+    if (error instanceof AppError) throw withDetails(error, { where });
+  }
+  throw new AppError("signature", "the value was encrypted for another bundle, variable or selector", {
+    where,
+    fix: `find out who signed this with \`git log ${VALUES_PATH}\`, and set the value again`,
+  });
+}
+
+const RANDOM_LENGTH = 32;
+
+/** Letters and digits only, so that it needs no quoting in an address or a configuration file. */
+export function randomValue(seed: string, site: string): string {
+  const text = createHmac("sha512", Buffer.from(seed, "hex")).update(`value ${site}`).digest("base64");
+  return text.replaceAll(/[^A-Za-z0-9]/g, "").slice(0, RANDOM_LENGTH);
+}
+
+export function valueAt(entry: Entry, { seed, value, values = {} }: EntryContent, site: string): string {
+  const found =
+    entry.kind === "random" ? randomValue(seed, site) : entry.kind === "list" ? ownValue(values, site) : value;
+  if (found !== undefined) return found;
+  throw new AppError("signature", `the entry selects ${site}, but has no value for it`, {
+    where: `${VALUES_PATH} ${variableOf(entry)}`,
+    fix: "set the value again",
+  });
+}

@@ -1,0 +1,53 @@
+/** The values that `site accept` and `site replace` give to new machines. */
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { CliContext } from "../context.ts";
+import type { AcceptedBox } from "../join/accept-plan.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import type { SecretsOfDraft } from "../sign/write-site-records.ts";
+import { readValuesFile } from "./read-values-file.ts";
+import { sealerOf, signedRecords } from "./seal-records.ts";
+import { entriesFor, variableOf } from "./values-file.ts";
+
+export interface JoiningSecrets {
+  /** The variables that a machine would get, and that its signed record does not give it yet. */
+  newValues: (machine: AcceptedBox) => string[];
+  secretsOf: SecretsOfDraft;
+}
+
+/** `records`: those in the checkout. With `replace`, labels and bundles come from them. */
+export async function joiningSecrets(
+  context: CliContext,
+  folder: string,
+  roots: RootChain,
+  records: ReadonlyMap<string, SiteRecord>,
+  replace: boolean,
+): Promise<JoiningSecrets> {
+  const file = await readValuesFile(folder, roots);
+  const sealer = sealerOf(context, file);
+  const read = await signedRecords(folder, roots);
+  const signed = new Map<string, SiteRecord | null>();
+  for (const [id, record] of records) signed.set(id, file.number === 0 ? record : await read(id));
+  return {
+    newValues: ({ row, box }) => {
+      const before = signed.get(row.site);
+      const has = before?.box === box.statement.box ? entriesFor(file, before) : [];
+      return entriesFor(file, { ...row, id: row.site }).flatMap((entry) =>
+        has.includes(entry) ? [] : variableOf(entry),
+      );
+    },
+    secretsOf: (draft) => {
+      const { id, labels, bundles } = draft;
+      const before = signed.get(id) ?? null;
+      const isAsSigned = equalJson([labels, bundles], [before?.labels, before?.bundles]);
+      if (replace && records.has(id) && !isAsSigned && entriesFor(file, draft).length > 0) {
+        throw new AppError("signature", `the record was changed after it was signed, so ${id} gets no secret values`, {
+          where: `sites/${id}.json`,
+          fix: `see who did this with \`git log sites/${id}.json\`, and revert that commit`,
+        });
+      }
+      return sealer.secretsFor(draft, before);
+    },
+  };
+}

@@ -1,0 +1,71 @@
+/** Values as an operator gives them. No message quotes any part of the input. */
+import { isUtf8 } from "node:buffer";
+import { siteId } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { combineErrors } from "../build/error-list.ts";
+import { isFormula, readSheet, type SheetRow } from "../join/spreadsheet.ts";
+
+/** Enough for a private key with its chain of certificates. */
+const VALUE_MAX_BYTES = 16 * 1024;
+const SITE_COLUMN = /^(?:site|site[ _-]?id|id)$/i;
+
+function problemOf(value: string): string | null {
+  if (value === "") return "the value is empty";
+  return Buffer.byteLength(value) > VALUE_MAX_BYTES ? `the value has more than ${VALUE_MAX_BYTES} bytes` : null;
+}
+
+/** The line end of `echo` or an editor is no part of a password. Several lines keep theirs. */
+export function parseValue(bytes: Buffer, where: string): string {
+  if (!isUtf8(bytes)) throw new AppError("malformed", "the value is not text in UTF-8", { where, fix: "use base64" });
+  const text = bytes.toString().replace(/^\u{feff}/u, "");
+  const value = /^([^\n]*?)\r?\n$/.exec(text)?.[1] ?? text;
+  const problem = problemOf(value);
+  if (problem === null) return value;
+  throw new AppError("usage", problem, { where, fix: "type or pipe a value, or use --from-file, --from or --random" });
+}
+
+/** By site. The column of the values has the name of the variable, or `value`. */
+export function parseValueList(text: string, file: string, name: string): Map<string, string> {
+  const columnsOf = (cells: readonly string[]): number[] => {
+    const titles = cells.map((cell) => cell.trim().toUpperCase());
+    return [
+      titles.findIndex((title) => SITE_COLUMN.test(title)),
+      titles.indexOf(titles.includes(name) ? name : "VALUE"),
+    ];
+  };
+  const [header, ...rows] = readRows(text, file, (cells) => (columnsOf(cells).includes(-1) ? 0 : 1));
+  if (header === undefined || rows.length === 0) {
+    const fix = `write the line site,${name} and below it one line for each site`;
+    throw new AppError("schema", `there are no rows with the columns site and ${name}`, { where: file, fix });
+  }
+  const [siteColumn = 0, valueColumn = 0] = columnsOf(header.cells);
+  const width = header.cells.findLastIndex(Boolean) + 1;
+  const values = new Map<string, string>();
+  const errors = rows.flatMap(({ cells, line }) => {
+    const [site, value] = [cells[siteColumn]?.trim() ?? "", cells[valueColumn] ?? ""];
+    const problem = [
+      cells.slice(width).some(Boolean) && "the row has too many cells: quote a value that contains the separator",
+      !siteId.safeParse(site).success && "the column site does not have the id of a site",
+      values.has(site) && "an earlier row has the same site",
+      value.startsWith("#") && isFormula(value) && "the value is the error of a formula",
+      problemOf(value),
+    ].find((each) => typeof each === "string");
+    values.set(site, value);
+    return problem === undefined ? [] : [new AppError("schema", problem, { where: `${file}:${line}` })];
+  });
+  if (errors.length > 0) throw combineErrors(errors);
+  return values;
+}
+
+function readRows(text: string, file: string, rateHeader: (cells: string[]) => number): SheetRow[] {
+  try {
+    return readSheet(text, file, rateHeader, (cell) => cell);
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    // The message of the parser quotes the cell.
+    throw new AppError("malformed", "not a valid CSV file", {
+      where: error.where,
+      fix: "check the quotes in this line",
+    });
+  }
+}

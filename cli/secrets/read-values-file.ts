@@ -1,0 +1,116 @@
+/** Anyone who can push can change `sealed/`, and anyone can encrypt for an age key. */
+import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
+import type { RootDocument } from "../../shared/documents/root.ts";
+import { validate } from "../../shared/documents/validate.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { SignedDocument } from "../../shared/ports.ts";
+import { filesAt, findBlobs, readFiles } from "../git/repository.ts";
+import { gitText, gitTextOrNull } from "../git/run-git.ts";
+import { missingSigners, type SigningRule, signersOf, waitsForSigner } from "../release/own-keys.ts";
+import { requirePinnedRoot } from "../release/pinned-root.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import { VALUES_NAMESPACE, VALUES_PATH, type ValuesFile, valuesFile } from "./values-file.ts";
+
+export const SIGN_COMMAND = "skerry secret sign";
+const MAX_BYTES = 64 * 1024 * 1024;
+
+export function siteRule(root: RootDocument, namespace = VALUES_NAMESPACE): SigningRule {
+  return { root, role: root.roles.site, namespace };
+}
+
+/** Whether a key has signed it that has the role `site`, or had it in an earlier root. */
+export function hasSiteSigner(document: SignedDocument, namespace: string, roots: RootChain): boolean {
+  return lastRootOfSigners(document, namespace, roots) !== undefined;
+}
+
+function lastRootOfSigners(document: SignedDocument, namespace: string, { chain }: RootChain): number | undefined {
+  return chain.findLast((root) => signersOf(document, siteRule(root.document, namespace)).length > 0)?.document.number;
+}
+
+/** A key that has left the role may be stolen, so it counts only for what was committed before. */
+async function isSignedInRole(folder: string, document: SignedDocument, roots: RootChain): Promise<boolean> {
+  const last = lastRootOfSigners(document, VALUES_NAMESPACE, roots);
+  if (last === undefined || last === roots.newest.document.number) return last !== undefined;
+  const log = ["-c", "log.showSignature=false", "log", "--first-parent", "--format=%H", "--", `root/${last + 1}.json`];
+  const left = (await gitText(folder, log)).split("\n").at(-1) || "HEAD";
+  const [before] = await findBlobs(folder, [`${left}:${VALUES_PATH}`]);
+  return before?.equals(document.body) === true;
+}
+
+/** Null if the commit has no such file. */
+export async function documentAt(folder: string, commit: string, path: string): Promise<SignedDocument | null> {
+  const all = await filesAt(folder, commit, path.slice(0, path.lastIndexOf("/") + 1));
+  const isSignature = (name: string): boolean => name.startsWith(`${path}.`) && name.endsWith(".sig");
+  const files = await readFiles(
+    folder,
+    all.filter((file) => file.path === path || isSignature(file.path)),
+  );
+  const body = files.find((file) => file.path === path)?.bytes;
+  const signatures = files.flatMap((file): [string, string][] =>
+    file.path === path ? [] : [[file.path.slice(path.length + 1, -".sig".length), file.bytes.toString()]],
+  );
+  return body === undefined ? null : { body, signatures: new Map(signatures) };
+}
+
+/** Each content that a file had, with its commit. `from`: an argument of `git log`. */
+export async function versionsOf(
+  folder: string,
+  path: string,
+  from: string,
+): Promise<{ commit: string; bytes: Buffer }[]> {
+  const log = ["-c", "log.showSignature=false", "log", "--full-history", "--format=%H", from, "--", path];
+  const commits = ((await gitTextOrNull(folder, log)) ?? "").split("\n").filter((line) => line !== "");
+  const blobs = await findBlobs(
+    folder,
+    commits.map((commit) => `${commit}:${path}`),
+  );
+  return commits.flatMap((commit, index) => (blobs[index] ? [{ commit, bytes: blobs[index] }] : []));
+}
+
+/** The file with all signatures that it needs. An empty one where the fleet has none. */
+export async function readValuesFile(folder: string, roots: RootChain): Promise<ValuesFile> {
+  const { file, document } = await readPartlySigned(folder, roots);
+  const missing = document && missingSigners(document, siteRule(roots.newest.document));
+  if (missing === null) return file;
+  throw waitsForSigner(VALUES_PATH, missing, `git pull && ${SIGN_COMMAND}`);
+}
+
+/** Reads the last commit, because an interrupted command may have changed the work tree. */
+export async function readPartlySigned(
+  folder: string,
+  roots: RootChain,
+): Promise<{ file: ValuesFile; document: SignedDocument | null }> {
+  const { fleet } = roots.newest.document;
+  const empty = { fleet, number: 0, readers: {}, entries: [] };
+  const versions = await versionsOf(folder, VALUES_PATH, "HEAD");
+  if (versions.length === 0) return { file: empty, document: null };
+  await requirePinnedRoot(folder, true);
+  const document = await documentAt(folder, "HEAD", VALUES_PATH);
+  const where = VALUES_PATH;
+  const fix = `see who did this with \`git log ${VALUES_PATH}\`, and revert that commit`;
+  if (document !== null && !(await isSignedInRole(folder, document, roots))) {
+    throw new AppError("signature", "no key of the role site has signed this content", { where, fix });
+  }
+  const file =
+    document === null ? empty : validate(valuesFile, parseCanonicalJson(document.body, where, MAX_BYTES), where);
+  if (file.fleet !== fleet)
+    throw new AppError("fleet", `the file is of fleet ${file.fleet}, not ${fleet}`, { where, fix });
+  // An older file is signed, too. It would bring back a leaked value, or a former reader.
+  for (const { commit, bytes } of versions) {
+    const earlier = parseOrNull(bytes);
+    if (earlier?.fleet !== fleet || earlier.number <= file.number) continue;
+    const signed = await documentAt(folder, commit, VALUES_PATH);
+    if (signed === null || missingSigners(signed, siteRule(roots.newest.document)) !== null) continue;
+    const message = `the file was deleted or replaced by an older one: commit ${commit.slice(0, 8)} has a newer one`;
+    throw new AppError("rollback", message, { where, fix });
+  }
+  return { file, document };
+}
+
+function parseOrNull(bytes: Buffer): ValuesFile | null {
+  try {
+    return valuesFile.parse(JSON.parse(bytes.toString()));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,108 @@
+/** `sealed/values.json`: the values of all secret variables, encrypted for the operators. */
+import * as z from "zod/mini";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { formatSelector } from "../../shared/documents/format-selector.ts";
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import {
+  dnsLabel,
+  labelSelector,
+  matchesAnyPattern,
+  positiveInteger,
+  siteId,
+  textPattern,
+  timestamp,
+  variableName,
+} from "../../shared/documents/schema-types.ts";
+import { boxKeyLine, type SiteRecord } from "../../shared/documents/site-record.ts";
+
+export const VALUES_FOLDER = "sealed";
+export const VALUES_PATH = `${VALUES_FOLDER}/values.json`;
+/** Signed by the role `site`, which also signs the records that get the values. */
+export const VALUES_NAMESPACE = "skerry-values@v1";
+
+export const readerName = textPattern("must be a name such as ada or ada@example.com", /^[A-Za-z0-9][\w.+@-]{0,99}$/);
+
+const common = {
+  id: z.string(),
+  bundle: dnsLabel,
+  name: variableName,
+  setAt: timestamp,
+  /** A site that has got this value does not return to older ones. */
+  noReturn: z.optional(z.literal(true)),
+  /** Former readers, who could decrypt it. */
+  knownTo: z.optional(z.array(readerName)),
+  /** An age file for the readers. */
+  encrypted: z.string(),
+};
+
+const entry = z.discriminatedUnion("kind", [
+  /** One value for all selected sites, or a random one for each. */
+  z.strictObject({ ...common, kind: z.enum(["shared", "random"]), selector: labelSelector }),
+  /** `repeats`: some of its sites have the same value. */
+  z.strictObject({ ...common, kind: z.literal("list"), sites: z.array(siteId), repeats: z.optional(z.literal(true)) }),
+]);
+
+export const valuesFile = z.strictObject({
+  fleet: dnsLabel,
+  /** Increases with every change. */
+  number: z.union([z.literal(0), positiveInteger]),
+  /** Public age keys by name. */
+  readers: z.record(readerName, boxKeyLine),
+  /** Oldest first. A site gets the last entry of each variable that selects it. */
+  entries: z.array(entry),
+});
+
+export type ValuesFile = z.infer<typeof valuesFile>;
+export type Entry = z.infer<typeof entry>;
+export type Variable = Pick<Entry, "bundle" | "name">;
+export type SelectedSite = Pick<SiteRecord, "id" | "labels" | "bundles">;
+
+export function isOf({ bundle, name }: Variable, other: Variable): boolean {
+  return bundle === other.bundle && name === other.name;
+}
+
+export function selects(entry: Entry, { id, labels, bundles }: SelectedSite): boolean {
+  if (!matchesAnyPattern(bundles, entry.bundle)) return false;
+  return entry.kind === "list" ? entry.sites.includes(id) : matchesLabels(entry.selector, labels);
+}
+
+/** One for each variable that has a value at this site. */
+export function entriesFor({ entries }: ValuesFile, site: SelectedSite): Entry[] {
+  const selected = entries.filter((each) => selects(each, site));
+  return [...new Map(selected.map((each) => [variableOf(each), each])).values()];
+}
+
+/** Removes what the new entry replaces, so that no later change of labels brings it back. */
+export function withEntry(file: ValuesFile, added: Entry, sites: readonly SelectedSite[]): ValuesFile {
+  const covered = new Set(
+    added.kind === "list" ? added.sites : sites.flatMap((site) => (selects(added, site) ? site.id : [])),
+  );
+  const isForAll = added.kind !== "list" && formatSelector(added.selector) === "";
+  const kept = file.entries.flatMap((each): Entry[] => {
+    if (!isOf(each, added)) return [each];
+    if (isForAll) return [];
+    if (each.kind !== "list") return added.kind !== "list" && equalJson(each.selector, added.selector) ? [] : [each];
+    const left = each.sites.filter((id) => !covered.has(id));
+    return left.length === 0 ? [] : [{ ...each, sites: left }];
+  });
+  return { ...file, entries: [...kept, added] };
+}
+
+/** `pos/DB_PASSWORD` */
+export function variableOf({ bundle, name }: Variable): string {
+  return `${bundle}/${name}`;
+}
+
+const NAMED_SITES = 5;
+
+/** `a random value for each site with region=north` */
+export function describeEntry(entry: Entry): string {
+  if (entry.kind === "list") {
+    const { sites } = entry;
+    const more = sites.length > NAMED_SITES ? ` and ${sites.length - NAMED_SITES} more` : "";
+    return `${sites.length === 1 ? "a value" : "values"} for ${sites.slice(0, NAMED_SITES).join(", ")}${more}`;
+  }
+  const selector = formatSelector(entry.selector);
+  const labels = selector === "" ? "" : ` with ${selector}`;
+  return entry.kind === "random" ? `a random value for each site${labels}` : `one value for all sites${labels}`;
+}

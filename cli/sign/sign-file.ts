@@ -1,0 +1,89 @@
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, relative } from "node:path";
+import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
+import { type PublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
+import { signSsh, verifySsh } from "../../shared/crypto/sshsig.ts";
+import type { RootDocument, SigningRole } from "../../shared/documents/root.ts";
+import { AppError } from "../../shared/errors.ts";
+import type { Journal } from "../../shared/ports.ts";
+import { inOneLine, runProcess } from "../run-process.ts";
+import { readBytes, readText, writeInGroups, writeWhole } from "./signed-files.ts";
+
+export interface SignatureRequest {
+  /** The documents. A signature is written to `<file>.<name>.sig`. */
+  files: readonly string[];
+  namespace: string;
+  /** A private key, or the public key of a key in ssh-agent. */
+  keyFile: string;
+  /** Name of the key. Default: its name in `keys`. */
+  as?: string | undefined;
+  /** The public keys that may sign these documents, by name. */
+  keys: Readonly<Record<string, string>>;
+}
+
+/** The public keys of a role or delegation, by name. */
+export function roleKeys({ keys }: RootDocument, role: Pick<SigningRole, "keys"> | undefined): Record<string, string> {
+  return Object.fromEntries(Object.entries(keys).filter(([name]) => role?.keys.includes(name)));
+}
+
+/**
+ * Returns the paths of the signatures. They replace older ones by the same key. A key with a
+ * passphrase asks for it once.
+ */
+export async function signFiles(request: SignatureRequest, journal: Journal): Promise<string[]> {
+  const { files, namespace, keyFile, keys } = request;
+  const documents = await Promise.all(files.map(readBytes));
+  const signatures = await createSignatures(documents, namespace, keyFile);
+  const signed = files.map((file, index) => {
+    const armored = signatures[index] ?? "";
+    const signer = verifySsh(documents[index] ?? Buffer.alloc(0), armored, namespace);
+    return { path: `${file}.${request.as ?? keyName(signer, keys, keyFile)}.sig`, armored };
+  });
+  await writeInGroups(signed, async ({ path, armored }) => {
+    journal("sign.write", "before");
+    await writeWhole(path, armored);
+    journal("sign.write", "after");
+  });
+  return signed.map(({ path }) => path);
+}
+
+/** Private keys with a passphrase, and keys in ssh-agent or a token, are left to ssh-keygen. */
+async function createSignatures(documents: readonly Buffer[], namespace: string, keyFile: string): Promise<string[]> {
+  const text = await readText(keyFile);
+  if (!text.startsWith("-----BEGIN ")) return signWithSshKeygen(documents, namespace, keyFile);
+  try {
+    const key = parsePrivateKey(text);
+    return documents.map((bytes) => signSsh(bytes, namespace, key));
+  } catch (error) {
+    if (error instanceof AppError && error.code === "key") return signWithSshKeygen(documents, namespace, keyFile);
+    throw error;
+  }
+}
+
+async function signWithSshKeygen(documents: readonly Buffer[], namespace: string, keyFile: string): Promise<string[]> {
+  const folder = await mkdtemp(join(tmpdir(), "skerry-sign-"));
+  try {
+    const names = documents.map((_, index) => String(index));
+    for (const [index, bytes] of documents.entries()) await writeFile(join(folder, String(index)), bytes);
+    const args = ["-q", "-Y", "sign", "-n", namespace, "-f", keyFile, ...names];
+    const { error, stderr } = await runProcess("ssh-keygen", args, { cwd: folder });
+    if (error === null) return await Promise.all(names.map((name) => readText(join(folder, `${name}.sig`))));
+    const message =
+      typeof error.code === "string"
+        ? "this key needs ssh-keygen, which cannot be started"
+        : `ssh-keygen failed to sign: ${inOneLine(stderr)}`;
+    throw new AppError("key", message, { where: keyFile, cause: error });
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
+function keyName(key: PublicKey, keys: Readonly<Record<string, string>>, keyFile: string): string {
+  const entry = Object.entries(keys).find(([, line]) => Buffer.compare(parsePublicKey(line).wire, key.wire) === 0);
+  if (entry !== undefined) return entry[0];
+  throw new AppError("key", "the root does not allow this key to sign this document", {
+    where: relative(process.cwd(), keyFile),
+    fix: `sign with one of ${Object.keys(keys).join(", ")}, or name the key with --as NAME`,
+  });
+}

@@ -1,0 +1,91 @@
+import { readFileSync } from "node:fs";
+import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { AppError } from "../../shared/errors.ts";
+import { decodeText } from "../../shared/files/decode-text.ts";
+import { listFolder, nullIfMissing } from "../../shared/files/list-folder.ts";
+import { unfinishedPath } from "../../shared/files/unfinished-path.ts";
+import type { Journal, SignedDocument } from "../../shared/ports.ts";
+
+// Files are read without the thread pool: with thousands of site records, the way there and back
+// takes longer than the work.
+
+const FILES_AT_ONCE = 64;
+
+/**
+ * A document with its signatures, which are the files `<file>.<key>.sig`; null if there is no
+ * document. `fileNames` saves listing a folder again for each of its documents.
+ */
+export async function readSignedDocument(file: string, fileNames?: readonly string[]): Promise<SignedDocument | null> {
+  const body = await readBytesOrNull(file);
+  if (body === null) return null;
+  const prefix = `${basename(file)}.`;
+  const names = (fileNames ?? (await listFolder(dirname(file)))).filter(
+    (name) => name.startsWith(prefix) && name.endsWith(".sig"),
+  );
+  const signatures = names.map((name): [string, string] => {
+    return [name.slice(prefix.length, -".sig".length), readFileSync(join(dirname(file), name), "utf8")];
+  });
+  return { body, signatures: new Map(signatures) };
+}
+
+/** Null if the file does not exist. */
+export async function readBytesOrNull(file: string): Promise<Buffer | null> {
+  try {
+    return readFileSync(file);
+  } catch (cause) {
+    return nullIfMissing(cause as NodeJS.ErrnoException);
+  }
+}
+
+/** Throws `not-found` if the file does not exist. */
+export async function readBytes(file: string): Promise<Buffer> {
+  const bytes = await readBytesOrNull(file);
+  if (bytes !== null) return bytes;
+  throw new AppError("not-found", "the file does not exist", { where: file });
+}
+
+/** Throws `not-found`, and `malformed` if the file is not UTF-8. */
+export async function readText(file: string): Promise<string> {
+  return decodeText(await readBytes(file), file);
+}
+
+export async function readTextOrEmpty(file: string): Promise<string> {
+  return ((await readBytesOrNull(file)) ?? "").toString();
+}
+
+/** Writes a file atomically. */
+export async function writeWhole(file: string, content: string | Uint8Array, mode = 0o666): Promise<void> {
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(unfinishedPath(file), content, { flush: true, mode });
+  await rename(unfinishedPath(file), file);
+}
+
+/** Writes many files, some at the same time: the disk then flushes them together. */
+export async function writeInGroups<T>(items: readonly T[], write: (item: T) => Promise<unknown>): Promise<void> {
+  for (let start = 0; start < items.length; start += FILES_AT_ONCE) {
+    await Promise.all(items.slice(start, start + FILES_AT_ONCE).map(write));
+  }
+}
+
+export async function writeJournaled(file: string, content: string | Uint8Array, journal: Journal): Promise<void> {
+  journal("build.write", "before");
+  await writeWhole(file, content);
+  journal("build.write", "after");
+}
+
+/**
+ * Writes a document. If its content changes, its old signatures are removed. `fileNames` is as for
+ * `readSignedDocument`.
+ */
+export async function writeUnsigned(
+  file: string,
+  content: string,
+  journal: Journal,
+  fileNames?: readonly string[],
+): Promise<void> {
+  const present = await readSignedDocument(file, fileNames);
+  if (present !== null && Buffer.compare(present.body, Buffer.from(content)) === 0) return;
+  for (const key of present?.signatures.keys() ?? []) await rm(`${file}.${key}.sig`, { force: true });
+  await writeJournaled(file, content, journal);
+}

@@ -1,0 +1,63 @@
+import { join } from "node:path";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { canonicalJson, parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
+import { rolloutFile } from "../../shared/documents/rollout.ts";
+import {
+  ROLLOUT_AUTHORIZATION_MAX_BYTES,
+  type RolloutAuthorization,
+  rolloutAuthorization,
+} from "../../shared/documents/rollout-authorization.ts";
+import type { RootDocument } from "../../shared/documents/root.ts";
+import { dnsLabel as nameSchema } from "../../shared/documents/schema-types.ts";
+import { validate } from "../../shared/documents/validate.ts";
+import { AppError } from "../../shared/errors.ts";
+import { decodeText } from "../../shared/files/decode-text.ts";
+import type { Journal } from "../../shared/ports.ts";
+import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { readBytes, readBytesOrNull, writeUnsigned } from "./signed-files.ts";
+
+/**
+ * Writes `rollouts/<name>.move.json`, which authorizes the rollout file with its current content,
+ * and returns the path. An authorization of the same content stays as it is, so that a second
+ * signer signs the same bytes.
+ */
+export async function writeRolloutAuthorization(
+  repository: string,
+  name: string,
+  root: RootDocument,
+  journal: Journal,
+): Promise<string> {
+  if (!nameSchema.safeParse(name).success) {
+    throw new AppError("usage", `${name} is not the name of a rollout`, { fix: "write NAME for rollouts/NAME.yaml" });
+  }
+  if (root.roles.move === undefined) {
+    throw new AppError("undelegated", "the root has no role move, so rollout files need no signature", {
+      where: `root/${root.number}.json /roles`,
+    });
+  }
+  const path = `rollouts/${name}.yaml`;
+  const bytes = await readBytes(join(repository, path));
+  readYaml(decodeText(bytes, path), path, rolloutFile);
+  const sha256 = sha256Hex(bytes);
+  const file = join(repository, "rollouts", `${name}.move.json`);
+  const present = await readAuthorization(file, `rollouts/${name}.move.json`);
+  if (present?.sha256 === sha256) return file;
+  const next: RolloutAuthorization = { fleet: root.fleet, name, number: (present?.number ?? 0) + 1, sha256 };
+  await writeUnsigned(file, canonicalJson(next), journal);
+  return file;
+}
+
+async function readAuthorization(file: string, where: string): Promise<RolloutAuthorization | null> {
+  const body = await readBytesOrNull(file);
+  if (body === null) return null;
+  try {
+    const value = parseCanonicalJson(body, where, ROLLOUT_AUTHORIZATION_MAX_BYTES);
+    return validate(rolloutAuthorization, value, where);
+  } catch (cause) {
+    throw new AppError("schema", "cannot read the number of the present authorization", {
+      where,
+      cause,
+      fix: "restore the file with `git checkout`",
+    });
+  }
+}

@@ -1,0 +1,196 @@
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { ageEncrypt } from "../../shared/crypto/age-file.ts";
+import { type AgeIdentity, formatAgeIdentity } from "../../shared/crypto/age-key.ts";
+import { canonicalJson, equalJson, parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
+import type { RootDocument } from "../../shared/documents/root.ts";
+import { dnsLabel } from "../../shared/documents/schema-types.ts";
+import { detailText, withDescription } from "../../shared/documents/site-details.ts";
+import { SITE_MAX_BYTES, type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
+import { NO_SECRETS, type SiteSecrets, withSecrets } from "../../shared/documents/site-secrets.ts";
+import { validate } from "../../shared/documents/validate.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import type { Journal } from "../../shared/ports.ts";
+import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { readBytesOrNull, readText, writeUnsigned } from "./signed-files.ts";
+
+const { id, labels, values, bundles, reportKeys, box, floors, retired } = siteRecord.shape;
+/** `site.yaml`: a site record without fleet, root, number and date. */
+export const siteDraft = z.strictObject({
+  id,
+  displayName: z.optional(detailText),
+  address: z.optional(detailText),
+  labels,
+  bundles,
+  reportKeys: z.pipe(z.pipe(z.array(z.string()), z.transform(withoutComments)), reportKeys),
+  values: z.optional(values),
+  box,
+  /** Names only: the operator keeps the keys. */
+  groups: z.optional(z.array(dnsLabel)),
+  floors: z.optional(floors),
+  retired,
+});
+
+export type SiteDraft = z.infer<typeof siteDraft>;
+
+/** A `.pub` file has a comment after the key. */
+function withoutComments(lines: string[]): string[] {
+  return lines.map((line) => line.trim().split(/\s+/).slice(0, 2).join(" "));
+}
+
+export type SecretsOfDraft = (draft: SiteDraft) => Promise<SiteSecrets>;
+
+export interface RecordOptions {
+  root: RootDocument;
+  createdAt: string;
+  minNumber: number;
+  /** Group keys to encrypt. Other groups keep the encrypted key of the present record. */
+  groupKeys: ReadonlyMap<string, AgeIdentity>;
+  /** The values of secret variables. They never come from the draft. */
+  secretsOf?: SecretsOfDraft;
+}
+
+export interface DraftedRecord {
+  file: string;
+  /** Null if the present record has the same content. */
+  content: string | null;
+}
+
+/**
+ * Creates the record of each draft, without writing it. A record with unchanged content keeps its
+ * number and date, so that a second signer signs the same bytes. If several drafts are invalid,
+ * throws an `AggregateError` with all reasons.
+ */
+export async function draftRecords(
+  repository: string,
+  drafts: readonly string[],
+  options: RecordOptions,
+): Promise<DraftedRecord[]> {
+  const parsed = await runAll(drafts, async (from) => {
+    return { from, draft: readYaml(await readText(from), from, siteDraft) };
+  });
+  const unusedKey = [...options.groupKeys.keys()].find(
+    (key) => !parsed.some(({ draft }) => draft.groups?.includes(key)),
+  );
+  if (unusedKey !== undefined) {
+    throw new AppError("usage", `--group-key names the group ${unusedKey}, which no draft has`, {
+      where: `${drafts.join(", ")} /groups`,
+      fix: "add the group to `groups`, or remove the option",
+    });
+  }
+  parsed.forEach(({ from, draft }, index) => {
+    const first = parsed.findIndex((other) => other.draft.id === draft.id);
+    if (first === index) return;
+    throw new AppError("usage", `two drafts have the site id ${draft.id}`, {
+      where: `${parsed[first]?.from}, ${from}`,
+    });
+  });
+  return runAll(parsed, ({ from, draft }) => draftRecord(repository, from, draft, options));
+}
+
+/** Runs one item after the other, and throws only after the last. */
+async function runAll<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  const errors: unknown[] = [];
+  for (const item of items) {
+    try {
+      results.push(await run(item));
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  if (errors.length > 1) throw new AggregateError(errors);
+  if (errors.length === 1) throw errors[0];
+  return results;
+}
+
+/** `from` is the file of the draft, for messages. */
+export async function draftRecord(
+  repository: string,
+  from: string,
+  draft: SiteDraft,
+  { root, createdAt, minNumber, groupKeys, secretsOf }: RecordOptions,
+): Promise<DraftedRecord> {
+  const file = join(repository, "sites", `${draft.id}.json`);
+  const present = await readSiteRecord(file);
+  const { displayName, address, ...signed } = draft;
+  const values = withSecrets(draft.values ?? {}, (await secretsOf?.(draft)) ?? NO_SECRETS);
+  const record: SiteRecord = {
+    ...signed,
+    fleet: root.fleet,
+    root: root.number,
+    values: withDescription(values, { ...(displayName && { displayName }), ...(address && { address }) }),
+    groups: encryptGroupKeys(draft, present, groupKeys, from),
+    floors: draft.floors ?? {},
+    number: Math.max((present?.number ?? 0) + 1, minNumber),
+    createdAt,
+  };
+  const isUnchanged = equalJson(record, present, ["number", "createdAt", "root"]);
+  if (isUnchanged && (present?.number ?? 0) >= minNumber) return { file, content: null };
+  return { file, content: canonicalJson(validate(siteRecord, record, from)) };
+}
+
+/** `fileNames`: the names in the folder of the records. */
+export async function writeRecord(
+  { file, content }: DraftedRecord,
+  fileNames: readonly string[],
+  journal: Journal,
+): Promise<void> {
+  if (content !== null) await writeUnsigned(file, content, journal, fileNames);
+}
+
+function encryptGroupKeys(
+  { box, groups = [] }: SiteDraft,
+  present: SiteRecord | null,
+  keys: ReadonlyMap<string, AgeIdentity>,
+  where: string,
+): SiteRecord["groups"] {
+  if (groups.length > 0 && box === undefined) {
+    throw new AppError("schema", "a site with groups needs `box`: the public key that their keys are encrypted for", {
+      where: `${where} /box`,
+      fix: "copy the line `age1...` that skerry-agent prints at its first start",
+    });
+  }
+  return Object.fromEntries(
+    groups.map((group) => {
+      const key = keys.get(group);
+      if (key !== undefined) return [group, ageEncrypt(Buffer.from(formatAgeIdentity(key)), box ?? "")];
+      const encrypted = present?.box === box ? present?.groups[group] : undefined;
+      if (encrypted !== undefined) return [group, encrypted];
+      throw new AppError("usage", `the key of the group ${group} is missing`, {
+        where: `${where} /groups`,
+        fix: `add --group-key ${group}=FILE`,
+      });
+    }),
+  );
+}
+
+/** The names of all labels in the records of this checkout. */
+export async function readFleetLabels(repository: string): Promise<Set<string>> {
+  return new Set((await readSiteRecords(repository)).flatMap(({ labels }) => Object.keys(labels)));
+}
+
+/** All records of this checkout that can be read. Their signatures are not checked. */
+export async function readSiteRecords(repository: string): Promise<SiteRecord[]> {
+  const folder = join(repository, "sites");
+  const records: SiteRecord[] = [];
+  for (const file of (await listFolder(folder)).filter((name) => name.endsWith(".json"))) {
+    // A damaged record is reported by the commands that need it.
+    const record = await readSiteRecord(join(folder, file)).catch(() => null);
+    if (record !== null) records.push(record);
+  }
+  return records;
+}
+
+/** Null if the site has no record. Its signatures are not checked. */
+export async function readSiteRecord(file: string): Promise<SiteRecord | null> {
+  const body = await readBytesOrNull(file);
+  if (body === null) return null;
+  const record = siteRecord.safeParse(parseCanonicalJson(body, file, SITE_MAX_BYTES));
+  if (record.success) return record.data;
+  throw new AppError("schema", "cannot read the number of the present record", {
+    where: file,
+    fix: "restore the file with `git checkout`",
+  });
+}

@@ -1,0 +1,28 @@
+import * as z from "zod/mini";
+import { count, sha256, textPattern, timestamp } from "../../../shared/documents/schema-types.ts";
+
+/** The files of images in the hub's mirror. Their paths are those of `docs/bundles/mirror.md`. */
+
+/** The default of nginx allows no larger body. */
+export const UPLOAD_PART_BYTES = 1024 * 1024;
+
+const imageFilePath = textPattern(
+  "must be the path of a blob or delta, as in images/blobs/sha256/0a1b...",
+  /^images\/(?:(?:blobs\/sha256|uploads)\/[0-9a-f]{64}|deltas\/[0-9a-f]{64}-from-[0-9a-f]{64})$/,
+);
+const bytes = textPattern("must be a number of bytes", /^\d{1,15}$/);
+
+export const imageFileQuery = z.object({ path: imageFilePath });
+
+/**
+ * The body is the part of the file that begins at `offset`. `size` and `sha256` are of all of it.
+ */
+export const uploadQuery = z.object({ path: imageFilePath, size: bytes, sha256, offset: bytes });
+
+/** The next part begins here, also where the hub had more or less than the sender thought. */
+export const uploadAnswer = z.object({ received: count });
+
+export const imageFile = z.object({ path: z.string(), size: count, writtenAt: timestamp });
+export type ImageFile = z.infer<typeof imageFile>;
+
+export const imageFileList = z.object({ files: z.array(imageFile) });

@@ -1,0 +1,64 @@
+import * as z from "zod/mini";
+import { formatSelector } from "../../../shared/documents/format-selector.ts";
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import {
+  bundlePattern,
+  type LabelSelector,
+  type Labels,
+  labelSelector,
+  matchesPattern,
+} from "../../../shared/documents/schema-types.ts";
+import { type Action, isPermitted, USER_ROLES } from "../../../shared/user-roles.ts";
+
+const fields = {
+  roles: z.array(z.enum(USER_ROLES)).check(z.minLength(1)),
+  /** Only for bundles with these names. */
+  bundles: z.optional(z.array(bundlePattern).check(z.minLength(1))),
+  /** Only at these sites. */
+  sites: z.optional(labelSelector),
+};
+
+/** Roles, for the whole fleet or for some bundles at some sites. A person can have several. */
+export const grant = z.strictObject(fields);
+export type Grant = Readonly<z.infer<typeof grant>>;
+
+/** Null stands for what concerns all bundles, and for a site that has no record. */
+export interface Place {
+  bundle: string | null;
+  labels: Labels | null;
+}
+
+export function covers(limits: Grant, { bundle, labels }: Place): boolean {
+  return coversBundle(limits, bundle) && coversLabels(limits, labels);
+}
+
+export function coversBundle({ bundles }: Grant, bundle: string | null): boolean {
+  return bundles === undefined || bundles.some((pattern) => bundle !== null && matchesPattern(pattern, bundle));
+}
+
+export function coversLabels({ sites }: Grant, labels: Labels | null): boolean {
+  return sites === undefined || (labels !== null && matchesLabels(sites, labels));
+}
+
+export function isLimited({ bundles, sites }: Grant): boolean {
+  return bundles !== undefined || sites !== undefined;
+}
+
+/** Those that allow a verb somewhere. */
+export function grantsFor(grants: readonly Grant[], verb: Action): Grant[] {
+  return grants.filter(({ roles }) => isPermitted(roles, verb));
+}
+
+/** For people: `bundles pos*`, `sites team=north`. */
+export function describeLimits({
+  bundles,
+  sites,
+}: {
+  bundles?: readonly string[] | undefined;
+  sites?: LabelSelector | undefined;
+}): string[] {
+  return [
+    ...(bundles === undefined ? [] : [`bundles ${bundles.join(",")}`]),
+    ...(sites === undefined ? [] : [`sites ${formatSelector(sites)}`]),
+  ];
+}

@@ -1,0 +1,48 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { SignedDocument } from "../../../shared/ports.ts";
+import { changedFiles, createDelta, DELTA_MAX_BYTES } from "../../../shared/source/bundle-delta.ts";
+import { deltaName } from "../../../shared/source/source.ts";
+
+/** Sites with an even older version fetch the whole new version. */
+export const MAX_DELTAS = 3;
+
+export interface CompleteVersion {
+  manifest: BundleManifest;
+  document: SignedDocument;
+  /** In the order of the manifest. */
+  files: readonly { path: string; bytes: Uint8Array }[];
+}
+
+/** A published version that a delta starts from. */
+export interface DeltaBase {
+  digest: string;
+  manifest: BundleManifest;
+  body: Uint8Array;
+  /** Content by path. Paths that the version does not have are left out. */
+  read(paths: readonly string[]): Promise<ReadonlyMap<string, Uint8Array>>;
+}
+
+/** A delta from each older version, if it is smaller than `wholeSize`, the whole version. */
+export async function buildDeltas(
+  { manifest, document, files }: CompleteVersion,
+  older: readonly DeltaBase[],
+  wholeSize: number,
+): Promise<{ deltas: { path: string; bytes: Uint8Array }[]; leftOut: string[] }> {
+  const contents = new Map(files.map((file) => [file.path, file]));
+  const deltas: { path: string; bytes: Uint8Array }[] = [];
+  const leftOut: string[] = [];
+  for (const old of older) {
+    const changed = changedFiles(old.manifest, manifest).flatMap(({ path }) => contents.get(path) ?? []);
+    const oldFiles = await old.read(changed.map(({ path }) => path));
+    const delta = await createDelta(
+      { body: old.body, file: (path) => oldFiles.get(path) ?? null },
+      { document, changed },
+    );
+    if (delta !== null && delta.length < wholeSize) deltas.push({ path: deltaName(old.digest), bytes: delta });
+    else {
+      const reason = delta === null ? `larger than ${DELTA_MAX_BYTES} bytes` : "not smaller than the whole version";
+      leftOut.push(`delta from ${manifest.name} ${old.manifest.version}: ${reason}`);
+    }
+  }
+  return { deltas, leftOut };
+}

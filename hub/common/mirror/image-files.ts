@@ -1,0 +1,74 @@
+import { appendFileSync, mkdirSync, statSync } from "node:fs";
+import { rename, rm, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { freeDiskSpace } from "../../../shared/files/free-disk-space.ts";
+import { listFolder } from "../../../shared/files/list-folder.ts";
+import { withFile } from "../../../shared/files/with-file.ts";
+import { digestOfFile } from "../../../shared/images/file-digest.ts";
+
+const FOLDERS = ["images/blobs/sha256", "images/deltas", "images/uploads"];
+/** Images leave this much of the disk to the hub's database. */
+const RESERVED_BYTES = 1e9;
+
+/** Unfinished files, too. */
+export async function listImageFiles(mirror: string): Promise<{ path: string; size: number; writtenAt: string }[]> {
+  const files = [];
+  for (const folder of FOLDERS) {
+    for (const name of await listFolder(join(mirror, folder))) {
+      const found = await stat(join(mirror, folder, name)).catch(() => null);
+      if (found !== null)
+        files.push({ path: `${folder}/${name}`, size: found.size, writtenAt: formatTimestamp(found.mtimeMs) });
+    }
+  }
+  return files;
+}
+
+export interface UploadPart {
+  path: string;
+  size: number;
+  sha256: string;
+  offset: number;
+  bytes: Uint8Array;
+}
+
+/**
+ * Adds a part to an upload, if it is the next one, and returns how much of the file is there. Sites
+ * see the file when it is whole and has its hash. Throws `digest`, `too-large` and `storage`.
+ */
+export async function receivePart(mirror: string, { path, size, sha256, offset, bytes }: UploadPart): Promise<number> {
+  if (!path.startsWith("images/deltas/") && path !== `images/blobs/sha256/${sha256}`)
+    throw new AppError("digest", "a blob must have its hash as its name", { where: path });
+  const [upload, file] = [join(mirror, "images/uploads", sha256), join(mirror, path)];
+  // No `await` until the part is written: two senders may upload the same file.
+  const received = statSync(upload, { throwIfNoEntry: false })?.size ?? 0;
+  if (received < size && offset !== received) return received;
+  if (received < size || size === 0) {
+    if (offset + bytes.length > size) throw new AppError("too-large", `the file has more than ${size} bytes`);
+    for (const each of [upload, file]) mkdirSync(dirname(each), { recursive: true });
+    requireRoom(mirror, size - received);
+    appendFileSync(upload, bytes);
+    if (received + bytes.length < size) return received + bytes.length;
+  }
+  try {
+    if ((await digestOfFile(upload)) !== `sha256:${sha256}`)
+      throw new AppError("digest", "the uploaded file does not have its hash", { where: path, fix: "send it again" });
+    await withFile(upload, "r", (handle) => handle.sync());
+    await rename(upload, file);
+  } catch (error) {
+    // The other sender was faster.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return size;
+    await rm(upload, { force: true });
+    throw error;
+  }
+  return size;
+}
+
+function requireRoom(mirror: string, bytes: number): void {
+  const lacking = bytes + RESERVED_BYTES - (freeDiskSpace(mirror) ?? Number.POSITIVE_INFINITY);
+  if (lacking <= 0) return;
+  throw new AppError("storage", `the hub needs ${Math.ceil(lacking / 1e6)} MB more disk space for this image`, {
+    fix: "run `skerry bundle prune-images`, or give the hub a larger disk",
+  });
+}

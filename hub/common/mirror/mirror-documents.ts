@@ -1,0 +1,121 @@
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import {
+  type MirrorIndex,
+  mirrorPath,
+  packSignedDocument,
+  readVersionList,
+} from "../../../shared/source/mirror-layout.ts";
+import { recordBranch } from "../../../shared/source/source.ts";
+import { documentFiles, type TrustDocument } from "./document-files.ts";
+import type { MirrorFolder } from "./mirror-folder.ts";
+
+/** Waiting for the disk takes most of the time, and a disk syncs many files as fast as one. */
+const PARALLEL_WRITES = 16;
+
+/** Writes each document as separate files for people, and as one file for the sites. */
+export async function writeDocuments(mirror: MirrorFolder, documents: readonly TrustDocument[]): Promise<void> {
+  const signatureFiles = new Map<string, string[]>();
+  for (const folder of documents.length === 0 ? [] : ["", "root/", "sites/"]) {
+    for (const name of await mirror.names(folder)) {
+      const [, document] = /^(.+\.json)\.[^.]+\.sig$/.exec(name) ?? [];
+      if (document === undefined) continue;
+      signatureFiles.set(folder + document, [...(signatureFiles.get(folder + document) ?? []), folder + name]);
+    }
+  }
+  await forEach(documents, PARALLEL_WRITES, (document) =>
+    writeDocument(mirror, document, signatureFiles.get(document.path) ?? []),
+  );
+}
+
+/** Only the files for the sites. */
+export function writePacked(
+  mirror: MirrorFolder,
+  documents: readonly TrustDocument[],
+  parallelWrites: number,
+): Promise<void> {
+  return forEach(documents, parallelWrites, ({ path, signed }) =>
+    mirror.write(packedPath(path), packSignedDocument(signed)),
+  );
+}
+
+async function forEach<T>(items: readonly T[], parallel: number, work: (item: T) => Promise<void>): Promise<void> {
+  const waiting = items.values();
+  const workOnWaiting = async () => {
+    for (const item of waiting) await work(item);
+  };
+  const done = await Promise.allSettled(Array.from({ length: parallel }, workOnWaiting));
+  for (const result of done) if (result.status === "rejected") throw result.reason;
+}
+
+async function writeDocument(
+  mirror: MirrorFolder,
+  document: TrustDocument,
+  signatureFiles: readonly string[],
+): Promise<void> {
+  const packed = packSignedDocument(document.signed);
+  // Written last, so the other files are there, too.
+  if ((await mirror.read(packedPath(document.path)))?.equals(packed) === true) return;
+  const files = documentFiles(document);
+  for (const file of signatureFiles) if (files.every(({ path }) => path !== file)) await mirror.remove(file);
+  for (const { path, bytes } of files) await mirror.replace(path, bytes);
+  await mirror.replace(packedPath(document.path), packed);
+}
+
+/** The file for the sites. */
+export function packedPath(path: string): string {
+  return path.replace(/\.json$/, ".zst");
+}
+
+/**
+ * Describes the present content of the folder. Written last, it publishes everything else. `known`
+ * saves reading the groups of site records that did not change.
+ */
+export async function writeIndex(mirror: MirrorFolder, known: MirrorIndex["sites"] = {}): Promise<MirrorIndex> {
+  await mirror.sync();
+  const index = await buildIndex(mirror, known);
+  await mirror.writeList(mirrorPath.index, index);
+  await mirror.sync();
+  return index;
+}
+
+async function buildIndex(mirror: MirrorFolder, known: MirrorIndex["sites"]): Promise<MirrorIndex> {
+  const bundles: MirrorIndex["bundles"] = {};
+  for (const name of await packedNames(mirror, "bundles")) {
+    const path = mirrorPath.versions(name);
+    const [newest] = readVersionList((await mirror.read(path)) ?? Buffer.alloc(0), path);
+    if (newest === undefined) continue;
+    const files = await mirror.names(mirrorPath.folder(name, newest.version));
+    const deltas = files.filter((file) => file.startsWith("from-"));
+    bundles[name] = [newest.version, shortenDigest(newest.digest), deltas.length];
+  }
+  const groups = new Map<string, string[]>();
+  for (const site of await packedNames(mirror, "sites")) {
+    const group = recordGroup(site);
+    groups.set(group, [...(groups.get(group) ?? []), `sites/${site}.zst`]);
+  }
+  const sites: MirrorIndex["sites"] = {};
+  for (const [group, paths] of groups) sites[group] = known[group] ?? (await contentId(mirror, paths));
+  const roots = (await packedNames(mirror, "root")).filter((name) => /^\d+$/.test(name));
+  const trustPaths = roots.map((number) => `root/${number}.zst`);
+  if ((await mirror.read(mirrorPath.head)) !== null) trustPaths.push(mirrorPath.head);
+  if (trustPaths.length === 0) return { bundles, sites };
+  return { bundles, sites, trust: [Math.max(0, ...roots.map(Number)), await contentId(mirror, trustPaths)] };
+}
+
+/** The group of a site's record in the index. */
+export function recordGroup(site: string): string {
+  return recordBranch(sha256Hex(site)).slice("sites-".length);
+}
+
+/** Names of the `.zst` files in a folder, without the extension. */
+async function packedNames(mirror: MirrorFolder, folder: string): Promise<string[]> {
+  return (await mirror.names(folder)).flatMap((file) => /^([^.]+)\.zst$/.exec(file)?.[1] ?? []);
+}
+
+/** Changes if any of the files changes. */
+async function contentId(mirror: MirrorFolder, paths: readonly string[]): Promise<string> {
+  const lines: string[] = [];
+  for (const path of paths) lines.push(`${path} ${sha256Hex((await mirror.read(path)) ?? Buffer.alloc(0))}\n`);
+  return sha256Hex(lines.join("")).slice(0, 12);
+}

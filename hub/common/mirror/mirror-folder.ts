@@ -1,0 +1,255 @@
+import { createReadStream, type ReadStream } from "node:fs";
+import { mkdir, open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
+import { hostname } from "node:os";
+import { dirname, join, sep } from "node:path";
+import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { listFolder } from "../../../shared/files/list-folder.ts";
+import { openRegularFile } from "../../../shared/files/regular-file.ts";
+import { unfinishedPath } from "../../../shared/files/unfinished-path.ts";
+import { compressZstd } from "../../../shared/files/zstd.ts";
+import type { Journal } from "../../../shared/ports.ts";
+import { humanReadablePath } from "../../../shared/source/mirror-layout.ts";
+import { PACKED_DOCUMENT_MAX_BYTES } from "../../../shared/source/packed-document.ts";
+
+/** Contains the host and the process id of the publisher. A killed publisher leaves it behind. */
+const LOCK = ".lock";
+/** A lock file is empty for a moment after its creation. */
+const EMPTY_LOCK_MAX_AGE_MS = 10_000;
+
+/** The folder of a mirror. Every file and version folder in it is written atomically. */
+export class MirrorFolder {
+  readonly #top: string;
+  readonly #journal: Journal;
+  readonly #written = new Set<string>();
+  /** Folders that exist, and are no links out of the mirror. Checked again after each `sync`. */
+  readonly #checked = new Set<string>();
+
+  constructor(top: string, journal: Journal) {
+    this.#top = top;
+    this.#journal = journal;
+  }
+
+  /** Null if the file does not exist. */
+  read(path: string): Promise<Buffer | null> {
+    return readRegularFile(this.#top, path);
+  }
+
+  /** Names in a folder, sorted; empty if the folder does not exist. */
+  names(path: string): Promise<string[]> {
+    return listFolder(join(this.#top, path));
+  }
+
+  /** Does not touch a file that already has this content. */
+  async write(path: string, content: string | Uint8Array): Promise<void> {
+    if ((await this.read(path))?.equals(Buffer.from(content)) !== true) await this.replace(path, content);
+  }
+
+  async replace(path: string, content: string | Uint8Array): Promise<void> {
+    await this.#effect("mirror.write", path, async (file, between) => {
+      await writeNew(unfinishedPath(file), content);
+      between();
+      await rename(unfinishedPath(file), file);
+    });
+  }
+
+  /** For a file of any size. `onCopied`: the bytes so far. */
+  async copy(path: string, source: string, onCopied: (bytes: number) => void): Promise<void> {
+    await this.#effect("mirror.write", path, async (file, between) => {
+      await rm(unfinishedPath(file), { recursive: true, force: true });
+      const chunks = async function* (input: ReadStream): AsyncGenerator<Uint8Array> {
+        for await (const chunk of input) {
+          yield chunk;
+          onCopied(input.bytesRead);
+        }
+      };
+      await writeFile(unfinishedPath(file), chunks(createReadStream(source)), { flag: "wx", flush: true });
+      between();
+      await rename(unfinishedPath(file), file);
+    });
+  }
+
+  /** Writes a list as JSON for people, then compressed for the sites. */
+  async writeList(path: string, list: unknown): Promise<void> {
+    const text = canonicalJson(list);
+    await this.write(humanReadablePath(path), text);
+    await this.write(path, compressZstd(Buffer.from(text)));
+  }
+
+  /** A file, or a folder with its content. */
+  async remove(path: string): Promise<void> {
+    this.#journal("mirror.remove", "before");
+    this.#checked.clear();
+    await rm(join(this.#top, path), { recursive: true, force: true }).catch(rethrowAsStorageError(path));
+    this.#journal("mirror.remove", "after");
+  }
+
+  /** Replaces a folder by one with exactly these files. */
+  async putFolder(path: string, files: readonly { path: string; bytes: Uint8Array }[]): Promise<void> {
+    await this.#effect("mirror.version", path, async (folder, between) => {
+      const unfinished = unfinishedPath(folder);
+      await rm(unfinished, { recursive: true, force: true });
+      await mkdir(unfinished);
+      for (const { path, bytes } of files) await writeNew(join(unfinished, path), bytes);
+      await syncFolder(unfinished);
+      between();
+      await rm(folder, { recursive: true, force: true });
+      await rename(unfinished, folder);
+    });
+  }
+
+  /** After this, a power cut cannot lose what was written so far. */
+  async sync(): Promise<void> {
+    for (const folder of this.#written) await syncFolder(folder);
+    this.#written.clear();
+    this.#checked.clear();
+  }
+
+  async #effect(effect: string, path: string, run: (file: string, between: () => void) => Promise<void>) {
+    const file = join(this.#top, path);
+    const folder = dirname(file);
+    try {
+      if (!this.#checked.has(folder)) await this.#check(folder, path);
+      this.#journal(effect, "before");
+      await run(file, () => this.#journal(effect, "between"));
+      this.#journal(effect, "after");
+    } catch (cause) {
+      this.#checked.clear();
+      await rm(unfinishedPath(file), { recursive: true, force: true }).catch(() => {});
+      throw storageError(path, cause);
+    }
+    this.#written.add(folder);
+  }
+
+  /**
+   * The folder may be on a USB stick of unknown origin, with links to other folders of this
+   * machine.
+   */
+  async #check(folder: string, path: string): Promise<void> {
+    await mkdir(folder, { recursive: true });
+    if (!`${await realpath(folder)}${sep}`.startsWith(`${await realpath(this.#top)}${sep}`)) {
+      throw new AppError("storage", "a link leads out of the mirror", { where: path, fix: "use another folder" });
+    }
+    this.#checked.add(folder);
+  }
+}
+
+/** Throws `busy` if another publisher has the lock. */
+export async function withMirrorLock<T>(
+  folder: string,
+  journal: Journal,
+  run: (mirror: MirrorFolder) => Promise<T>,
+): Promise<T> {
+  await mkdir(folder, { recursive: true }).catch(rethrowAsStorageError(folder));
+  journal("mirror.lock", "before");
+  await takeLock(folder);
+  journal("mirror.lock", "after");
+  try {
+    return await run(new MirrorFolder(folder, journal));
+  } finally {
+    journal("mirror.unlock", "before");
+    await rm(join(folder, LOCK), { force: true });
+    journal("mirror.unlock", "after");
+  }
+}
+
+async function takeLock(folder: string): Promise<void> {
+  const lock = join(folder, LOCK);
+  if (await createLock(lock)) return;
+  const owner = String((await readRegularFile(folder, LOCK)) ?? "");
+  const { mtimeMs } = await stat(lock).catch(() => ({ mtimeMs: Date.now() }));
+  const busy = new AppError("busy", "another process is publishing to this folder", {
+    where: lock,
+    fix: "wait until it ends; delete the lock file if no such process runs",
+  });
+  if (isPublisherAlive(owner, Date.now() - mtimeMs)) throw busy;
+  // If two processes take over the lock at once, the slower one moves the new lock away here,
+  // notices it, and puts it back.
+  const removed = `${LOCK}.${process.pid}`;
+  await rename(lock, join(folder, removed)).catch(() => Promise.reject(busy));
+  if (String(await readRegularFile(folder, removed)) !== owner) {
+    await rename(join(folder, removed), lock);
+    throw busy;
+  }
+  await rm(join(folder, removed));
+  await takeLock(folder);
+}
+
+/** False if there is a lock already. */
+async function createLock(lock: string): Promise<boolean> {
+  try {
+    await writeFile(lock, `${hostname()} ${process.pid}\n`, { flag: "wx" });
+    return true;
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === "EEXIST") return false;
+    await rm(lock, { force: true }).catch(() => {});
+    throw storageError(lock, cause);
+  }
+}
+
+/** A publisher on another machine counts as alive, because there is no way to check it. */
+function isPublisherAlive(owner: string, ageMs: number): boolean {
+  const [host, pid] = owner.trim().split(" ");
+  if (pid === undefined) return ageMs < EMPTY_LOCK_MAX_AGE_MS;
+  if (host !== hostname()) return true;
+  try {
+    process.kill(Number(pid), 0);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== "ESRCH";
+  }
+}
+
+/** Null if the file does not exist. Links, devices and very large files are refused. */
+async function readRegularFile(folder: string, path: string): Promise<Buffer | null> {
+  const file = await openRegularFile(folder, path).catch(rethrowAsStorageError(path));
+  try {
+    if (file === null) return null;
+    const { size } = await file.stat();
+    if (size <= PACKED_DOCUMENT_MAX_BYTES) return await file.readFile();
+    throw new AppError("too-large", `${size} bytes, at most ${PACKED_DOCUMENT_MAX_BYTES} are read`, { where: path });
+  } finally {
+    await file?.close();
+  }
+}
+
+/** Replaces a link instead of writing through it. */
+async function writeNew(file: string, content: string | Uint8Array): Promise<void> {
+  const write = () => writeFile(file, content, { flag: "wx", flush: true });
+  try {
+    await write();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+    await rm(file, { recursive: true, force: true });
+    await write();
+  }
+}
+
+async function syncFolder(folder: string): Promise<void> {
+  const handle = await open(folder);
+  try {
+    await handle.sync();
+  } catch (cause) {
+    // Some file systems cannot sync a folder.
+    if (!["EINVAL", "ENOTSUP", "EPERM"].includes((cause as NodeJS.ErrnoException).code ?? ""))
+      throw storageError(folder, cause);
+  } finally {
+    await handle.close();
+  }
+}
+
+function rethrowAsStorageError(where: string): (cause: unknown) => never {
+  return (cause) => {
+    throw storageError(where, cause);
+  };
+}
+
+function storageError(where: string, cause: unknown): AppError {
+  if (cause instanceof AppError) return cause;
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return new AppError("storage", `cannot write to the mirror: ${reason}`, {
+    where,
+    cause,
+    fix: "free space or repair the folder, and run this command again: it continues where it stopped",
+  });
+}

@@ -1,0 +1,80 @@
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { BUNDLE_MAX_BYTES, bundleManifest, FILE_MAX_BYTES } from "../../../shared/documents/bundle-manifest.ts";
+import { parseCanonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
+import { validate } from "../../../shared/documents/validate.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { compressZstdInBackground, decompressZstd } from "../../../shared/files/zstd.ts";
+import {
+  mirrorPath,
+  packSignedDocument,
+  readVersionList,
+  unpackSignedDocument,
+  type VersionList,
+} from "../../../shared/source/mirror-layout.ts";
+import { buildDeltas, type CompleteVersion, type DeltaBase, MAX_DELTAS } from "./deltas.ts";
+import { documentFiles } from "./document-files.ts";
+import type { MirrorFolder } from "./mirror-folder.ts";
+
+export async function listVersions(mirror: MirrorFolder, name: string): Promise<VersionList> {
+  const bytes = await mirror.read(mirrorPath.versions(name));
+  return bytes === null ? [] : readVersionList(bytes, mirrorPath.versions(name));
+}
+
+/**
+ * Adds a version that the mirror does not list yet. The list of versions comes last. Returns the
+ * deltas that were left out, with the reason.
+ */
+export async function writeVersion(mirror: MirrorFolder, added: CompleteVersion): Promise<string[]> {
+  const { manifest, document, files } = added;
+  const { name, version, epoch, seq } = manifest;
+  const list = await listVersions(mirror, name);
+  const digest = sha256Hex(document.body);
+  const next = [...list, { digest, pair: [epoch, seq] as VersionOrder, version }].toSorted((a, b) =>
+    compareVersionOrder(b.pair, a.pair),
+  );
+  const older = next[0]?.digest === digest ? list.slice(0, MAX_DELTAS) : [];
+  const bases = await Promise.all(older.map((entry) => readDeltaBase(mirror, name, entry)));
+  const packedDocument = packSignedDocument(document);
+  const packedFiles = await compressZstdInBackground(Buffer.concat(files.map(({ bytes }) => bytes)));
+  const { deltas, leftOut } = await buildDeltas(added, bases, packedDocument.length + packedFiles.length);
+  for (const { bytes } of files) {
+    const path = mirrorPath.blob(sha256Hex(bytes));
+    if ((await mirror.read(path)) === null) await mirror.write(path, await compressZstdInBackground(bytes));
+  }
+  await mirror.putFolder(mirrorPath.folder(name, version), [
+    ...documentFiles({ path: "bundle.json", signed: document }),
+    { path: "bundle.zst", bytes: packedDocument },
+    { path: "all.zst", bytes: packedFiles },
+    ...deltas,
+  ]);
+  await mirror.sync();
+  await mirror.writeList(mirrorPath.versions(name), next);
+  return leftOut;
+}
+
+async function readDeltaBase(mirror: MirrorFolder, name: string, entry: VersionList[number]): Promise<DeltaBase> {
+  const where = mirrorPath.manifest(name, entry.version);
+  const packed = await mirror.read(where);
+  const body = packed === null ? Buffer.alloc(0) : unpackSignedDocument(packed).body;
+  if (sha256Hex(body) !== entry.digest) {
+    const fix = "publish to a new, empty folder";
+    throw new AppError("digest", "the mirror's copy of this version is damaged", { where, fix });
+  }
+  const manifest = validate(bundleManifest, parseCanonicalJson(body, where, BUNDLE_MAX_BYTES), where);
+  const hashes = new Map(manifest.files.map(({ path, sha256 }) => [path, sha256]));
+  return {
+    digest: entry.digest,
+    manifest,
+    body,
+    read: async (paths) => {
+      const contents = new Map<string, Uint8Array>();
+      for (const path of paths) {
+        const hash = hashes.get(path);
+        const blob = hash === undefined ? null : await mirror.read(mirrorPath.blob(hash));
+        if (blob !== null) contents.set(path, decompressZstd(blob, FILE_MAX_BYTES));
+      }
+      return contents;
+    },
+  };
+}

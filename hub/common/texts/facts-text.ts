@@ -1,0 +1,34 @@
+import { describeDisk, type NodeFacts } from "../../../shared/messages/facts.ts";
+import type { FactsView } from "../contract/facts.ts";
+import { formatDuration } from "./labels.ts";
+
+/** What the nodes of a fleet can be searched and compared by. */
+export const NODE_TRAITS = ["kubernetes", "os", "kernel", "architecture"] as const;
+
+/** Follows "is": `ready`, or what is wrong. */
+export function nodeState({ notReadySince, pressure }: NodeFacts): string {
+  if (notReadySince !== undefined) return `not ready since ${notReadySince}`;
+  return pressure === undefined ? "ready" : `under ${pressure.join(" and ")}`;
+}
+
+export function diskText(free: number | undefined): string {
+  return free === undefined ? "unknown" : describeDisk(free);
+}
+
+export function clockText(errorSeconds: number): string {
+  if (errorSeconds === 0) return "within a minute of the hub's";
+  return `${formatDuration(Math.abs(errorSeconds))} ${errorSeconds > 0 ? "ahead of" : "behind"} the hub's`;
+}
+
+/** The facts that are not of a single node. */
+export function siteFactRows(facts: FactsView): [title: string, text: string][] {
+  const { moreNodes, diskFree, certificateEnds, clockErrorSeconds, root, forbidden } = facts;
+  return Object.entries({
+    "more nodes": moreNodes?.toString(),
+    "not shown": forbidden && `the agent may not read the ${forbidden}: run \`skerry-agent install\` at the site again`,
+    "agent's disk": diskFree === undefined ? undefined : describeDisk(diskFree),
+    "API server": certificateEnds && `its certificate ends at ${certificateEnds}`,
+    clock: clockText(clockErrorSeconds),
+    root: `${root}`,
+  }).flatMap(([title, text]): [string, string][] => (text === undefined ? [] : [[title, text]]));
+}

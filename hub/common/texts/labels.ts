@@ -1,0 +1,245 @@
+import { downloadsImages, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
+import { type BundleFlag, describeImages } from "../../../shared/messages/report.ts";
+import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
+import type { BundleState, BundleView, Condition, Connection, RunView, SiteView } from "../contract/fleet.ts";
+import type { SiteObjectList } from "../contract/site.ts";
+import { CODE_TEXT } from "./code-text.ts";
+import type { SiteState, SiteWarning } from "./site-warnings.ts";
+
+type Pod = SiteObjectList["bundles"][number]["objects"][number]["pods"][number];
+
+/** The meaning of a colour. Each colour is always combined with an icon and a text. */
+export type Tone = "good" | "moving" | "bad" | "warn" | "away" | "unknown" | "none";
+
+export type IconName =
+  | "check"
+  | "arrow"
+  | "bang"
+  | "cross"
+  | "away"
+  | "question"
+  | "ring"
+  | "dot"
+  | "clock"
+  | "undo"
+  | "ahead"
+  | "dash"
+  | "pause"
+  | "eye";
+
+export interface Label {
+  text: string;
+  icon: IconName;
+  tone: Tone;
+}
+
+/** The most urgent first. */
+export const CONDITION = {
+  failed: { text: "failed", icon: "cross", tone: "bad" },
+  unhealthy: { text: "unhealthy", icon: "bang", tone: "warn" },
+  unknown: { text: "unknown", icon: "question", tone: "unknown" },
+  offline: { text: "offline", icon: "away", tone: "away" },
+  moving: { text: "moving", icon: "arrow", tone: "moving" },
+  healthy: { text: "healthy", icon: "check", tone: "good" },
+  empty: { text: "empty", icon: "ring", tone: "none" },
+  retired: { text: "retired", icon: "dash", tone: "none" },
+} as const satisfies Record<Condition, Label>;
+
+export const WARNING: Readonly<Record<SiteWarning, Label>> = {
+  barred: { text: "blocked", icon: "cross", tone: "bad" },
+  withheld: { text: "updates withheld", icon: "clock", tone: "warn" },
+  held: { text: "held from the hub", icon: "pause", tone: "away" },
+  flagged: { text: "no longer accepted", icon: "bang", tone: "warn" },
+  ahead: { text: "ahead", icon: "ahead", tone: "away" },
+  unproven: { text: "without proof", icon: "question", tone: "away" },
+  node: { text: "node problem", icon: "cross", tone: "bad" },
+  disk: { text: "disk nearly full", icon: "bang", tone: "warn" },
+  clock: { text: "wrong clock", icon: "clock", tone: "warn" },
+  kubeCertificate: { text: "certificate ends", icon: "clock", tone: "warn" },
+};
+
+export const SITE_STATE: Readonly<Record<SiteState, Label>> = { ...CONDITION, ...WARNING };
+
+export const CONNECTION: Readonly<Record<Connection, string>> = {
+  online: "online",
+  offline: "offline",
+  unknown: "unknown",
+  never: "never connected",
+};
+
+export function outcomeLabel(site: { outcome: SiteOutcome; code: string | null }): Label {
+  return downloadsImages(site) ? { text: "downloading", icon: "arrow", tone: "moving" } : OUTCOME[site.outcome];
+}
+
+const OUTCOME: Readonly<Record<SiteOutcome, Label>> = {
+  pending: { text: "pending", icon: "dot", tone: "none" },
+  preparing: { text: "preparing", icon: "arrow", tone: "moving" },
+  ready: { text: "ready", icon: "dot", tone: "good" },
+  notified: { text: "notified", icon: "arrow", tone: "moving" },
+  applying: { text: "applying", icon: "arrow", tone: "moving" },
+  verifying: { text: "verifying", icon: "eye", tone: "moving" },
+  succeeded: { text: "succeeded", icon: "check", tone: "good" },
+  failed: { text: "failed", icon: "cross", tone: "bad" },
+  reverted: { text: "reverted", icon: "undo", tone: "bad" },
+  timedOut: { text: "timed out", icon: "clock", tone: "bad" },
+  offline: { text: "offline", icon: "away", tone: "away" },
+  held: { text: "held", icon: "pause", tone: "away" },
+  deferred: { text: "deferred", icon: "clock", tone: "away" },
+  ahead: { text: "ahead", icon: "ahead", tone: "away" },
+  skipped: { text: "skipped", icon: "dash", tone: "away" },
+  ineligible: { text: "ineligible", icon: "dash", tone: "away" },
+};
+
+/** The columns of a wave. */
+export const STAGES: readonly { title: string; outcomes: readonly SiteOutcome[] }[] = [
+  { title: "Pending", outcomes: ["pending", "preparing", "ready"] },
+  { title: "Notified", outcomes: ["notified"] },
+  { title: "Applying", outcomes: ["applying"] },
+  { title: "Verifying", outcomes: ["verifying"] },
+  { title: "Succeeded", outcomes: ["succeeded"] },
+  { title: "Failed", outcomes: ["failed", "reverted", "timedOut"] },
+  { title: "Not counted", outcomes: ["offline", "held", "deferred", "ahead", "skipped", "ineligible"] },
+];
+
+export const PHASE: Readonly<Record<RunView["phase"], Label>> = {
+  planned: { text: "planned", icon: "ring", tone: "none" },
+  preparing: { text: "preparing", icon: "eye", tone: "moving" },
+  rolling: { text: "rolling", icon: "arrow", tone: "moving" },
+  paused: { text: "paused", icon: "pause", tone: "bad" },
+  completed: { text: "completed", icon: "check", tone: "good" },
+  reverting: { text: "reverting", icon: "undo", tone: "bad" },
+  reverted: { text: "reverted", icon: "undo", tone: "away" },
+  aborted: { text: "aborted", icon: "cross", tone: "away" },
+  superseded: { text: "superseded", icon: "ahead", tone: "away" },
+};
+
+export const VERB: Readonly<Record<Verb, string>> = {
+  pause: "Pause",
+  resume: "Resume",
+  approve: "Approve",
+  promote: "Promote",
+  skip: "Skip a site",
+  retry: "Retry failed",
+  revert: "Revert",
+  start: "Start again",
+  abort: "Abort",
+};
+
+export const SITE_VERB: Readonly<Record<SiteVerb, { title: string; effect: string }>> = {
+  sync: { title: "Sync", effect: "The site checks its sources now." },
+  retry: { title: "Retry", effect: "The site retries what failed there." },
+  redeploy: {
+    title: "Redeploy",
+    effect: "The site gets its versions again, with its current site record. Completed Jobs do not run again.",
+  },
+  hold: {
+    title: "Hold",
+    effect: "The site gets no new versions until you release it. An update that has begun goes on.",
+  },
+  release: { title: "Release", effect: "The site gets the newest versions of its rollouts." },
+};
+
+export const STATE: Readonly<Record<BundleState, string>> = {
+  applying: "applying",
+  verifying: "verifying",
+  committed: "committed",
+  reverting: "reverting",
+  reverted: "reverted",
+  failed: "failed",
+  stuck: "stuck",
+  none: "not installed",
+};
+
+export function bundleProblems(bundle: BundleView): string[] {
+  const { failed, refused, blocked, images } = bundle;
+  const problem = runningProblem(bundle);
+  const isFailed = failed !== null && isStillFailed(bundle);
+  const isRepeated =
+    blocked?.reason === "failed-before" ? isFailed : refused.some(({ code }) => code === blocked?.code);
+  const describe = ({ version, digest, code, words }: BundleView["refused"][number]) =>
+    `${version ?? digest.slice(0, 8)}: ${words ?? CODE_TEXT[code]}`;
+  return [
+    ...(isFailed ? [`failed ${describe(failed)}`] : []),
+    ...(problem === null ? [] : [problem]),
+    ...(blocked === undefined || isRepeated ? [] : [describeBlocked(blocked)]),
+    ...(blocked === undefined && problem === null && images?.state === "downloading" ? [describeImages(images)] : []),
+    ...refused.map((entry) => `refused ${describe(entry)}`),
+  ];
+}
+
+/** Whether the failure of this version keeps the site from running what it should. */
+export function isPresentFailure(bundle: BundleView, digest: string | null): boolean {
+  const { failed, refused, wanted, state } = bundle;
+  if (refused.some((entry) => entry.digest === digest)) return true;
+  return failed?.digest === digest && isStillFailed(bundle) && (wanted !== null || state !== "reverted");
+}
+
+/** A site reports its last failure for ever, also after it went on to another version. */
+function isStillFailed(bundle: BundleView): boolean {
+  const { wanted, state } = bundle;
+  const isWanted = hasWantedFailed(bundle);
+  return isWanted || ["reverting", "failed", "stuck"].includes(state) || (state === "reverted" && wanted === null);
+}
+
+/** `Running, 1 of 2 ready, 5 restarts`. */
+export function podText({ phase, ready, containers, restarts }: Pod): string {
+  const counts = phase === "Succeeded" ? [] : [`${ready} of ${containers} ready`];
+  return [phase, ...counts, ...(restarts === 0 ? [] : [formatCount(restarts, "restart")])].join(", ");
+}
+
+export function flagText(flag: BundleFlag, epoch: number | null): string {
+  switch (flag) {
+    case "key-left":
+      return "signed by a key that the root no longer has; keeps running";
+    case "epoch":
+      return `below epoch${epoch === null ? "" : ` ${epoch}`} of its delegation; keeps running`;
+    case "no-return":
+      return "an irreversible phase is complete: no automatic rollback";
+  }
+}
+
+/**
+ * Whether the site knows the newest versions; null if that is unknown, for example because its last
+ * report is old.
+ */
+export function headText({ head, withheld, synced, stale }: SiteView): string | null {
+  if (withheld !== null) return `updates may be withheld since ${formatMinute(withheld)}`;
+  if (head === null || stale) return null;
+  return synced ? `up to date (head ${head})` : `head ${head}; clock not synced`;
+}
+
+/** `2026-11-02 08:00 UTC`. */
+function formatMinute(time: string): string {
+  return `${time.slice(0, 10)} ${time.slice(11, 16)} UTC`;
+}
+
+export function ago(seconds: number): string {
+  return seconds < 2 ? "now" : `${formatDuration(seconds)} ago`;
+}
+
+/** One unit, rounded down. */
+export function formatDuration(seconds: number): string {
+  if (seconds < 120) return `${Math.floor(seconds)} s`;
+  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
+  if (seconds < 172_800) return `${Math.floor(seconds / 3600)} h`;
+  return `${Math.floor(seconds / 86_400)} d`;
+}
+
+/** `1 site`, `3 sites`. */
+export function formatCount(count: number, noun: string): string {
+  return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** The text of an event without its code, which is shown before it. */
+export function eventText({ code, words }: { code: string | null; words: string | null }): string | null {
+  return code === null ? words : (words?.replace(new RegExp(`(^|: )${code}: `), "$1") ?? null);
+}
+
+/** The assigned revision has failed, and does not run. Another site record makes it another one. */
+export function hasWantedFailed({ failed, wanted, ...running }: BundleView): boolean {
+  if (failed === null || wanted === null) return false;
+  const isWanted = ({ digest, values, record }: Pick<BundleView, "digest" | "values" | "record">) =>
+    digest === wanted.digest && values === wanted.values && record === wanted.record;
+  return isWanted({ ...failed, record: failed.record ?? wanted.record }) && !isWanted(running);
+}

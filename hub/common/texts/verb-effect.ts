@@ -1,0 +1,67 @@
+import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { type FleetVerb, isVerbAllowed, type Verb } from "../../../shared/run-verbs.ts";
+import type { FleetView, RunView } from "../contract/fleet.ts";
+import { nextWave } from "./gate-text.ts";
+import { formatCount } from "./labels.ts";
+
+const FAILED: readonly SiteOutcome[] = ["failed", "reverted", "timedOut"];
+/** These have not got the version yet. */
+const WITHOUT: readonly SiteOutcome[] = ["pending", "preparing", "ready"];
+
+/** What will happen to all runs together. */
+export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paused">, verb: FleetVerb): string {
+  const kinds = new Set(paused?.by.map(({ isFreeze }) => isFreeze === true));
+  if (verb === "resume" && kinds.size > 1)
+    return "The pause without dates ends. The freeze still holds, so no run continues.";
+  const open = runs.filter(({ phase }) => isVerbAllowed("pause", phase));
+  const sites = new Set(
+    open.flatMap(({ waves }) =>
+      waves.flatMap((wave) => wave.sites.filter(({ outcome }) => WITHOUT.includes(outcome)).map(({ site }) => site)),
+    ),
+  );
+  return verb === "pause"
+    ? `${formatCount(open.length, "run")} will pause, and ${formatCount(sites.size, "site")} will wait. No new rollout starts until a person resumes.`
+    : `${kinds.has(true) ? "The freeze ends now. " : ""}All runs that this pause stopped continue. Runs that are paused for another reason stay paused.`;
+}
+
+/** For people who are about to revert a run. */
+export function migrationWarning(sites: number): string {
+  return `${formatCount(sites, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`;
+}
+
+/** What will happen to how many sites. `revert` asks the hub instead. */
+export function verbEffect(run: RunView, verb: Verb): string {
+  const countOf = (outcomes: readonly SiteOutcome[], waves = run.waves) =>
+    waves.reduce(
+      (sum, { counts }) => sum + outcomes.reduce((inWave, outcome) => inWave + (counts[outcome] ?? 0), 0),
+      0,
+    );
+  const all = run.waves.reduce((sum, { sites }) => sum + sites.length, 0);
+  const without = formatCount(countOf(WITHOUT), "site");
+  const next = run.waves.find(({ name }) => name === nextWave(run, run.wave));
+  const nextSites = next === undefined ? "" : ` with ${formatCount(next.sites.length, "site")}`;
+  switch (verb) {
+    case "pause":
+      return `${without} without this version will not get it until a person resumes the run.`;
+    case "resume":
+      return `The run continues: ${without} can get this version. It pauses again if the failures are still there.`;
+    case "approve":
+      return next === undefined
+        ? "You approve the end of the run. It completes when its gate passes, too."
+        : `You approve ${run.wave === null ? "the start" : `wave ${run.wave}`}. Then wave ${next.name}${nextSites} opens, when the gate before it passes, too.`;
+    case "promote":
+      return next === undefined
+        ? "The run completes now, without waiting for the gate."
+        : `Wave ${next.name}${nextSites} opens now, without waiting for the gate.`;
+    case "skip":
+      return "One site is taken out of the run. It keeps what it has.";
+    case "retry":
+      return `${formatCount(countOf(FAILED), "failed site")} will get this version again. Sites that were not ready repeat the dry run.`;
+    case "revert":
+      return "The sites of this run go back to the version that they had before.";
+    case "abort":
+      return `The run ends. ${without} will not get this version, and the others keep it until a new commit changes it.`;
+    case "start":
+      return `A new run assigns this version to ${formatCount(all, "site")}, with their current site records.`;
+  }
+}

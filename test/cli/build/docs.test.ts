@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { examplesOf } from "../../support/doc-examples.ts";
+import { fleetFixture } from "../fleet-fixture.ts";
+
+/** `test/k8s/build-tools.k8s.test.ts` and `charts.test.ts` build these, because they need tools. */
+const WITH_TOOLS = new Set(["Kustomize", "Helm", "Helm values for groups of sites"]);
+
+const examples = ["bundles/build.md", "bundles/site-values.md", "bundles/health.md"].flatMap((page) =>
+  examplesOf(page).flatMap((example) => (WITH_TOOLS.has(example.section) ? [] : { page, ...example })),
+);
+
+test.each(examples)("docs/$page, $section: builds without a warning", async ({ files }) => {
+  const fleet = await fleetFixture();
+  try {
+    fleet.git("rm", "-r", "--quiet", "bundles");
+    for (const [path, text] of Object.entries(files)) await fleet.write(path, text);
+    fleet.commit("an example");
+    expect(await fleet.skerry("bundle", "build", "bundles/pos")).toMatchObject({ code: 0, err: [] });
+  } finally {
+    await fleet.remove();
+  }
+});
+
+test("the pages have examples", () => {
+  expect(examples.length).toBeGreaterThan(7);
+});

@@ -1,0 +1,255 @@
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { getRequestListener } from "@hono/node-server";
+import { parse } from "csv-parse/sync";
+import { Hono } from "hono";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { parse as parseYaml } from "yaml";
+import { siteVerbRequest } from "../../hub/common/contract/verb.ts";
+import { problemFromError } from "../../hub/http/problem-response.ts";
+import { validate } from "../../shared/documents/validate.ts";
+import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
+
+/** The questions that an operator asks each day, to a hub with its real engine, store and API. */
+
+const FAILURE = "CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/till";
+const WAITS = "waits for wave rest of pos-2, which brings 1.1.0; now north: 1 of 2 healthy for 0 of 10 min";
+
+let fleet: DailyFleet;
+beforeAll(async () => {
+  fleet = await dailyFleet();
+});
+afterAll(() => fleet.end());
+
+async function answer(command: string): Promise<string[]> {
+  const { code, out, err } = await fleet.skerry(...command.split(" "));
+  expect([command, code, err]).toEqual([command, 0, []]);
+  return out;
+}
+
+async function sitesIn(command: string): Promise<string[]> {
+  return (await answer(command)).slice(1).map((line) => line.split(" ")[0] ?? "");
+}
+
+test("which sites run what?", async () => {
+  expect(await answer("site ls")).toEqual([
+    "SITE  CONDITION  BUNDLES             WHY NOT",
+    "s-1   healthy    pos 1.1.0           -",
+    `s-2   failed     pos 1.0.0 -> 1.1.0  failed with 1.1.0: ${FAILURE}`,
+    "s-3   healthy    pos 1.1.0           -",
+    `s-4   offline    pos 1.0.0           ${WAITS}`,
+    `s-5   healthy    pos 1.0.0           ${WAITS}`,
+  ]);
+  expect(await sitesIn("site ls --selector region=south,ring!=lab")).toEqual(["s-4", "s-5"]);
+  expect(await sitesIn("site ls --version 1.1.0")).toEqual(["s-1", "s-3"]);
+  expect(await sitesIn("site ls --version base@1.1.0")).toEqual([]);
+  expect((await answer("site ls -o wide"))[1]).toMatch(/^s-1 +healthy +online .* region=north,ring=lab +pos 1\.1\.0/);
+  expect(await fleet.skerry("site", "ls", "--state", "sick")).toMatchObject({
+    code: 2,
+    err: [expect.stringMatching(/^usage: --state sick is not a condition; use retired, failed/)],
+  });
+});
+
+test("why does s-2 not update?", async () => {
+  expect(await answer("site show s-2")).toEqual([
+    "site            s-2",
+    "labels          region=north,ring=shop",
+    "condition       failed",
+    "connection      online, last heard 2026-11-02T09:01:00Z",
+    "agent           0.2.0",
+    "site record     1, for the bundles pos*",
+    "",
+    "bundle          pos 1.0.0 -> 1.1.0, reverted since 2026-11-02T09:00:33Z",
+    `  why not       failed with 1.1.0: ${FAILURE}`,
+    "  objects       1 of 1 healthy, 0 changed by others",
+    `  last failure  2026-11-02T09:01:00Z with 1.1.0: unhealthy: ${FAILURE}`,
+    "",
+    "objects:",
+    "  Deployment shop/till   healthy: spec.replicas is 1, by kubectl; it is put back",
+    "    Pod till-7f6b-q8mzt  Running, 1 of 1 ready, 2 restarts",
+    "  Service shop/till      healthy",
+    "",
+    "last events:",
+    `2026-11-02T09:01:00Z  failed     pos 1.1.0: unhealthy: ${FAILURE}`,
+  ]);
+  expect((await fleet.skerry("site", "show", "s-22")).err).toEqual([
+    "not-found: the hub has no site s-22; did you mean s-2? Else see `skerry site ls`, also with --waiting",
+  ]);
+});
+
+test("what changed last night, and who did it?", async () => {
+  const events = await answer("fleet events --since 30m");
+  expect(events.map((line) => line.slice(22))).toEqual([
+    "run        pos-2 planned: pos 1.1.0 for 5 sites in 3 waves; committed by Ada <ada@example.com>",
+    "run        pos-1 superseded by pos-2",
+    "run        pos-2: wave lab opened",
+    "run        pos-2: wave north opened",
+    "run        unhealthy: s-2: pos-2: 1.1.0 failed and was rolled back",
+    `failed     s-2: pos 1.1.0: unhealthy: ${FAILURE}`,
+  ]);
+  expect(await answer("fleet events --since 30m --site s-2")).toEqual(events.slice(-1));
+  expect(await answer("fleet events --since 30m --who ada")).toEqual(events.slice(0, 1));
+  expect(await answer("fleet events --since 2026-11-02T09:02:00Z")).toEqual(["no events"]);
+  expect(await fleet.skerry("fleet", "events", "--since", "yesterday")).toMatchObject({
+    code: 2,
+    err: [expect.stringMatching(/^usage: --since yesterday is not a duration or a time; write 12h/)],
+  });
+});
+
+test("a list for my boss", async () => {
+  const csv = (await answer("site ls -o csv")).join("\r\n");
+  const rows: Record<string, string>[] = parse(csv, { columns: true });
+  expect(rows).toHaveLength(5);
+  expect(rows[3]).toMatchObject({ site: "s-4", condition: "offline", region: "south", pos: "1.0.0", "why not": WAITS });
+  const json = JSON.parse((await answer("site ls -o json")).join("\n"));
+  expect(parseYaml((await answer("site ls -o yaml")).join("\n"))).toEqual(json);
+});
+
+test("what would 1.0.0 change?", async () => {
+  const file = "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: { region: south }\nwaves: [{ name: all }]\n";
+  writeFileSync(join(fleet.folder, "pos.yaml"), file);
+  expect(await answer("rollout plan pos.yaml")).toEqual([
+    "pos 1.0.0: sites: 2, waves: 1, left out: 0",
+    "wave all (sites: 2): s-5 s-4",
+  ]);
+});
+
+test("which shops fail?", async () => {
+  expect(await sitesIn("site ls --state failed,unhealthy")).toEqual(["s-2"]);
+});
+
+test("where is 1.0.0 still?", async () => {
+  expect(await sitesIn("bundle where pos@1.0.0")).toEqual(["s-2", "s-4", "s-5"]);
+  expect(await answer("bundle where pos@0.9.0")).toEqual(["no site runs pos@0.9.0"]);
+});
+
+test("who committed, approved and pressed?", async () => {
+  await answer("rollout pause pos --reason tills --who bob");
+  await answer("rollout resume pos --reason done --who bob");
+  expect(await answer("rollout history pos")).toEqual([
+    "pos-2                   1.1.0, rolling since 2026-11-02T09:01:00Z, 2 of 5 sites",
+    "                        north: 1 of 2 healthy for 0 of 10 min",
+    "  2026-11-02T09:00:25Z  Ada <ada@example.com> committed it in 7d2e5b400",
+    "  2026-11-02T09:01:00Z  pos-2 paused: by bob (by the hub's token): tills",
+    "  2026-11-02T09:01:00Z  pos-2 resumed by bob (by the hub's token): done",
+    "",
+    "pos-1                   1.0.0, completed, superseded since 2026-11-02T09:00:25Z, 5 of 5 sites",
+    "  2026-11-02T08:00:05Z  Ada <ada@example.com> committed it in 1f0c9a700",
+  ]);
+  expect(await answer("rollout history pos --last 1")).toHaveLength(5);
+});
+
+test("who is allowed to do that?", async () => {
+  expect(await answer("who-can approve")).toEqual([
+    "WHO                     ROLES",
+    'eve                     operator, approver for bundles pos* at sites {"region":"south"}',
+    "kim                     admin",
+    "members of night-shift  approver",
+  ]);
+  expect(await answer("who-can approve --rollout pos --site s-1")).toEqual([
+    "WHO                     ROLES",
+    "kim                     admin",
+    "members of night-shift  approver",
+  ]);
+});
+
+test("stop everything", async () => {
+  expect(await answer("fleet pause --reason tills --who bob")).toEqual([
+    "paused: pos-2",
+    "new rollouts start paused, until `skerry fleet resume`",
+  ]);
+  expect((await answer("fleet status"))[1]).toBe("paused  all rollouts, by bob (by the hub's token): tills");
+  expect(await answer("fleet resume --reason done --who ada")).toEqual(["resumed: pos-2"]);
+  expect(await fleet.skerry("fleet", "resume", "--reason", "again", "--who", "ada")).toMatchObject({
+    code: 1,
+    err: [expect.stringMatching(/^busy: the fleet is not paused; see `skerry rollout ls`/)],
+  });
+});
+
+test("plan a freeze, and cancel it", async () => {
+  const plan = "fleet pause --from 2026-12-20 --until 2027-01-04T06:00+01:00 --reason holidays --who bob";
+  const freeze = "from 2026-12-20T00:00:00Z until 2027-01-04T05:00:00Z, by bob (by the hub's token): holidays";
+  expect(await answer(plan)).toEqual([`freeze ${freeze}`]);
+  expect((await answer("fleet status"))[1]).toBe(`freeze  ${freeze}`);
+  expect(await answer("fleet resume --freeze 2026-12-24 --reason moved --who bob")).toEqual([
+    "the freeze is cancelled",
+  ]);
+  expect((await answer("fleet status")).join()).not.toContain("freeze");
+});
+
+test("a freeze from now on needs no person, and outlasts the pause of an incident", async () => {
+  expect((await answer("fleet pause --until 2h --reason sale --who bob"))[0]).toBe("paused: pos-2");
+  expect((await answer("fleet status")).join()).not.toContain("is paused");
+  await answer("fleet pause --reason tills --who ada");
+  expect((await answer("fleet resume --reason done --who ada"))[0]).toMatch(/^the fleet stays paused by bob .*: sale$/);
+  expect(await answer("fleet resume --reason early --who ada")).toEqual(["resumed: pos-2"]);
+});
+
+test.each([
+  ["--until 2027-02-30", 2, "--until 2027-02-30 is not a day"],
+  ["--from 2026-12-20T18:00", 2, "a time with its zone"],
+  ["--until 99999999d", 2, "is not a day"],
+  ["--until 2020-01-01", 1, "would end in the past: the clock of the hub shows 2026-11-02"],
+  ["--from 2027-01-04 --until 2026-12-20", 1, "must begin before it ends"],
+])("a freeze with %s is refused", async (flags, code, words) => {
+  const result = await fleet.skerry("fleet", "pause", ...flags.split(" "), "--reason", "x", "--who", "bob");
+  expect(result).toMatchObject({ code, err: [expect.stringContaining(words)] });
+});
+
+test("a hub that knows no dates is named as too old for a freeze", async () => {
+  // Hubs up to 0.3.0 check the request with the schema of a verb for a site.
+  const app = new Hono().onError((error) => problemFromError(error));
+  app.post("/api/v1/fleet/pause", async (context) =>
+    context.json(validate(siteVerbRequest, await context.req.json(), "request")),
+  );
+  const server = createServer(getRequestListener(app.fetch));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const hub = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { err } = await fleet.skerry("fleet", "pause", "--until", "2h", "--reason", "x", "--who", "bob", "--hub", hub);
+  server.close();
+  expect(err).toEqual([
+    expect.stringMatching(/^unsupported: this hub is too old for a freeze, and has changed nothing/),
+  ]);
+});
+
+test("hold a site, and see which ones are held", async () => {
+  const held = "stocktaking (bob (by the hub's token), at the hub)";
+  expect(await answer("site hold s-5 --reason stocktaking --who bob")).toEqual([
+    "s-5: begins no update until it is released; an update that has begun goes on",
+  ]);
+  const sites = await answer("site ls");
+  expect(sites.at(-1)).toBe(`s-5   healthy    pos 1.0.0           is held, and gets 1.1.0 after that: ${held}`);
+  const status = await answer("fleet status");
+  expect(status.find((line) => line.includes("held from the hub"))).toMatch(/ s-5: updates are held: stocktaking /);
+  expect(await answer("site release s-5 --reason done --who bob")).toEqual(["s-5: may begin updates again"]);
+  expect((await answer("fleet status")).join()).not.toContain("held");
+});
+
+test("what needs me, and is anything about to run out?", async () => {
+  const lines = await answer("fleet status");
+  expect(lines.slice(0, 8)).toEqual([
+    "fleet  shops, root 1, 2026-11-02T09:01:00Z",
+    "sites  5: 1 failed, 1 offline, 3 healthy",
+    "pos    1.0.0 on 3, 1.1.0 on 2",
+    "",
+    "ROLLOUT  VERSION  PHASE    SITES   STATUS",
+    "pos      1.1.0    rolling  2 of 5  north: 1 of 2 healthy for 0 of 10 min",
+    "",
+    "needs you:",
+  ]);
+  expect(lines[8]).toBe("  1 site failed or refused a version  s-2; see `skerry site ls --state failed`");
+  expect(lines.slice(-3)).toEqual([
+    "",
+    "ends soon:",
+    "  join files of autumn  2026-11-12T00:00:00Z: create new ones if machines still have to join",
+  ]);
+  const status = JSON.parse((await answer("fleet status -o json")).join("\n"));
+  expect(status).toMatchObject({
+    sites: 5,
+    conditions: { failed: 1 },
+    attention: [{ reason: expect.stringContaining("s-2") }],
+  });
+});

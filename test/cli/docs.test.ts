@@ -1,0 +1,23 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { dailyFleet } from "./daily-fleet.ts";
+
+const PAGE = readFileSync(join(import.meta.dirname, "../../docs/operate/daily-work.md"), "utf8");
+/** Each begins with its command. */
+const EXAMPLES = [...PAGE.matchAll(/^```console\n\$ skerry (.*)\n([\s\S]*?)^```$/gm)].map(
+  ([, command = "", answer = ""]) => ({ command, answer }),
+);
+
+test("the answers on the page are those of a hub, in a terminal of 100 columns", async () => {
+  const fleet = await dailyFleet({ columns: 100, hasColour: false });
+  const answers: { command: string; answer: string }[] = [];
+  for (const { command } of EXAMPLES) {
+    const words = [...command.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, word = ""]) => quoted ?? word);
+    const { out, err } = await fleet.skerry(...words);
+    answers.push({ command, answer: [...out, ...err, ""].join("\n") });
+  }
+  await fleet.end();
+  expect(answers.length).toBeGreaterThan(5);
+  expect(EXAMPLES).toEqual(answers);
+});

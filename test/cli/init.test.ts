@@ -1,0 +1,174 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { fleetSetup } from "../../cli/init/fleet-setup.ts";
+import { runSkerry } from "../../cli/program.ts";
+import { readRootChain } from "../../cli/sign/root-chain.ts";
+import { checkAssignKey, checkCertificate, checkCredentials } from "../../hub/admin/doctor-checks.ts";
+import { plainPorts, readConfig } from "../../hub/config.ts";
+import type { Journal } from "../../shared/ports.ts";
+import { createRepository } from "../lab/git/repository.ts";
+
+const NOW = Date.parse("2026-11-21T08:00:00Z");
+const INIT = ["init", "--hub", "hub.example.com", "--git", "https://git.example.com/shops.git"];
+
+let home: string;
+let origin: string;
+let clone: string;
+let secrets: string;
+
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), "skerry-init-"));
+  origin = createRepository(home, "shops.git");
+  clone = newClone(origin, "clone");
+  secrets = join(home, ".config/skerry/fleets/shops");
+});
+afterEach(() => rmSync(home, { recursive: true, maxRetries: 10 }));
+
+function git(folder: string, ...args: string[]): string {
+  return execFileSync("git", ["-C", folder, ...args], { encoding: "utf8", stdio: "pipe" }).trim();
+}
+
+/** On the branch master, as older servers and versions of Git leave an empty clone. */
+function newClone(address: string, name: string): string {
+  const folder = join(home, name);
+  git(home, "init", "--initial-branch=master", name);
+  git(folder, "remote", "add", "origin", address);
+  git(folder, "config", "user.name", "Ada");
+  git(folder, "config", "user.email", "ada@example.com");
+  return folder;
+}
+
+async function skerry(args: readonly string[], folder = clone, journal: Journal = () => {}) {
+  const lines: string[] = [];
+  const print = (line: string) => void lines.push(line);
+  const code = await runSkerry(args, { folder, now: NOW, env: { HOME: home }, journal, print, printError: print });
+  return { code, text: lines.join("\n") };
+}
+
+/** Root, keys, certificate and configuration fit together, and origin has what is public. */
+async function expectWholeFleet(): Promise<void> {
+  const { newest } = await readRootChain(clone);
+  const config = readConfig(join(secrets, "hub/hub.yaml"));
+  const findings = [checkCredentials(config), checkAssignKey(config, newest), ...checkCertificate(config, newest, NOW)];
+  expect(findings.filter(({ isOk }) => !isOk)).toEqual([]);
+  expect([config.root.digest, git(clone, "config", "skerry.root")]).toEqual([newest.digest, newest.digest]);
+  expect(git(clone, "status", "--porcelain", "--branch")).toBe("## main...origin/main");
+  expect(git(origin, "show", "trust:root/1.json")).toBe(git(origin, "show", "main:root/1.json"));
+  expect(git(origin, "rev-list", "--count", "main")).toBe("1");
+}
+
+test("one command makes a fleet with TLS only, keeps its secrets out of Git, and changes nothing twice", async () => {
+  writeFileSync(join(home, "read-token"), "a token of the Git server\n");
+  const args = [...INIT, "--git-token-file", "../read-token"];
+  const { code, text } = await skerry(args);
+  expect([code, text]).toEqual([0, expect.stringContaining("as powerful as cluster-admin")]);
+  await expectWholeFleet();
+  expect((await readRootChain(clone)).newest.document).toMatchObject({
+    fleet: "shops",
+    rights: "follow",
+    hubs: [{ url: "mqtts://hub.example.com:8443" }],
+  });
+  const config = readConfig(join(secrets, "hub/hub.yaml"));
+  expect(plainPorts(config)).toEqual({});
+  expect(readFileSync(config.repository.tokenFile ?? "", "utf8")).toBe("a token of the Git server\n");
+  expect(git(origin, "log", "--all", "--patch")).not.toMatch(/PRIVATE KEY|a token of/);
+  const files = globSync(join(home, ".config/skerry/**"));
+  expect(files.filter((file) => (statSync(file).mode & 0o077) !== 0)).toEqual([]);
+
+  const refs = git(origin, "for-each-ref");
+  expect(await skerry(args)).toEqual({ code: 0, text: expect.stringContaining("is set up already") });
+  expect(await skerry(["init", "--hub", "other.example.com", "--rights", "fixed"])).toEqual({
+    code: 2,
+    text: expect.stringContaining("with another --hub and --rights"),
+  });
+  expect(git(origin, "for-each-ref")).toBe(refs);
+
+  expect((await skerry(["root", "rotate", "--from", "root.yaml"])).code).toBe(0);
+  expect((await skerry(["root", "sign"])).code).toBe(0);
+  expect((await readRootChain(clone)).newest.document).toMatchObject({ number: 2, rights: "follow" });
+});
+
+test("a dry run shows the root, and writes nothing", async () => {
+  const { code, text } = await skerry([...INIT, "--rights", "fixed", "--dry-run"]);
+  expect(code).toBe(0);
+  expect(text).toMatch(/mqtts:\/\/hub.example.com:8443.*rights: fixed.*at each site again/s);
+  expect([existsSync(secrets), git(clone, "status", "--porcelain"), git(origin, "for-each-ref")]).toEqual([
+    false,
+    "",
+    "",
+  ]);
+});
+
+test("it goes on after stops all along its way, and never replaces a key", async () => {
+  const keyFile = join(secrets, "keys/root");
+  const keys = new Set<string>();
+  let stops = 0;
+  for (let code = 1; code !== 0; stops += 1) {
+    let effects = 0;
+    const journal: Journal = (_effect, place) => {
+      if (place === "before" && effects++ === stops) throw new Error("stopped");
+    };
+    const result = await skerry(INIT, clone, journal);
+    ({ code } = result);
+    if (code !== 0) expect(result.text).toContain("stopped");
+    if (existsSync(keyFile)) keys.add(readFileSync(keyFile, "utf8"));
+  }
+  expect(stops).toBeGreaterThan(10);
+  expect(keys.size).toBe(1);
+  await expectWholeFleet();
+});
+
+test("it goes on after origin has refused main", async () => {
+  const hook = join(origin, "hooks/update");
+  mkdirSync(join(origin, "hooks"), { recursive: true });
+  writeFileSync(hook, '#!/bin/sh\n[ "$1" != refs/heads/main ] || { echo protected >&2; exit 1; }\n', { mode: 0o755 });
+  expect(await skerry(INIT)).toEqual({ code: 1, text: expect.stringMatching(/protected.*pull request/s) });
+  expect((await skerry([...INIT, "--rights", "fixed"])).text).toContain("or with other options");
+  expect((await skerry(INIT, newClone(origin, "second"))).text).toContain("origin has published a root");
+  rmSync(hook);
+  expect((await skerry(INIT)).code).toBe(0);
+  await expectWholeFleet();
+
+  mkdirSync(join(home, "other"));
+  const sameName = newClone(createRepository(join(home, "other"), "shops.git"), "third");
+  expect(await skerry(INIT, sameName)).toEqual({ code: 2, text: expect.stringContaining("another fleet named shops") });
+  await expectWholeFleet();
+});
+
+test.each([
+  ["root.yaml", "made in another way"],
+  ["keys/root.pub", "would replace this file"],
+])("it leaves a %s of somebody else as it is", async (file, message) => {
+  mkdirSync(join(clone, "keys"));
+  writeFileSync(join(clone, file), "mine\n");
+  expect(await skerry(INIT)).toEqual({ code: 2, text: expect.stringContaining(message) });
+  expect([readFileSync(join(clone, file), "utf8"), existsSync(secrets)]).toEqual(["mine\n", false]);
+});
+
+test("it names all wrong options at once, and a branch that the hub does not read", async () => {
+  const { code, text } = await skerry(["init", "--hub", "http://hub", "--fleet", "My Shops"]);
+  expect([code, text]).toEqual([2, expect.stringMatching(/--hub http:\/\/hub is not.*--fleet NAME.*--git/s)]);
+  git(clone, "commit", "--allow-empty", "-m", "first");
+  expect((await skerry(INIT)).text).toContain("git branch --move main");
+});
+
+test.each([
+  ["10.0.0.5", { host: "10.0.0.5", port: 8443 }],
+  ["Hub.example.com:9000", { host: "hub.example.com", port: 9000 }],
+  ["https://hub.example.com/", { host: "hub.example.com", port: 443 }],
+])("--hub %s, with an origin for SSH", (address, hub) => {
+  expect(fleetSetup({ hub: address }, "git@git.example.com:acme/Shops.git")).toEqual({
+    fleet: "shops",
+    hub,
+    rights: "follow",
+    git: "https://git.example.com/acme/Shops.git",
+  });
+});
+
+test("an address with a password is refused, because the command prints it", () => {
+  const options = { hub: "hub.example.com", git: "https://:token@git.example.com/shops.git" };
+  expect(() => fleetSetup(options, "git@git.example.com:shops.git")).toThrow("cannot read the fleet repository");
+});

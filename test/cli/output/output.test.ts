@@ -1,0 +1,78 @@
+import { parse } from "csv-parse/sync";
+import { expect, test } from "vitest";
+import { formatCsv } from "../../../cli/output/site-table.ts";
+import { displayWidth, formatDetails, formatTable } from "../../../cli/output/table.ts";
+import { plainJson, plainText } from "../../../shared/plain-text.ts";
+import { fc } from "../../support/property.ts";
+
+const HOSTILE = "ok\u001b]0;owned\u0007\u009b2J\u202egnp\r\nroot";
+const row = fc.array(fc.string({ unit: "binary", maxLength: 20 }), { minLength: 3, maxLength: 3 });
+const rows = fc.array(row, { minLength: 1, maxLength: 6 });
+
+test("no text controls the terminal", () => {
+  expect(plainText(HOSTILE)).toBe("ok ]0;owned  2J gnp  root");
+  const json = plainJson(JSON.stringify({ words: HOSTILE }));
+  expect(json).not.toMatch(/[\p{Cc}\u202e]/u);
+  expect(JSON.parse(json)).toEqual({ words: HOSTILE });
+  expect(formatDetails([["a\u061cb\u001b", HOSTILE]])).toEqual(["a b   ok ]0;owned  2J gnp  root"]);
+});
+
+test("a table fits into a terminal, and the names of its rows stay whole", () => {
+  fc.assert(
+    fc.property(rows, fc.integer({ min: 60, max: 120 }), (cells, columns) => {
+      for (const line of formatTable(cells, { columns, hasColour: false })) {
+        expect(displayWidth(line)).toBeLessThanOrEqual(columns);
+        expect(line).not.toMatch(/\p{Cc}/u);
+      }
+    }),
+  );
+  const long = [
+    ["SITE", "WHY"],
+    ["s-0017", "the image of shop/till cannot be pulled"],
+  ];
+  expect(formatTable(long, { columns: 30, hasColour: false })).toEqual([
+    "SITE    WHY",
+    "s-0017  the image of shop/til…",
+  ]);
+  expect(formatTable(long)[1]).toBe("s-0017  the image of shop/till cannot be pulled");
+});
+
+test("colours are for terminals, and do not move a column", () => {
+  const cells = [[{ text: "failed", tone: "bad" as const }, "s-2"]];
+  expect(formatTable(cells)).toEqual(["failed  s-2"]);
+  expect(formatTable(cells, { columns: 80, hasColour: false })).toEqual(["failed  s-2"]);
+  expect(formatTable(cells, { columns: 80, hasColour: true })).toEqual(["\u001b[31mfailed\u001b[39m  s-2"]);
+});
+
+test("a long text continues below its first line", () => {
+  const details = [["why not", "waits for wave rest of pos-3"]];
+  expect(formatDetails(details, { columns: 26, hasColour: false })).toEqual([
+    "why not  waits for wave",
+    "         rest of pos-3",
+  ]);
+  expect(formatDetails(details)).toEqual(["why not  waits for wave rest of pos-3"]);
+});
+
+test("wide characters take two columns, and accents none", () => {
+  expect(["s-1", "東京", "Zu\u0308rich", "✅"].map(displayWidth)).toEqual([3, 4, 6, 2]);
+});
+
+test("CSV holds every text, and no formula", () => {
+  expect(
+    formatCsv([
+      ["site", "note"],
+      ["s-1", '=HYPERLINK("http://evil")'],
+      ["s-2", "a, b"],
+    ]),
+  ).toEqual(["site,note", `s-1,"'=HYPERLINK(""http://evil"")"`, 's-2,"a, b"']);
+  fc.assert(
+    fc.property(rows, (cells) => {
+      const text = formatCsv(cells).join("\r\n");
+      const read: string[][] = parse(text, { skipEmptyLines: false, relaxColumnCount: false });
+      expect(read.map((line) => line.map((cell) => cell.replace(/^'/, "")))).toEqual(
+        cells.map((line) => line.map((cell) => plainText(cell).replace(/^'/, ""))),
+      );
+      for (const cell of read.flat()) expect(cell).not.toMatch(/^\s*[=+\-@]/);
+    }),
+  );
+});

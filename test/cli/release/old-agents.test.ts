@@ -1,0 +1,80 @@
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { runSkerry } from "../../../cli/program.ts";
+import { apiServer } from "../../../hub/http/server.ts";
+import { systemClock } from "../../../shared/process/system-clock.ts";
+import { rollingHub } from "../../hub/http/hub.ts";
+import { siteJoins } from "../../hub/http/joins.ts";
+import { memberOf } from "../../hub/rollout/samples.ts";
+import { quiet } from "../../support/quiet-log.ts";
+import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
+import { ADA, addSites, releaseFleet } from "./release-fleet.ts";
+
+test("a release names the sites whose agent is too old, or says that it cannot", async () => {
+  const fleet = await releaseFleet();
+  await addSites(fleet, { old: "role: store", new: "role: store" });
+  const hub = rollingHub();
+  const members = Object.entries({ old: "0.3.0", new: "0.4.0", "without-pos": "0.1.0" }).map(([id, agent]) =>
+    memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
+  );
+  hub.show({ members, runs: [] });
+  for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
+  const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
+  const connections = () => new Map();
+  const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
+  onTestFinished(() => api.stop());
+  const warnings = async (lines: string, env: Record<string, string> = { SKERRY_HUB: api.url }): Promise<string[]> => {
+    await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + lines);
+    const err: string[] = [];
+    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
+    expect(await runSkerry(["release", "pos", "--dry-run"], environment), err.join("\n")).toBe(0);
+    return err.filter((line) => line.includes("agent before"));
+  };
+  const config = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: prices, namespace: shop }\n";
+  const reading = TILL_YAML.replace(/^( *)image:/m, "$1envFrom: [{ configMapRef: { name: prices } }]\n$&");
+  await fleet.write("bundles/pos/manifests/till.yaml", `${reading}---\n${config}`);
+  const start = "warning: these sites have an agent before 0.4.0, so they";
+  expect(await warnings("")).toEqual([]);
+  expect(await warnings("restartOnChange: true\n")).toEqual([
+    `${start} restart no Pod for a changed ConfigMap or Secret: old (0.3.0); upgrade their agents`,
+  ]);
+  expect(await warnings("minAgent: 0.4.0\n")).toEqual([
+    `${start} refuse this version and keep what they run: old (0.3.0); upgrade their agents`,
+  ]);
+  expect(await warnings("minAgent: 0.4.0\n", {})).toEqual([
+    expect.stringMatching(/cannot name the sites.*skerry login/),
+  ]);
+});
+
+test.each([
+  ["release", "0.4.0", true, "repair"],
+  ["release", "0.3.0", true, "# repair"],
+  ["release", "0.4.0", false, "# repair"],
+  ["init", "0.4.0", true, "repair"],
+  ["init", null, true, "# repair"],
+])(
+  "%s with an agent %s (hub in use: %s) writes `%s`, and shows the key for logs",
+  async (command, agent, hasHub, key) => {
+    const fleet = await releaseFleet();
+    const hub = rollingHub();
+    hub.show({ members: [memberOf("s-1", {}, { site: { ...memberOf("s-1").site, agent } })], runs: [] });
+    for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
+    const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
+    const connections = () => new Map();
+    const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
+    onTestFinished(() => api.stop());
+    rmSync(join(fleet.folder, "bundles/pos"), { recursive: true, force: true });
+    if (command === "release") await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML);
+    const err: string[] = [];
+    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    const env = hasHub ? { SKERRY_HUB: api.url } : {};
+    const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
+    const args = command === "release" ? ["release", "pos", ...ADA] : ["bundle", "init", "pos"];
+    expect(await runSkerry(args, environment), err.join("\n")).toBe(0);
+    expect(readFileSync(join(fleet.folder, "bundles/pos/bundle.yaml"), "utf8").split("\n")).toEqual(
+      expect.arrayContaining([`${key}: { sites: {}, restart: true, suspendAtMost: 4h }`, "# logs: { sites: {} }"]),
+    );
+  },
+);

@@ -1,0 +1,171 @@
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { runSkerry } from "../../cli/program.ts";
+import { exportFleet, type FleetExport } from "../../hub/views/fleet-export.ts";
+import { HubLab } from "../hub/engine/hub-lab.ts";
+
+let folder: string;
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "skerry-plan-"));
+});
+afterEach(() => rm(folder, { recursive: true }));
+
+const FILE = `kind: Rollout/v1
+bundle: pos
+version: 1.0.0
+sites: {}
+waves:
+  - { name: lab, sites: { ring: lab } }
+  - { name: canary, take: 25%, spread: [region] }
+`;
+
+async function skerry(...args: string[]) {
+  const [out, err]: [string[], string[]] = [[], []];
+  const print = (line: string) => void out.push(line);
+  const printError = (line: string) => void err.push(line);
+  const code = await runSkerry(["rollout", "plan", ...args], { folder, now: 0, print, printError });
+  return { code, out, err };
+}
+
+async function planArguments(fleet: FleetExport | string, file = FILE): Promise<string[]> {
+  await writeFile(join(folder, "pos.yaml"), file);
+  await writeFile(join(folder, "export.json"), typeof fleet === "string" ? fleet : JSON.stringify(fleet));
+  return ["pos.yaml", "--fleet", "export.json"];
+}
+
+const site = (id: string, labels: Record<string, string> = {}) => ({
+  id,
+  labels,
+  bundles: ["*"],
+  floors: {},
+  runs: [],
+});
+const fleet = (sites: FleetExport["sites"]): FleetExport => ({
+  kind: "FleetExport/v1",
+  fleet: "shops",
+  at: "2026-11-02T08:00:00Z",
+  sites,
+  versions: [],
+});
+
+test("the printed plan is the one that the hub makes", async () => {
+  const world = new HubLab();
+  for (const index of Array.from({ length: 9 }, (_, number) => number)) {
+    world.addSite(`s-${index}`, { ring: index === 3 ? "lab" : "shop", region: `r${index % 2}` });
+  }
+  world.publish(1, undefined, { scope: [{ sites: { region: "r1" } }] });
+  await world.start();
+  try {
+    await world.pass(3);
+    const before = exportFleet(world.hub.read(), true);
+    world.deploy(FILE);
+    await world.pass(6);
+    const args = await planArguments(before);
+    const { code, out } = await skerry(...args, "--json");
+    expect(code).toBe(0);
+    expect(JSON.parse(out.join("\n"))).toEqual(world.run("pos-1").run.plan);
+    expect((await skerry(...args)).out).toContain("left out s-0: it is outside the signed scope of 1.0.0");
+  } finally {
+    await world.end();
+  }
+});
+
+test("the plan names the sites of each wave, the rest, and those left out", async () => {
+  const left = { ...site("s-9"), bundles: ["kiosk"] };
+  const sites = [site("s-1", { ring: "lab" }), site("s-2", { region: "north" }), site("s-3"), left];
+  const { out } = await skerry(...(await planArguments(fleet(sites))));
+  expect(out).toEqual([
+    "pos 1.0.0: sites: 3, waves: 3, left out: 1",
+    "the hub has not read this version yet: the plan takes it as the newest",
+    "wave lab (sites: 1): s-1",
+    expect.stringMatching(/^wave canary \(sites: 1\): s-[23]$/),
+    expect.stringMatching(/^wave rest \(sites: 1, in no wave of the file\): s-[23]$/),
+    "left out s-9: its site record does not list the bundle pos",
+  ]);
+});
+
+test("a plan that downgrades sites names the Jobs that it does not undo", async () => {
+  const [below, above]: [[number, number], [number, number]] = [
+    [1, 1],
+    [1, 2],
+  ];
+  const ran = { bundle: "pos", digest: "b".repeat(32), marks: [above, below] as [typeof above, typeof below] };
+  const sites = [
+    { ...site("s-1", { ring: "lab" }), runs: [{ ...ran, jobs: ["shop/migrate of 1.1.0: complete"] }] },
+    { ...site("s-2", { region: "north" }), runs: [ran] },
+  ];
+  const version = { bundle: "pos", version: "1.0.0", digest: "a".repeat(64), pair: below, floor: below };
+  const { out, err } = await skerry(...(await planArguments({ ...fleet(sites), versions: [version] })));
+  expect(err).toEqual([]);
+  expect(out.at(-1)).toBe("the rollback does not undo Job shop/migrate of 1.1.0: complete (sites: 1)");
+});
+
+test("a site is left out if the version is below its floor", async () => {
+  const digest = "a".repeat(64);
+  const runs = [
+    {
+      bundle: "pos",
+      digest: "b".repeat(32),
+      marks: [
+        [1, 5],
+        [1, 4],
+      ] as [[number, number], [number, number]],
+    },
+  ];
+  const export_ = {
+    ...fleet([{ ...site("s-1"), runs }, site("s-2")]),
+    versions: [
+      { bundle: "pos", version: "1.0.0", digest, pair: [1, 1] as [number, number], floor: [1, 1] as [number, number] },
+    ],
+  };
+  const { out } = await skerry(...(await planArguments(export_, FILE.replace(/waves:[^]*/, ""))));
+  expect(out.at(-1)).toBe("left out s-1: its floor is pair 1.4, and 1.0.0 is pair 1.1");
+});
+
+test.each([
+  ["a wave without a site", FILE, /^schema: wave lab matches no site .* \(pos\.yaml:6 \/waves\/0\/sites\)/],
+  ["an unknown key", FILE.replace("sites: {}", "sties: {}"), /^schema: .*pos\.yaml:4 \/sties\); did you mean sites/],
+])("%s is refused at its line", async (_title, file, words) => {
+  const { code, err } = await skerry(...(await planArguments(fleet([site("s-1")]), file)));
+  expect(code).toBe(1);
+  expect(err.join("\n")).toMatch(words);
+});
+
+test.each([
+  ["{", /^malformed: the export is not JSON \(export\.json\); save it again/],
+  ['{"kind":"Fleet"}', /^schema: .* \(export\.json /],
+])("an export that is %s is refused", async (text, words) => {
+  const { code, err } = await skerry(...(await planArguments(text)));
+  expect([code, err.join("\n")]).toEqual([1, expect.stringMatching(words)]);
+});
+
+test("docs/rollout.schema.json is up to date", async () => {
+  const { rolloutJsonSchema } = await import("../../cli/commands/rollout.ts");
+  const file = new URL("../../docs/rollout.schema.json", import.meta.url);
+  const expected = `${JSON.stringify(rolloutJsonSchema(), undefined, 2)}\n`;
+  if (process.env["UPDATE_GOLDEN"] === "1") await writeFile(file, expected);
+  expect(await readFile(file, "utf8")).toBe(expected);
+});
+
+test("the plan shows approvals, and warns of one that protects no site", async () => {
+  const waves = "waves: [{ name: lab, sites: { ring: lab }, approve: 2 }, { name: rest, approve: 1 }]";
+  const lab = site("s-1", { ring: "lab" });
+  const plan = async (...sites: FleetExport["sites"]) =>
+    skerry(...(await planArguments(fleet(sites), FILE.replace(/waves:[^]*/, waves))));
+  const { out, err } = await plan(lab, site("s-2"));
+  expect(out.slice(2)).toEqual([
+    "wave lab (sites: 1): s-1",
+    "  then 2 people must approve wave lab",
+    "wave rest (sites: 1): s-2",
+    "  then 1 person must approve wave rest",
+  ]);
+  expect(err).toEqual([
+    "warning: the approval of wave rest protects no site: it is asked for after the last wave; to approve before rest, put `approve` on wave lab",
+  ]);
+  expect((await plan(lab)).err).toEqual([
+    expect.stringContaining("wave lab protects no site: it is asked for after the last wave"),
+    expect.stringContaining("wave rest protects no site: the wave has no sites"),
+  ]);
+});
