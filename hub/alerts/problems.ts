@@ -1,8 +1,9 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { HubCause, SiteCause } from "../common/contract/fleet.ts";
+import type { PauseReason } from "../common/contract/run-status.ts";
 import { phaseSince } from "../rollout/phase.ts";
-import type { PauseReason, Run } from "../rollout/run.ts";
+import type { Run } from "../rollout/run.ts";
 import { describePause, describeStatus } from "../rollout/run-status.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { AlertKind } from "../store/alert-state.ts";

@@ -1,6 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { isVerbAllowed, type RunVerb, type Verb } from "../../shared/run-verbs.ts";
-import type { PauseReason, Run } from "../rollout/run.ts";
+import type { PauseReason } from "../common/contract/run-status.ts";
+import type { Run } from "../rollout/run.ts";
 import { hasStarted, updatingSameSites } from "../rollout/run-order.ts";
 import { isAlreadyDone, refusalReason, runAction } from "../rollout/verb-rules.ts";
 import { notice } from "../store/notice.ts";

@@ -1,6 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
+import { type RunStatus } from "../common/contract/run-status.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { withLocation } from "../repository/with-location.ts";
 import { pauseInputs, suspendSettled } from "../rollout/after-restore.ts";
@@ -16,7 +17,7 @@ import type { Effect, Run, RunInput } from "../rollout/run.ts";
 import { runNumber } from "../rollout/run-id.ts";
 import { nextRunCheck } from "../rollout/run-next-check.ts";
 import { isBlockedByOtherRollout, isFinal, orderInputs, SiteOverlaps } from "../rollout/run-order.ts";
-import { describeJobs, type RunStatus } from "../rollout/run-status.ts";
+import { describeJobs } from "../rollout/run-status.ts";
 import { reassignForNewRecord } from "../rollout/sites/reassign.ts";
 import type { SiteCounts } from "../rollout/sites/site-counts.ts";
 import { step } from "../rollout/step.ts";

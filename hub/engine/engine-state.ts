@@ -5,6 +5,7 @@ import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { preparationsOf } from "../assignments/set-items.ts";
 import { currentStatuses } from "../commit-status/commit-status.ts";
+import type { RunStatus } from "../common/contract/run-status.ts";
 import { newSite } from "../fleet/apply-message.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
 import { UsedPasswords } from "../fleet/used-passwords.ts";
@@ -15,7 +16,6 @@ import type { AcceptedHead, AcceptedRecord, RepositoryState } from "../repositor
 import type { ArchivedRun } from "../rollout/archived-run.ts";
 import { availableVerbs, type RollbackPreview, rollbackPreview } from "../rollout/available-verbs.ts";
 import type { Run } from "../rollout/run.ts";
-import type { RunStatus } from "../rollout/run-status.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../rollout/stored-run.ts";
 import type { Batch, CommitStatus, Meta, SeenRollout, SiteAssignment, StoredState } from "../store/store.ts";
 import { stoppedBy } from "../views/fleet-pause.ts";

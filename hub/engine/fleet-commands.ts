@@ -1,8 +1,9 @@
 import { AppError } from "../../shared/errors.ts";
 import { isVerbAllowed } from "../../shared/run-verbs.ts";
+import type { PauseReason } from "../common/contract/run-status.ts";
 import { isPausedByRestore, suspendedRun } from "../rollout/after-restore.ts";
 import { pausesOf } from "../rollout/fleet-pause.ts";
-import type { PauseReason, Run, RunAction } from "../rollout/run.ts";
+import type { Run, RunAction } from "../rollout/run.ts";
 import { describePause } from "../rollout/run-status.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, Freeze, Meta, PauseEntry } from "../store/store.ts";

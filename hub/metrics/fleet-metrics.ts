@@ -2,8 +2,8 @@ import { SITE_OUTCOMES, type SiteOutcome } from "../../shared/documents/rollout.
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
 import { MACHINE_WARNINGS } from "../common/contract/facts.ts";
 import { CONDITIONS, SITE_CAUSES } from "../common/contract/fleet.ts";
+import type { RunStatus } from "../common/contract/run-status.ts";
 import { phaseSince } from "../rollout/phase.ts";
-import type { RunStatus } from "../rollout/run-status.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { ProgressMap } from "../rollout/sites/progress-map.ts";
 import { versionNames } from "../views/known-versions.ts";

@@ -1,11 +1,11 @@
 import type { Verb } from "../../shared/run-verbs.ts";
+import type { RunStatus } from "../common/contract/run-status.ts";
 import { covers, coversLabels, type Grant, grantsFor, isLimited } from "../common/grants/grant.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { type Preview, previewOf } from "../preview/preview.ts";
 import { SiteGroups } from "../preview/site-groups.ts";
 import type { AvailableVerbs } from "../rollout/available-verbs.ts";
 import type { Run } from "../rollout/run.ts";
-import type { RunStatus } from "../rollout/run-status.ts";
 import { ProgressMap } from "../rollout/sites/progress-map.ts";
 import { type FleetStop, whyNotDuringPause } from "./limit-pause.ts";
 import { limitStatus } from "./limit-status.ts";

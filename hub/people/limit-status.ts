@@ -1,7 +1,7 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
+import type { Failure, NotCounted, PauseReason, RunStatus, SiteSample } from "../common/contract/run-status.ts";
 import { NEVER_COUNTED, UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
-import type { Failure, PauseReason, Run } from "../rollout/run.ts";
-import type { NotCounted, RunStatus, SiteSample } from "../rollout/run-status.ts";
+import type { Run } from "../rollout/run.ts";
 import { FAILURES } from "../rollout/sites/outcome.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 

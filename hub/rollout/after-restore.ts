@@ -1,5 +1,6 @@
+import type { PauseReason } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
-import type { PauseReason, Run, RunInput, SettledPhase } from "./run.ts";
+import type { Run, RunInput, SettledPhase } from "./run.ts";
 import { currentAssignment, isTakenOver } from "./sites/outcome.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 

@@ -1,10 +1,11 @@
 import { isVerbAllowed } from "../../shared/run-verbs.ts";
+import type { PauseReason } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { resetWithdrawn, suspendedRun } from "./after-restore.ts";
 import { isPausedWithFleet } from "./fleet-pause.ts";
 import { enterWave, isOver, openWave, pauseRun } from "./phase.ts";
 import { startRollback, supersededPhase } from "./rollback.ts";
-import type { Effect, PauseReason, ResumePoint, Run, RunAction, RunInput } from "./run.ts";
+import type { Effect, ResumePoint, Run, RunAction, RunInput } from "./run.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 import { canRetry, isAlreadyDone, refusalReason, withApproval } from "./verb-rules.ts";
 

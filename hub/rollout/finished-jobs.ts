@@ -1,5 +1,6 @@
+import type { FinishedJob } from "../common/contract/run-status.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import type { FinishedJob, Plan, Target } from "./run.ts";
+import type { Plan, Target } from "./run.ts";
 import { isDowngrade } from "./sites/eligibility.ts";
 import { itemOf } from "./sites/evidence.ts";
 

@@ -1,11 +1,12 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { isReportOf } from "../../shared/messages/report.ts";
+import type { PauseReason } from "../common/contract/run-status.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "./archived-run.ts";
 import { earlierTargets } from "./earlier-targets.ts";
-import type { PauseReason, Run, Target } from "./run.ts";
+import type { Run, Target } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 import { inheritedPlace, isFinal } from "./run-order.ts";
 import { type Course, type Direction, directionOf } from "./sites/direction.ts";

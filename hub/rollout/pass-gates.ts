@@ -1,4 +1,5 @@
 import { SITE_OUTCOMES } from "../../shared/documents/rollout.ts";
+import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { isPausedWithFleet } from "./fleet-pause.ts";
 import { readyGate } from "./gates/ready-gate.ts";
@@ -14,8 +15,7 @@ import {
 import { exceeds } from "./percent.ts";
 import { enterWave, pauseRun } from "./phase.ts";
 import { mostCommonTarget, startRollback } from "./rollback.ts";
-import type { PauseReason, Phase, Run } from "./run.ts";
-import type { RunStatus } from "./run-status.ts";
+import type { Phase, Run } from "./run.ts";
 import type { SiteEvaluator } from "./site-evaluator.ts";
 import { UPDATING } from "./sites/outcome.ts";
 import { preparesFirst } from "./sites/readiness.ts";

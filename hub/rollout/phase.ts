@@ -1,5 +1,6 @@
 import { assertNever } from "../../shared/errors.ts";
-import type { PauseReason, ResumePoint, Rollback, Run } from "./run.ts";
+import type { PauseReason } from "../common/contract/run-status.ts";
+import type { ResumePoint, Rollback, Run } from "./run.ts";
 
 /** Index of the wave that is open, also while the run is paused; null if no wave is. */
 export function openWave({ phase }: Pick<Run, "phase">): number | null {

@@ -1,5 +1,5 @@
+import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Run } from "./run.ts";
-import type { RunStatus } from "./run-status.ts";
 
 /**
  * Of the sites that were connected before the hub started: how many are back, and the first that

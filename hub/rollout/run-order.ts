@@ -1,7 +1,8 @@
 import { ownValue } from "../../shared/own-value.ts";
+import type { BlockingRun } from "../common/contract/run-status.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { precedingRollout } from "./gates/start-gate.ts";
-import type { BlockingRun, Effect, Phase, Run, RunInput } from "./run.ts";
+import type { Effect, Phase, Run, RunInput } from "./run.ts";
 import type { ProgressMap } from "./sites/progress-map.ts";
 
 /** Two rollouts never update a site for the same bundle at the same time: one of them waits. */

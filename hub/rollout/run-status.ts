@@ -1,90 +1,12 @@
 import { downloadsImages } from "../../shared/documents/rollout.ts";
 import { assertNever, type ErrorCode } from "../../shared/errors.ts";
-import type { BlockingRun, Failure, FinishedJob, PauseReason, Rollback, Run } from "./run.ts";
-
-/** A number of sites, and the first few of them in the order of the plan. */
-export interface SiteSample {
-  count: number;
-  first: readonly Failure[];
-}
-
-export interface WaveProgress extends NotCounted {
-  wave: string;
-  healthy: number;
-  /** Sites of the wave that count. */
-  of: number;
-  needed: number;
-  waitingFor: SiteSample;
-}
-
-/** Sites that do not count now. */
-export interface NotCounted {
-  offline: SiteSample;
-  held: SiteSample;
-  deferred: SiteSample;
-}
-
-/**
- * What a run waits for, or how it ended. The API has these values; the page does not parse the
- * text.
- */
-export type RunStatus = WholeStatus & {
-  /**
-   * For a role with limits: the run also counts sites of others. Sites and their numbers are those
-   * that the person may see, and `needed` is the least number of these that the gate needs.
-   */
-  partial?: true;
-};
-
-type WholeStatus =
-  /** Before the first wave: fewer than `needed` sites are ready. */
-  | ({
-      kind: "preparing";
-      ready: number;
-      of: number;
-      needed: number;
-      waitingFor: SiteSample;
-      notReady: SiteSample;
-    } & NotCounted)
-  /** Fewer than `needed` sites are healthy. */
-  | ({ kind: "moving" } & WaveProgress)
-  /** `needed` sites have been healthy for at least `shortestSeconds` of `soakSeconds`. */
-  | ({ kind: "soaking"; shortestSeconds: number; soakSeconds: number } & WaveProgress)
-  /** Fewer than `needed` sites of the wave count; `null`: of the run, before its first wave. */
-  | ({
-      kind: "quorum";
-      wave: string | null;
-      counted: number;
-      of: number;
-      needed: number;
-      /** The hub has just started, and waits for the sites that were connected before. */
-      returning?: true;
-    } & NotCounted)
-  /** `given` approved, and `needed` people must. `notBy` started the run and cannot approve. */
-  | { kind: "approval"; wave: string | null; given: readonly string[]; needed: number; notBy: string | null }
-  /** `rollout` completed with the same version `forSeconds` ago; `null`: it has not. */
-  | { kind: "after"; rollout: string; forSeconds: number | null; soakSeconds: number }
-  | ({ kind: "queued" } & BlockingRun)
-  /** The sites in `finishing` had accepted the version, and go on. */
-  | { kind: "paused"; why: PauseReason; finishing?: SiteSample }
-  /** The sites in `behind` still get the version when they can, but not while `fleetPaused`. */
-  | { kind: "completed"; healthy: number; of: number; behind: SiteSample; fleetPaused?: true }
-  /** `back` of `of` sites run their previous version again. Those in `left` cannot go back. */
-  | {
-      kind: "reverting" | "reverted";
-      why: PauseReason;
-      back: number;
-      of: number;
-      behind: SiteSample;
-      left: readonly string[];
-      jobs: readonly FinishedJob[];
-    }
-  | { kind: "aborted"; who: string; reason: string }
-  | { kind: "superseded"; by: string };
+import type { Failure, FinishedJob, PauseReason } from "../common/contract/run-status.ts";
+import { type NotCounted, type RunStatus, type SiteSample, type WaveProgress } from "../common/contract/run-status.ts";
+import type { Rollback, Run } from "./run.ts";
 
 /** One line: `canary: 3 of 4 healthy for 6 of 10 s; waiting for s-2 (applying)`. */
 export function describeStatus(status: RunStatus): string {
-  return status.partial ? describePartial(status) : describeWhole(status);
+  return "partial" in status ? describePartial(status) : describeWhole(status);
 }
 
 /** It says what the run waits for, and gives no figure of the gate. */
@@ -130,7 +52,7 @@ function describePartialPause(why: PauseReason): string {
   }
 }
 
-function describeWhole(status: WholeStatus, describeReason = describePause): string {
+function describeWhole(status: RunStatus, describeReason = describePause): string {
   switch (status.kind) {
     case "preparing": {
       const progress = `${status.ready} of ${status.of} ready${describeNeeded(status)}`;

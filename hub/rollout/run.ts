@@ -1,8 +1,9 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import type { Rollout, SiteOutcome } from "../../shared/documents/rollout.ts";
+import type { Rollout } from "../../shared/documents/rollout.ts";
 import type { VariableValues, VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { RunVerb } from "../../shared/run-verbs.ts";
+import { type BlockingRun, type FinishedJob, type PauseReason } from "../common/contract/run-status.ts";
 import type { Assigned } from "../fleet/site.ts";
 import type { ProgressMap } from "./sites/progress-map.ts";
 
@@ -79,15 +80,6 @@ export interface Milestones {
   failed?: number;
   completed?: number;
   reverted?: number;
-}
-
-/** A run of another rollout that updates the same sites first. */
-export interface BlockingRun {
-  run: string;
-  rollout: string;
-  /** The first of the sites that both update, and how many they are. */
-  site: string;
-  sites: number;
 }
 
 export interface Approval {
@@ -185,37 +177,6 @@ export interface Rollback {
   /** Jobs that ran and are not undone. */
   jobs: readonly FinishedJob[];
 }
-
-export interface FinishedJob {
-  /** With its version and how it ended, as sites report it. */
-  job: string;
-  /** How many sites ran it. */
-  sites: number;
-}
-
-export interface Failure {
-  site: string;
-  outcome: SiteOutcome;
-  code: ErrorCode | null;
-}
-
-/** Why a run waits for a person or a commit. */
-export type PauseReason =
-  /** More than `over` of the `ended` sites failed, in this wave or an earlier one. */
-  | { kind: "failures"; wave: string; failed: readonly Failure[]; ended: number; over: string }
-  /** So many sites failed that fewer than `needed` of the `counted` can become healthy. */
-  | { kind: "cannotPass"; wave: string; failed: readonly Failure[]; counted: number; needed: number }
-  /** Before the first wave: fewer than `needed` of the `counted` sites can become ready. */
-  | { kind: "notReady"; failed: readonly Failure[]; counted: number; needed: number }
-  /**
-   * All sites of the wave, or before the first wave of the run, are ahead, skipped or ineligible.
-   */
-  | { kind: "nobody"; wave: string | null; sites: number }
-  /** More than `atMost` of the sites are offline. */
-  | { kind: "silent"; sites: readonly string[]; of: number; atMost: string }
-  | { kind: "person"; who: string; reason: string }
-  /** The rollout file is invalid or deleted. */
-  | { kind: "file"; words: string };
 
 /** What happened since the last step. */
 export type RunInput =

@@ -1,3 +1,4 @@
+import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { type SuspendedRun, suspendedRun } from "./after-restore.ts";
 import { applyInput } from "./apply-input.ts";
@@ -5,8 +6,7 @@ import { effectsAt, noticesOf } from "./effects.ts";
 import { finalStatus, passGates } from "./pass-gates.ts";
 import { isRollback } from "./phase.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
-import type { Effect, Milestones, PauseReason, Phase, Run, RunInput } from "./run.ts";
-import type { RunStatus } from "./run-status.ts";
+import type { Effect, Milestones, Phase, Run, RunInput } from "./run.ts";
 import { type PreviousStep, SiteEvaluator } from "./site-evaluator.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 

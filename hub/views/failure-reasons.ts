@@ -1,10 +1,10 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import { isSettled, type ReportItem } from "../../shared/messages/report.ts";
+import { isHealthy, isSettled, type ReportItem } from "../../shared/messages/report.ts";
 import type { ReasonView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Run } from "../rollout/run.ts";
-import { isHealthy, itemOf } from "../rollout/sites/evidence.ts";
+import { itemOf } from "../rollout/sites/evidence.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 
 const MAX_REASONS = 5;

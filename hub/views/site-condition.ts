@@ -1,16 +1,17 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { durationMs, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
-import { describeProblem, isReportOf, type ReportItem } from "../../shared/messages/report.ts";
+import { describeProblem, isHealthy, isReportOf, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Condition, Connection, SiteCause } from "../common/contract/fleet.ts";
+import { SILENCE } from "../common/texts/site-reason.ts";
 import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
 import type { Assigned, FleetMember, Site } from "../fleet/site.ts";
 import { isRollback } from "../rollout/phase.ts";
 import type { Run } from "../rollout/run.ts";
 import { isFinal } from "../rollout/run-order.ts";
-import { failureOf, isHealthy, itemOf } from "../rollout/sites/evidence.ts";
+import { failureOf, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { type EstablishedRollout, establishedRollouts, missingBundle } from "./missing-bundles.ts";
 import { nodeProblem } from "./site-facts.ts";
@@ -187,14 +188,14 @@ function whyNotStarted({ site, assigned }: FleetMember, bundle: string): string 
 }
 
 function noConnection({ connection }: Facts): Finding {
-  return connection === "offline" ? ["offline", "offline", "is not connected"] : null;
+  return connection === "offline" ? ["offline", "offline", SILENCE.offline] : null;
 }
 
 function noFreshReport({ member: { site }, connection, isStale }: Facts): Finding {
-  if (connection === "never") return ["unknown", "no-report", "has never connected"];
+  if (connection === "never") return ["unknown", "no-report", SILENCE.never];
   if (site.report === null || (site.boot !== null && site.report.body.boot !== site.boot))
     return ["unknown", "no-report", "has not reported since its agent started"];
-  return isStale ? ["unknown", "no-report", "is connected, but sends no reports"] : null;
+  return isStale ? ["unknown", "no-report", SILENCE.stale] : null;
 }
 
 function unfinishedUpdate({ member, items }: Facts): Finding {

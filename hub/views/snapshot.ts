@@ -5,13 +5,13 @@ import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
 import type { Origin } from "../common/audit/entry.ts";
+import type { RunStatus } from "../common/contract/run-status.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Preview } from "../preview/preview.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
 import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/archived-run.ts";
 import type { AvailableVerbs, RollbackPreview } from "../rollout/available-verbs.ts";
 import type { Run } from "../rollout/run.ts";
-import type { RunStatus } from "../rollout/run-status.ts";
 import type { ConnectionChange, FleetPause, Freeze, Person, SeenRollout, StoredEvent } from "../store/store.ts";
 import type { HubProblem } from "./hub-problems.ts";
 

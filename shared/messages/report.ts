@@ -203,3 +203,17 @@ export function isSettled({ state }: { state: ReportedState }): boolean {
 export function isReportOf(item: ReportItem, state: { digest: string; values: string; record: number }): boolean {
   return item.digest === shortenDigest(state.digest) && item.values === state.values && item.record === state.record;
 }
+
+/**
+ * All objects are healthy. A report that does not count objects must say that the bundle was
+ * healthy for a second.
+ */
+export function isHealthy({
+  objects,
+  healthyFor,
+}: {
+  objects?: ReportItem["objects"] | null;
+  healthyFor: number;
+}): boolean {
+  return objects == null ? healthyFor > 0 : objects.healthy === objects.total;
+}

@@ -22,7 +22,7 @@ export const FLEET_CHECKS: readonly Check[] = [
       await counts(page.locator(".site-table tbody tr"), SHOPS.length);
       assert.match(
         await page.locator("#site-s-0005").innerText(),
-        /failed[\s\S]*1\.1\.0[\s\S]*→ 1\.2\.0[\s\S]*failed 1\.2\.0: CrashLoopBackOff/,
+        /failed[\s\S]*1\.1\.0[\s\S]*→ 1\.2\.0[\s\S]*failed with 1\.2\.0: CrashLoopBackOff/,
       );
       assert.match(await page.locator(".track-gate").first().innerText(), /rule: needs \d+% healthy/);
     },

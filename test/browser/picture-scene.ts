@@ -1,4 +1,4 @@
-import type { RunStatus } from "../../hub/rollout/run-status.ts";
+import type { RunStatus } from "../../hub/common/contract/run-status.ts";
 import { ProgressMap } from "../../hub/rollout/sites/progress-map.ts";
 import type { SiteProgress } from "../../hub/rollout/sites/site-progress.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";

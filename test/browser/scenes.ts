@@ -1,6 +1,6 @@
+import type { RunStatus } from "../../hub/common/contract/run-status.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import type { Run } from "../../hub/rollout/run.ts";
-import type { RunStatus } from "../../hub/rollout/run-status.ts";
 import { ProgressMap } from "../../hub/rollout/sites/progress-map.ts";
 import type { SiteProgress } from "../../hub/rollout/sites/site-progress.ts";
 import type { StoredEvent } from "../../hub/store/store.ts";

@@ -9,11 +9,14 @@ const ordered = <T extends z.core.SomeType>(element: T) => z.readonly(z.array(el
 const code = z.nullable(z.enum(ERROR_CODES));
 export const outcome = z.enum(SITE_OUTCOMES);
 const failure = z.object({ site: siteId, outcome, code });
-/** A number of sites, and the first few of them. The waves of the run have all of them. */
+/** A number of sites, and the first few of them in the order of the plan. */
 const some = z.object({ count, first: ordered(failure) });
 
+/** Why a run waits for a person or a commit. */
 const pauseReason = z.discriminatedUnion("kind", [
+  // More than `over` of the `ended` sites failed, in this wave or an earlier one.
   z.object({ kind: z.literal("failures"), wave: dnsLabel, failed: ordered(failure), ended: count, over: z.string() }),
+  // So many sites failed that fewer than `needed` of the `counted` can become healthy.
   z.object({
     kind: z.literal("cannotPass"),
     wave: dnsLabel,
@@ -21,10 +24,14 @@ const pauseReason = z.discriminatedUnion("kind", [
     counted: count,
     needed: count,
   }),
+  // Before the first wave: fewer than `needed` of the `counted` sites can become ready.
   z.object({ kind: z.literal("notReady"), failed: ordered(failure), counted: count, needed: count }),
+  // All sites of the wave, or before the first wave of the run, are ahead, skipped or ineligible.
   z.object({ kind: z.literal("nobody"), wave: z.nullable(dnsLabel), sites: count }),
+  // More than `atMost` of the sites are offline.
   z.object({ kind: z.literal("silent"), sites: ordered(siteId), of: count, atMost: z.string() }),
   z.object({ kind: z.literal("person"), who: z.string(), reason: z.string() }),
+  // The rollout file is invalid or deleted.
   z.object({ kind: z.literal("file"), words: z.string() }),
 ]);
 
@@ -38,6 +45,7 @@ const away = { offline: some, held: some, deferred: some, partial };
 const waiting = { wave: dnsLabel, healthy: count, of: count, waitingFor: some, ...away };
 /** A Job that ran, as sites name it, and at how many sites. A rollback does not undo it. */
 export const ranJob = z.object({ job: z.string(), sites: count });
+/** `back` of `of` sites run their previous version again. Those in `left` cannot go back. */
 const rollback = {
   why: pauseReason,
   back: count,
@@ -48,7 +56,11 @@ const rollback = {
   partial,
 };
 
+/** A run of another rollout that updates the same `sites` first; `site` is the first of them. */
+const blockingRun = z.object({ run: dnsLabel, rollout: dnsLabel, site: siteId, sites: count });
+
 export const runStatus = z.discriminatedUnion("kind", [
+  // Before the first wave: fewer than `needed` sites are ready.
   z.object({
     kind: z.literal("preparing"),
     ready: count,
@@ -58,8 +70,11 @@ export const runStatus = z.discriminatedUnion("kind", [
     notReady: some,
     ...away,
   }),
+  // Fewer than `needed` of the `of` sites that count are healthy.
   z.object({ kind: z.literal("moving"), needed: count, ...waiting }),
+  // `needed` sites have been healthy for at least `shortestSeconds` of `soakSeconds`.
   z.object({ kind: z.literal("soaking"), needed: count, shortestSeconds: count, soakSeconds: z.number(), ...waiting }),
+  // Fewer than `needed` sites count.
   z.object({
     kind: z.literal("quorum"),
     /** Null before the first wave: all sites of the run. */
@@ -71,6 +86,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     returning: z.optional(z.literal(true)),
     ...away,
   }),
+  // `given` approved, and `needed` people must. `notBy` started the run and cannot approve.
   z.object({
     kind: z.literal("approval"),
     /** The wave that only needs approvals to pass; null before the first wave. */
@@ -79,11 +95,14 @@ export const runStatus = z.discriminatedUnion("kind", [
     needed: count,
     notBy: z.nullable(z.string()),
   }),
+  // `rollout` completed with the same version `forSeconds` ago; null: it has not.
   z.object({ kind: z.literal("after"), rollout: dnsLabel, forSeconds: z.nullable(count), soakSeconds: z.number() }),
-  z.object({ kind: z.literal("queued"), run: dnsLabel, rollout: dnsLabel, site: siteId, sites: count, partial }),
+  z.object({ kind: z.literal("queued"), ...blockingRun.shape, partial }),
   z.object({ kind: z.literal("reverting"), ...rollback }),
   z.object({ kind: z.literal("reverted"), ...rollback }),
+  // The sites in `finishing` had accepted the version, and go on.
   z.object({ kind: z.literal("paused"), why: pauseReason, finishing: z.exactOptional(some), partial }),
+  // The sites in `behind` still get the version when they can, but not while `fleetPaused`.
   z.object({
     kind: z.literal("completed"),
     healthy: count,
@@ -95,3 +114,13 @@ export const runStatus = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("aborted"), who: z.string(), reason: z.string() }),
   z.object({ kind: z.literal("superseded"), by: z.string() }),
 ]);
+
+/** What a run waits for, or how it ended. The page shows these values, and parses no text. */
+export type RunStatus = z.infer<typeof runStatus>;
+export type WaveProgress = Omit<Extract<RunStatus, { kind: "moving" }>, "kind">;
+export type NotCounted = Pick<WaveProgress, "offline" | "held" | "deferred">;
+export type SiteSample = z.infer<typeof some>;
+export type Failure = z.infer<typeof failure>;
+export type PauseReason = z.infer<typeof pauseReason>;
+export type FinishedJob = z.infer<typeof ranJob>;
+export type BlockingRun = z.infer<typeof blockingRun>;

@@ -1,10 +1,8 @@
 import { downloadsImages, type SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
-import { type BundleFlag, describeImages } from "../../../shared/messages/report.ts";
+import { type BundleFlag } from "../../../shared/messages/report.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { BundleState, BundleView, Condition, Connection, RunView, SiteView } from "../contract/fleet.ts";
 import type { SiteObjectList } from "../contract/site.ts";
-import { CODE_TEXT } from "./code-text.ts";
 import type { SiteState, SiteWarning } from "./site-warnings.ts";
 
 type Pod = SiteObjectList["bundles"][number]["objects"][number]["pods"][number];
@@ -151,23 +149,6 @@ export const STATE: Readonly<Record<BundleState, string>> = {
   none: "not installed",
 };
 
-export function bundleProblems(bundle: BundleView): string[] {
-  const { failed, refused, blocked, images } = bundle;
-  const problem = runningProblem(bundle);
-  const isFailed = failed !== null && isStillFailed(bundle);
-  const isRepeated =
-    blocked?.reason === "failed-before" ? isFailed : refused.some(({ code }) => code === blocked?.code);
-  const describe = ({ version, digest, code, words }: BundleView["refused"][number]) =>
-    `${version ?? digest.slice(0, 8)}: ${words ?? CODE_TEXT[code]}`;
-  return [
-    ...(isFailed ? [`failed ${describe(failed)}`] : []),
-    ...(problem === null ? [] : [problem]),
-    ...(blocked === undefined || isRepeated ? [] : [describeBlocked(blocked)]),
-    ...(blocked === undefined && problem === null && images?.state === "downloading" ? [describeImages(images)] : []),
-    ...refused.map((entry) => `refused ${describe(entry)}`),
-  ];
-}
-
 /** Whether the failure of this version keeps the site from running what it should. */
 export function isPresentFailure(bundle: BundleView, digest: string | null): boolean {
   const { failed, refused, wanted, state } = bundle;
@@ -176,7 +157,7 @@ export function isPresentFailure(bundle: BundleView, digest: string | null): boo
 }
 
 /** A site reports its last failure for ever, also after it went on to another version. */
-function isStillFailed(bundle: BundleView): boolean {
+export function isStillFailed(bundle: BundleView): boolean {
   const { wanted, state } = bundle;
   const isWanted = hasWantedFailed(bundle);
   return isWanted || ["reverting", "failed", "stuck"].includes(state) || (state === "reverted" && wanted === null);

@@ -1,6 +1,22 @@
-import type { SiteCause, SiteView } from "../contract/fleet.ts";
-import { bundleProblems, flagText, headText } from "./labels.ts";
+import { type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
+import { describeImages, isHealthy } from "../../../shared/messages/report.ts";
+import type { BundleView, SiteCause, SiteView } from "../contract/fleet.ts";
+import { CODE_TEXT } from "./code-text.ts";
+import { flagText, hasWantedFailed, headText, isStillFailed } from "./labels.ts";
 import { SITE_WARNINGS, type SiteWarning } from "./site-warnings.ts";
+
+/**
+ * Why a site, or one of its bundles, is not as it should be: for the API, the page and `skerry`.
+ * The sentences lack their subject, which is the site: `waits for wave rest of pos-3 ...`.
+ */
+
+/** Why the hub has no fresh report. */
+export const SILENCE = {
+  offline: "is not connected",
+  never: "has never connected",
+  stale: "is connected, but sends no reports",
+} as const;
 
 /** Why a site is not as it should be, and since when if that is known. */
 export interface Reason {
@@ -42,7 +58,7 @@ export function reasonsOf(site: SiteView): Reason[] {
     const { bundle: name, objects, since, waitingOn } = bundle;
     for (const text of bundleProblems(bundle)) add(`${name}: ${text}`, { since });
     if (objects !== null && objects.healthy < objects.total && waitingOn === null)
-      add(`${name}: ${objects.total - objects.healthy} of ${objects.total} objects not healthy`, { since });
+      add(`${name}: ${notHealthy(bundle)}`, { since });
   }
   for (const { code, message } of site.facts?.warnings ?? [])
     add(message, { warning: SITE_WARNINGS.find((warning) => warning === code) ?? null });
@@ -52,9 +68,9 @@ export function reasonsOf(site: SiteView): Reason[] {
     const since = site.heldSince ?? null;
     add(`updates are held: ${site.held}`, { since, warning: since === null ? null : "held" });
   }
-  if (site.connection === "offline") add("not connected; it keeps running what it has", { since: site.lastHeard });
-  if (site.connection === "never") add("has never connected");
-  if (site.stale && site.connection === "online") add("connected, but sends no reports", { since: site.lastHeard });
+  if (site.connection === "offline") add(`${SILENCE.offline}; it keeps running what it has`, { since: site.lastHeard });
+  if (site.connection === "never") add(SILENCE.never);
+  if (site.stale && site.connection === "online") add(SILENCE.stale, { since: site.lastHeard });
   const isExplained = found.some(({ text }) => text === site.cause?.message || !isOfMachine(text));
   if (!isExplained && site.condition !== "moving") add(site.cause?.message);
   for (const { bundle, flags, epoch, ahead } of site.bundles) {
@@ -65,4 +81,128 @@ export function reasonsOf(site: SiteView): Reason[] {
   if (site.unproven === true) add("connects without proof of its identity", { warning: "unproven" });
   if (site.proxy) add(`a proxy can read the connection: ${site.proxy}`);
   return found;
+}
+
+/** All that the site reports against the bundle. */
+function bundleProblems(bundle: BundleView): string[] {
+  const { failed, refused, blocked, images } = bundle;
+  const problem = runningProblem(bundle);
+  const isFailed = failed !== null && isStillFailed(bundle);
+  const isRepeated =
+    blocked?.reason === "failed-before" ? isFailed : refused.some(({ code }) => code === blocked?.code);
+  return [
+    ...(isFailed ? [failedWith(nameOf(failed), causeOf(failed))] : []),
+    ...(problem === null ? [] : [problem]),
+    ...(blocked === undefined || isRepeated ? [] : [describeBlocked(blocked)]),
+    ...(blocked === undefined && problem === null && images?.state === "downloading" ? [describeImages(images)] : []),
+    ...refused.map((entry) => `refused ${nameOf(entry)}: ${causeOf(entry)}`),
+  ];
+}
+
+interface RunFacts {
+  bundle: BundleView;
+  site: SiteView;
+  /** That the run brings. */
+  version: string;
+  run: string;
+  wave: string;
+  isOpen: boolean;
+  /** What the run waits for. */
+  status: string;
+  /** Why the site does not run the version. */
+  cause: string | null;
+}
+
+const isHeld = ({ version, site }: Pick<RunFacts, "version" | "site">) =>
+  `is held, and gets ${version} after that${detail(site.held)}`;
+const waits = (facts: RunFacts) => {
+  const { version, site, wave, isOpen, run, status } = facts;
+  if (site.held !== null) return isHeld(facts);
+  return `waits for ${isOpen ? "its turn in " : ""}wave ${wave} of ${run}, which brings ${version}; now ${status}`;
+};
+const failed = ({ version, cause }: RunFacts) => failedWith(version, cause);
+const downloads = ({ version, bundle: { images } }: RunFacts): string | null =>
+  images?.state === "downloading" ? `downloads the images of ${version}: ${images.message}` : null;
+
+/** By the outcome of the site in the run. */
+export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => string | null>> = {
+  pending: waits,
+  ready: waits,
+  preparing: (facts) => downloads(facts) ?? `checks whether it can run ${facts.version}`,
+  notified: (facts) => downloads(facts) ?? `has not confirmed yet that it should run ${facts.version}`,
+  applying: ({ version, bundle: { blocked, waitingOn } }) =>
+    `${blocked === undefined ? "installs" : "has not started"} ${version}${detail(waitingOn)}`,
+  verifying: ({ version, bundle }) => `has installed ${version}, and is not healthy yet${detail(bundle.waitingOn)}`,
+  succeeded: ({ bundle, site }) => reasonByAssignment(bundle, site),
+  failed,
+  reverted: failed,
+  timedOut: ({ version, cause }) => `was not healthy with ${version} in time${detail(cause)}`,
+  offline: ({ version, site }) => isAway(version, site),
+  held: isHeld,
+  deferred: ({ version, run, bundle: { blocked, waitingOn } }) =>
+    blocked === undefined
+      ? `waits for the next window of ${run}, which brings ${version}`
+      : `has not started ${version}${detail(waitingOn)}`,
+  ahead: ({ version, run }) => `runs a newer version than ${version} of ${run}`,
+  skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
+  ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
+};
+
+export function sentBack(version: string, { id }: SiteView): string {
+  return `was sent back from ${version} by a person; \`skerry site retry ${id}\` gives it that version again`;
+}
+
+/** Null where the rollback has assigned `version` to the site. */
+export function reasonOnWayBack(outcome: SiteOutcome, version: string, site: SiteView): string | null {
+  if (outcome === "held") return isHeld({ version, site });
+  return outcome === "pending" ? `waits for its turn to go back to ${version}` : null;
+}
+
+/** Compares what runs with the assignment alone. */
+export function reasonByAssignment(bundle: BundleView, site: SiteView): string | null {
+  const { wanted, state, failed: last, refused, waitingOn } = bundle;
+  const isSame = wanted?.digest === bundle.digest && wanted.values === bundle.values;
+  const isCurrent = wanted === null || (isSame && !hasWantedFailed(bundle));
+  if (isCurrent) {
+    if (state === "failed") return failedWith(nameOf(bundle), last?.words ?? waitingOn);
+    if (state === "stuck") return `is stuck with ${nameOf(bundle)} until a person acts${detail(waitingOn)}`;
+    return state === "none" || isHealthy(bundle) ? null : describeHealth(bundle);
+  }
+  const name = nameOf(wanted);
+  const refusal = hasWantedFailed(bundle) ? last : refused.find((entry) => entry.digest === wanted.digest);
+  if (refusal != null) return failedWith(name, causeOf(refusal));
+  if (site.connection === "offline") return isAway(name, site);
+  if (site.held !== null) return isHeld({ version: name, site });
+  return `has not started ${name}${detail(site.barred ?? waitingOn)}`;
+}
+
+function describeHealth(bundle: BundleView): string {
+  return `runs ${nameOf(bundle)}, but ${notHealthy(bundle)}${detail(bundle.waitingOn)}`;
+}
+
+function notHealthy({ objects }: BundleView): string {
+  return objects === null
+    ? "it is not healthy"
+    : `${objects.total - objects.healthy} of ${objects.total} objects are not healthy`;
+}
+
+function isAway(version: string, { lastHeard }: SiteView): string {
+  const absence = lastHeard === null ? SILENCE.never : `is offline, last heard ${lastHeard}`;
+  return `${absence}; gets ${version} when it connects`;
+}
+
+function failedWith(version: string, cause: string | null): string {
+  return `failed with ${version}${detail(cause)}`;
+}
+
+function causeOf({ code, words }: BundleView["refused"][number]): string {
+  return words ?? CODE_TEXT[code];
+}
+
+function nameOf({ version, digest }: { version: string | null; digest: string | null }): string {
+  return version ?? digest?.slice(0, 12) ?? "it";
+}
+
+function detail(text: string | null): string {
+  return text === null || text === "" ? "" : `: ${text}`;
 }

@@ -1,7 +1,7 @@
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import type { RunStatus } from "../../common/contract/run-status.ts";
 import type { Run } from "../run.ts";
-import type { RunStatus } from "../run-status.ts";
 import { approvalsFor } from "../verb-rules.ts";
 
 /** Why the first wave may not open yet; null if it may. */

@@ -1,7 +1,7 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { NotCounted, PauseReason, RunStatus } from "../../common/contract/run-status.ts";
 import { exceeds, minCount } from "../percent.ts";
-import type { PauseReason, PlannedWave, Run } from "../run.ts";
-import type { NotCounted, RunStatus } from "../run-status.ts";
+import type { PlannedWave, Run } from "../run.ts";
 import { FAILURES, UPDATING } from "../sites/outcome.ts";
 import type { SiteCounts } from "../sites/site-counts.ts";
 

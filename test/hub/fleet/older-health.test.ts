@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { applyMessage, newSite } from "../../../hub/fleet/apply-message.ts";
-import { isHealthy } from "../../../hub/rollout/sites/evidence.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
+import { isHealthy } from "../../../shared/messages/report.ts";
 import { digestOf, reportOf } from "../rollout/samples.ts";
 
 /** Whether the bundle is healthy after each of these reports of an agent of 0.3.0. */

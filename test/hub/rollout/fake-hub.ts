@@ -1,12 +1,12 @@
 import { expect } from "vitest";
 import { type ChangedSet, changedSets } from "../../../hub/assignments/assignment-sets.ts";
 import { preparationsOf } from "../../../hub/assignments/set-items.ts";
+import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { isOver } from "../../../hub/rollout/phase.ts";
 import type { Effect, Run, RunInput } from "../../../hub/rollout/run.ts";
 import { nextRunCheck } from "../../../hub/rollout/run-next-check.ts";
 import { isBlockedByOtherRollout, orderInputs, SiteOverlaps } from "../../../hub/rollout/run-order.ts";
-import type { RunStatus } from "../../../hub/rollout/run-status.ts";
 import { reassignForNewRecord } from "../../../hub/rollout/sites/reassign.ts";
 import type { SiteCounts } from "../../../hub/rollout/sites/site-counts.ts";
 import { step } from "../../../hub/rollout/step.ts";

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { describeStatus, type RunStatus } from "../../../hub/rollout/run-status.ts";
+import { type RunStatus } from "../../../hub/common/contract/run-status.ts";
+import { describeStatus } from "../../../hub/rollout/run-status.ts";
 import { ALL_COUNTED, sampleOf } from "./samples.ts";
 
 const progress = {

@@ -1,8 +1,8 @@
+import type { NotCounted, SiteSample } from "../../../hub/common/contract/run-status.ts";
 import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import { rememberCommits } from "../../../hub/fleet/commits.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run, Target } from "../../../hub/rollout/run.ts";
-import type { NotCounted, SiteSample } from "../../../hub/rollout/run-status.ts";
 import { type NewRun, startRun } from "../../../hub/rollout/start-run.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { type Rollout, rolloutFile, type SiteOutcome, withRolloutDefaults } from "../../../shared/documents/rollout.ts";

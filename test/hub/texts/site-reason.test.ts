@@ -29,7 +29,7 @@ it("has sentences in place of codes", () => {
   ]);
   const failed = { digest: digestOf(3).slice(0, 32), code: "kube" as const };
   expect(reasons({ state: "reverted", failed }, 3)).toEqual([
-    expect.stringMatching(/^pos: failed \S+: the API server refused a request, or did not answer$/),
+    expect.stringMatching(/^pos: failed with \S+: the API server refused a request, or did not answer$/),
   ]);
 });
 

@@ -1,8 +1,8 @@
+import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
 import { availableVerbs } from "../../../hub/rollout/available-verbs.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
-import type { RunStatus } from "../../../hub/rollout/run-status.ts";
 import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
 import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";

@@ -1,4 +1,4 @@
-import type { RunStatus } from "../../../hub/rollout/run-status.ts";
+import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import type { Hosts } from "../hub/hub-host.ts";
