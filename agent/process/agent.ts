@@ -231,8 +231,8 @@ export class Agent {
         syncedTime: () => (this.time().synced ? this.site.clock.now() : null),
       },
       siteObjects: async () => {
-        const pods = await listWorkloadPods(workloadNamespaces(this.loop.bundles.values()), this.site);
-        return siteObjects(this.loop.bundles.values(), pods);
+        const pods = await listWorkloadPods(workloadNamespaces(this.loop.views()), this.site);
+        return siteObjects(this.loop.views(), pods);
       },
     });
   }

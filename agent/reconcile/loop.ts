@@ -30,14 +30,15 @@ import type { BundleState, MaintenanceHold } from "../store/store.ts";
 import { minimumTimeAfter, type TrustedTime } from "../target/trusted-time.ts";
 import { BundleReconciler, type BundleReconcilerDeps } from "./bundle-reconciler.ts";
 import type { DecisionContext } from "./bundle-resolver.ts";
+import type { BundleView } from "./bundle-view.ts";
 import { logSourceOf } from "./log-source.ts";
 import { neededDigests, neededRecords } from "./needed-content.ts";
 import { Preparer } from "./preparer.ts";
+import { CONTENT_MISSING } from "./progress.ts";
 import { refusedVersions } from "./refused-versions.ts";
 import { repairSourceOf } from "./repair-source.ts";
 import { SerialRunner } from "./serial-runner.ts";
 import { TARGET_REFUSAL_ID } from "./target-refusal.ts";
-import { CONTENT_MISSING } from "./update-progress.ts";
 
 const RETRY_MS = 5_000;
 /** The hub takes a site that downloads in silence for offline. */
@@ -77,7 +78,7 @@ interface Cycle {
 /** Reconciles all bundles of the site, one after the other, and reports the result. */
 export class ReconcileLoop {
   private readonly deps: ReconcileLoopDeps;
-  readonly bundles = new Map<string, BundleReconciler>();
+  private readonly bundles = new Map<string, BundleReconciler>();
   private readonly preparer: Preparer;
   private readonly runner: SerialRunner;
   private lastNeededRecords = "";
@@ -107,12 +108,17 @@ export class ReconcileLoop {
     return this.lastReport;
   }
 
+  views(): BundleView[] {
+    return [...this.bundles.values()].map(({ view }) => view);
+  }
+
   /** Version and digest that are assigned or adopted, by bundle. */
   desiredVersions(): ReadonlyMap<string, { version: string; digest: string }> {
     const assigned = (this.deps.assignments()?.items ?? []).filter(({ mode }) => mode === "run");
-    const adopted = [...this.bundles].flatMap(([bundle, { adoptedVersion }]) =>
-      adoptedVersion === null ? [] : [{ bundle, ...adoptedVersion }],
-    );
+    const adopted = this.views().flatMap(({ bundle, lastDecision }) => {
+      const desired = lastDecision?.desired;
+      return desired?.origin === "adopted" && desired.onDisk !== null ? [{ bundle, ...desired.onDisk }] : [];
+    });
     return new Map([...assigned, ...adopted].map(({ bundle, version, digest }) => [bundle, { version, digest }]));
   }
 
@@ -130,7 +136,7 @@ export class ReconcileLoop {
 
   /** The longest time for which a running bundle lets the site postpone an update, ms. */
   longestHoldMs(): number {
-    const limits = [...this.bundles.values()].map((bundle) => bundle.maxHoldMs ?? maxHoldMs({}));
+    const limits = this.views().map(({ running }) => running?.maxHoldMs ?? maxHoldMs({}));
     return limits.length === 0 ? maxHoldMs({}) : Math.max(...limits);
   }
 
@@ -342,7 +348,7 @@ export class ReconcileLoop {
   /** Verified documents prove that the time of their creation has passed. */
   private learnTime({ trust: { root, record, head }, time }: Cycle): void {
     const { store } = this.deps;
-    const manifests = [...this.bundles.values()].map((bundle) => bundle.runningCreatedAt);
+    const manifests = this.views().map(({ running }) => running?.createdAt);
     const documents = [root?.document.createdAt, record?.createdAt, head?.createdAt, ...manifests];
     const createdAt = documents.filter((at) => typeof at === "string");
     const minimumTime = minimumTimeAfter(store.minimumTime(), createdAt, time);
@@ -378,7 +384,7 @@ export class ReconcileLoop {
       refused: refusedVersions({ ...content, needed }, trust, bundles),
       prepared,
       images,
-      decisions: [...this.bundles.values()].flatMap(({ lastDecision }) => lastDecision ?? []),
+      decisions: this.views().flatMap(({ lastDecision }) => lastDecision ?? []),
     });
     const askedMs = reportIntervalMs(assignments?.items ?? []);
     const isDownloading = images.some(({ state }) => state === "downloading");

@@ -53,5 +53,5 @@ it("a site without a synced clock waits for an assignment of its start, and repo
   site.now({ time: { now: NOW, synced: false } });
   site.assign(1, [till]);
   expect(await site.run()).toBeNull();
-  expect([site.reconciler().lastDecision?.decision, site.refusals()]).toMatchObject([{ reason: "no-clock" }, []]);
+  expect([site.reconciler().view.lastDecision?.decision, site.refusals()]).toMatchObject([{ reason: "no-clock" }, []]);
 });

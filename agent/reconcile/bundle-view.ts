@@ -1,0 +1,31 @@
+import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleDecision } from "../hub-link/report.ts";
+import type { ObservedObjects } from "../hub-link/site-objects.ts";
+import type { Decision } from "../target/decide.ts";
+import type { DesiredState } from "../target/desired-state.ts";
+import type { Evaluation } from "./evaluate.ts";
+
+/** What the rest of the agent reads of a bundle between two cycles. No decision about it does. */
+export interface BundleView {
+  readonly bundle: string;
+  /** Of the running manifest, as this process last loaded it. */
+  readonly running: { createdAt: string; maxHoldMs: number } | null;
+  readonly observed: ObservedObjects | null;
+  /** Null where no version is desired. */
+  readonly lastDecision: (BundleDecision & { desired: DesiredState }) | null;
+}
+
+export function emptyView(bundle: string): BundleView {
+  return { bundle, running: null, observed: null, lastDecision: null };
+}
+
+export function withEvaluation(view: BundleView, evaluation: Evaluation | null): BundleView {
+  if (evaluation === null) return { ...view, observed: null };
+  const { manifest, health, plan } = evaluation;
+  const running = { createdAt: manifest.createdAt, maxHoldMs: maxHoldMs(manifest) };
+  return { ...view, running, observed: { health, drifted: plan.drifted } };
+}
+
+export function withDecision(view: BundleView, desired: DesiredState | null, decision: Decision): BundleView {
+  return { ...view, lastDecision: desired === null ? null : { bundle: view.bundle, desired, decision } };
+}

@@ -1,0 +1,110 @@
+import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
+import { isHealing, restoresSameContent } from "../apply/apply-object.ts";
+import { type ExecutorDeps, executePlan } from "../apply/execute-plan.ts";
+import { failureCode } from "../apply/retry-policy.ts";
+import { type EventDraft, eventOf, eventsOfSteps } from "../hub-link/events.ts";
+import type { Kube } from "../kube/kube.ts";
+import type { Fingerprinter } from "../observe/fingerprint.ts";
+import type { LiveState } from "../observe/live-state.ts";
+import { type ApplyPlan, isPruning } from "../plan/apply-plan.ts";
+import type { Counters } from "../status/counters.ts";
+import type { AgentStore, BundleState } from "../store/store.ts";
+import { withJobUpdates } from "../target/job-records.ts";
+import { DriftTracker } from "./drift-tracker.ts";
+import { isUpdating } from "./evaluate.ts";
+import type { PlanResult } from "./progress.ts";
+import { type FailedStep, logFailures, RetryTracker } from "./retry-tracker.ts";
+
+export interface PlanApplierDeps {
+  fingerprint: Fingerprinter;
+  store: AgentStore;
+  live: LiveState;
+  kube: Kube;
+  clock: Clock;
+  random: Random;
+  journal: Journal;
+  log: Log;
+  tally: Counters;
+}
+
+/** After this time no further step of a plan starts, so that the other bundles get their turn. */
+const MAX_APPLY_MS = 15_000;
+
+/** Applies the plans of one bundle, and remembers which objects must wait before the next try. */
+export class PlanApplier {
+  readonly retries = new RetryTracker();
+  readonly drift = new DriftTracker();
+  private readonly bundle: string;
+  private readonly deps: PlanApplierDeps;
+  private readonly recordEvent: (event: EventDraft) => void;
+
+  constructor(bundle: string, deps: PlanApplierDeps, recordEvent: (event: EventDraft) => void) {
+    this.bundle = bundle;
+    this.deps = deps;
+    this.recordEvent = recordEvent;
+  }
+
+  async apply(state: BundleState, plan: ApplyPlan): Promise<PlanResult> {
+    const { clock, random, log } = this.deps;
+    const deadline = clock.monotonic() + MAX_APPLY_MS;
+    const isTimeOver = () => clock.monotonic() >= deadline;
+    const failures = await executePlan(plan, this.executorDeps(state), isTimeOver);
+    const failed = this.retries.recordResults(plan.steps, failures, clock.monotonic(), random());
+    logFailures(log, this.bundle, failed);
+    const fatal = failed
+      .filter((each) => !this.tolerateFailedHeal(state, each) && !isPruning(each.step))
+      .find(({ isPermanent }) => isPermanent);
+    return {
+      permanentFailure: fatal === undefined ? null : { code: failureCode(fatal.failure), words: fatal.message },
+      isPlanUnfinished: isTimeOver(),
+    };
+  }
+
+  /** When objects that wait may be applied again: monotonic, ms. */
+  retryTimes(): number[] {
+    return [...[...this.retries.waiting.values()].map(({ until }) => until), ...this.drift.retryTimes()];
+  }
+
+  /** The next plan waits for nothing. */
+  forgetWaits(): void {
+    this.retries.clear();
+    this.drift.clear();
+  }
+
+  private executorDeps(state: BundleState): ExecutorDeps {
+    const { clock, store, tally, log } = this.deps;
+    return {
+      ...this.deps,
+      ...this.drift.healingDeps(() => clock.monotonic()),
+      recordEvents: (completed) => {
+        const events = eventsOfSteps(state, completed).map((event) => eventOf(this.bundle, event, clock.now()));
+        if (events.length > 0) store.addEvents(events);
+        for (const { kind, bundle, object, words } of events) log.info({ bundle, object, words }, kind);
+        if (events.some(({ kind }) => kind === "drift"))
+          tally.driftHealed += completed.filter(({ step, outcome }) => isHealing(step) && outcome === "applied").length;
+      },
+      recordJobs: (jobs) => {
+        const current = store.bundleState(this.bundle);
+        if (current !== null) store.saveBundleState(withJobUpdates(current, jobs));
+      },
+    };
+  }
+
+  /**
+   * An object that the API server does not let us put back must not fail an update that does not
+   * change the object. Returns true where the update goes on without it.
+   */
+  private tolerateFailedHeal(state: BundleState, failed: FailedStep): boolean {
+    const { store, live } = this.deps;
+    const { step, name, failure, message, isNewlyPermanent } = failed;
+    const isTolerable =
+      isUpdating(state) && failed.isPermanent && restoresSameContent(step, store.inventory(this.bundle));
+    const observed = isTolerable ? live.view().objects.get(name) : undefined;
+    if (observed !== undefined) this.drift.tolerate(name, observed, message);
+    if (isNewlyPermanent && isHealing(step) && (observed !== undefined || !isUpdating(state))) {
+      const words = `cannot be put back: ${message}`;
+      this.recordEvent({ kind: "drift", object: name, code: failureCode(failure), words });
+    }
+    return observed !== undefined;
+  }
+}

@@ -1,0 +1,95 @@
+import { durationMs } from "../../shared/documents/schema-types.ts";
+import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
+import type { Decision, UpdateProgress } from "../target/decide.ts";
+import type { Evaluation } from "./evaluate.ts";
+
+export const CONTENT_MISSING: HealthVerdict = { health: "progressing", reason: "the version is not on disk" };
+
+/**
+ * What this process remembers of how a bundle's running revision goes. It is not stored, so every
+ * time counts again after a restart. Times are monotonic, ms.
+ */
+export interface Progress {
+  readonly beganAt: number;
+  /** The deadline counts from here. A download is not part of it. */
+  readonly deadlineFrom: number;
+  readonly healthySince: number | null;
+  readonly permanentFailure: UpdateProgress["permanentFailure"];
+  /** When an object's health changes with time alone. */
+  readonly recoveryTimes: readonly number[];
+  /** When the desired version may start: wall clock, ms. */
+  readonly earliestStart: number | null;
+  readonly isPlanUnfinished: boolean;
+}
+
+/** What applying a plan means for the update. */
+export type PlanResult = Pick<Progress, "permanentFailure" | "isPlanUnfinished">;
+
+export function newProgress(now: number): Progress {
+  return {
+    beganAt: now,
+    deadlineFrom: now,
+    healthySince: null,
+    permanentFailure: null,
+    recoveryTimes: [],
+    earliestStart: null,
+    isPlanUnfinished: false,
+  };
+}
+
+/** `evaluation` is null where the version is not on disk. */
+export function afterEvaluation(
+  progress: Progress,
+  evaluation: Pick<Evaluation, "isApplied" | "summary" | "crashedAt" | "recoveryTimes"> | null,
+  { now, isDownloading }: { now: number; isDownloading: boolean },
+): Progress {
+  const isHealthy = evaluation?.isApplied === true && evaluation.summary.verdict.health === "healthy";
+  return {
+    ...progress,
+    deadlineFrom: isDownloading ? now : progress.deadlineFrom,
+    healthySince: isHealthy ? Math.max(progress.healthySince ?? now, evaluation.crashedAt) : null,
+    recoveryTimes: evaluation?.recoveryTimes ?? [],
+    // The new plan has the steps that were left.
+    isPlanUnfinished: false,
+  };
+}
+
+export function afterDecision(progress: Progress, decision: Decision, isClockSynced: boolean): Progress {
+  return { ...progress, earliestStart: decision.do === "stay" && isClockSynced ? decision.until : null };
+}
+
+/** The first permanent failure stays: later ones can be its results. */
+export function afterPlan(progress: Progress, { permanentFailure, isPlanUnfinished }: PlanResult): Progress {
+  return { ...progress, permanentFailure: progress.permanentFailure ?? permanentFailure, isPlanUnfinished };
+}
+
+export function healthyForMs({ healthySince }: Progress, now: number): number {
+  return healthySince === null ? 0 : now - healthySince;
+}
+
+/** Milliseconds until time alone can change a decision. Those that have passed are negative. */
+export function dueIn(progress: Progress, now: { monotonic: number; wall: number }): number[] {
+  const delays = progress.recoveryTimes.map((time) => time - now.monotonic);
+  if (progress.earliestStart !== null) delays.push(progress.earliestStart - now.wall);
+  if (progress.isPlanUnfinished) delays.push(0);
+  return delays;
+}
+
+/** The progress as `decide` takes it. */
+export function updateProgress(progress: Progress, evaluation: Evaluation | null, now: number): UpdateProgress {
+  const health = evaluation?.manifest.health;
+  const unknownJob = evaluation?.plan.waiting.find(({ reason }) => reason === "job");
+  return {
+    isApplied: evaluation?.isApplied ?? false,
+    permanentFailure: progress.permanentFailure ?? evaluation?.refusal ?? null,
+    lastFailure: evaluation?.plan.notApplied ?? null,
+    failedPhase: evaluation?.plan.failedPhase ?? null,
+    unknownJob: unknownJob === undefined ? null : `${unknownJob.object} ${unknownJob.message}`,
+    passed: evaluation?.plan.irreversiblePhase ?? null,
+    health: evaluation?.summary.verdict ?? CONTENT_MISSING,
+    healthyForMs: healthyForMs(progress, now),
+    elapsedMs: now - progress.deadlineFrom,
+    requiredHealthyMs: health === undefined ? 0 : durationMs(health.holdFor),
+    deadlineMs: health === undefined ? Number.POSITIVE_INFINITY : durationMs(health.deadline),
+  };
+}
