@@ -15,6 +15,8 @@ const isFleetPaused = (people: People): boolean =>
   people.world.deeds.findLast(({ did }) => did.startsWith("fleet "))?.did === "fleet pause";
 const hasCrashed = ({ world }: People): boolean =>
   [...world.sites.values()].some(({ cluster }) => cluster.history.some(({ nature }) => nature !== "good"));
+const sentBack = ({ world }: People): Set<string> =>
+  new Set(world.deeds.flatMap((deed) => (deed.did === "site revert" ? deed.site : [])));
 
 function verb(name: RunVerb, rollout = "pos"): Action {
   return {
@@ -85,6 +87,21 @@ const TABLE = {
   "minSample 9": rare(commit((people) => people.edit({ minSample: 9 }))),
   "release bad for slow": rare(commit((people) => people.release({}, ["slow"]))),
   "redeploy slow": rare({ play: (people) => people.site("redeploy", "slow") }),
+  "revert canary": rare({ play: (people) => people.revertSite(CANARY.site) }),
+  "revert slow": rare({ play: (people) => people.revertSite("slow") }),
+  "retry sent back": rare({
+    isPossible: (people) => sentBack(people).size > 0,
+    play: async (people) => {
+      for (const site of sentBack(people)) await people.site("retry", site);
+    },
+  }),
+  /** The new Pods need longer than a soak. */
+  "restart canary": rare({
+    play: ({ world }) => {
+      world.site(CANARY.site).agent.restartPods("pos", 40_000);
+      return world.pass(4_000);
+    },
+  }),
   /** To a site where the version of the file crashes. */
   widen: rare(
     commit(

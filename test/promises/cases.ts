@@ -13,6 +13,17 @@ export interface Case {
 
 export const CASES: readonly Case[] = [
   {
+    name: "a rollback does not undo the revert of a single site",
+    sequence: "half way, pause: revert, revert canary",
+    ends: { canary: "v3 > v2 > v1", others: "v2" },
+  },
+  {
+    name: "a site that was sent back stays there, and the others get the version",
+    sequence: "half way, pause: revert canary, restart canary",
+    ends: { canary: "v3 > v2", others: "v3" },
+    shows: /was sent back from v3 by a person/,
+  },
+  {
     name: "a site may return to a reverted version that a person has started again",
     sequence: "failed, revertAll: wait, start, release bad",
     ends: { canary: "v4 > v3", mute: "v3 > v4 > v3", others: "v2" },

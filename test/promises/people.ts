@@ -98,6 +98,11 @@ export class People {
     return this.command(deed, this.world.hub.actOnSite({ site, verb, ...this.signature() }));
   }
 
+  revertSite(site: string): Promise<void> {
+    const answer = this.world.hub.actOnSite({ site, verb: "revert", bundles: ["pos"], ...this.signature() });
+    return this.command({ did: "site revert", site }, answer);
+  }
+
   newRecord(site: string): Promise<void> {
     const { repository } = this.world;
     const record = repository.record(site);

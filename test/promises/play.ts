@@ -108,7 +108,7 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
 
 /** Of each line, what is possible. */
 const RECOVERY: readonly (readonly ActionName[])[] = [
-  ["repair", "restore file", "fleet resume"],
+  ["repair", "restore file", "fleet resume", "retry sent back"],
   ["retry"],
   ["resume"],
   ["start"],

@@ -23,7 +23,7 @@ import {
 import { canPrepareOrPaused, preparesFirst, readiness } from "./readiness.ts";
 import type { SiteContext, SiteVerdict } from "./site-context.ts";
 import { pendingProgress, type SiteProgress } from "./site-progress.ts";
-import { runsRevertedVersion } from "./site-return.ts";
+import { revertedKeys, runsRevertedVersion } from "./site-return.ts";
 import { isKeptFrom } from "./site-revert.ts";
 
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
@@ -123,6 +123,8 @@ export function isTakenOver(run: Run, member: FleetMember, progress: SiteProgres
 /** If the newer run withdraws its assignment, the site goes back after all. */
 function isReturnReplaced(run: Run, member: FleetMember): boolean {
   const assigned = ownValue(member.assigned, run.target.bundle);
+  // A person has sent the site further back.
+  if (assigned?.keptFrom !== undefined && !revertedKeys(run).includes(assigned.keptFrom)) return true;
   if (assigned === undefined || assigned.repeatsReport === true) {
     if (runsRevertedVersion(run, member)) return false;
     if (run.phase.kind === "superseded") return true;

@@ -31,7 +31,8 @@ function* judgeArrival(past: Past, site: string, release: Release): Generator<Br
   const history = past.history(site);
   if (isSame(history.at(-1), release) || past.facts.signed.get(release.version)?.notFor === site) return;
   const detail = `${site} runs ${name(history.at(-1))}, not ${name(release)}`;
-  if (!history.some((held) => held.hasFailed && isSame(held, release)) && !past.cannotRun(site, release))
+  const hasFailed = history.some((held) => held.hasFailed && isSame(held, release));
+  if (!hasFailed && !past.cannotRun(site, release) && !isSame(past.kept.get(site)?.from, release))
     yield { kind: "2: a site does not end on the version of the file", detail };
   else if (siteRow(past.facts.shown, site).why === "-")
     yield { kind: "2: a site stays behind without a reason", detail };

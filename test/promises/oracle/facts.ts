@@ -50,7 +50,7 @@ export type Deed =
   | Commit
   | { did: "delete" | RunVerb; rollout: string }
   | { did: "fleet pause" | "fleet resume" }
-  | { did: "site retry" | "site redeploy" | "repair" | "lose disk"; site: string }
+  | { did: "site retry" | "site redeploy" | "site revert" | "repair" | "lose disk"; site: string }
   /** `skerry rollout watch` prints a line: after a deed, or with another phase. */
   | { did: "watch"; rollout: string; line: string };
 

@@ -40,8 +40,8 @@ export function judge(facts: Facts): Verdict {
   }
   past.now = facts.now;
   breaches.push(...(facts.isAtRest ? judgeRest(past) : []), ...judgeTexts(past));
-  const { wishes, returns, asked, stopped, doubted, fleetPausedAt } = past;
-  const all = [[...wishes], [...returns], [...asked], [...stopped.keys()], [...doubted], { fleetPausedAt }];
+  const { wishes, returns, kept, asked, stopped, doubted, fleetPausedAt } = past;
+  const all = [[...wishes], [...returns], [...kept], [...asked], [...stopped.keys()], [...doubted], { fleetPausedAt }];
   return { breaches, afterRecovery: [...judgeRecovery(past)], wanted: withoutTimes(all) };
 }
 

@@ -35,6 +35,8 @@ export class Past {
   readonly wishes = new Map<string, Wish>();
   /** By site. */
   readonly returns = new Map<string, Return>();
+  /** By site: the release from which a person has sent it back. An edit or `start` may end that. */
+  readonly kept = new Map<string, { from: Release; mayEnd: boolean }>();
   /** Names of releases, in the order in which people last asked for them. */
   readonly asked = new Set<string>();
   /** By name: when it was reverted or aborted, unless a person has asked for it since. */
@@ -55,6 +57,8 @@ export class Past {
       this.fleetPausedAt = deed.did === "fleet pause" ? at : null;
       for (const wish of this.wishes.values()) wish.passesFleet = false;
     }
+    if (deed.did === "site revert") this.revertSite(deed.site);
+    if (deed.did === "site retry") this.endKeeping(deed.site);
     const wish = "rollout" in deed ? this.wishes.get(deed.rollout) : undefined;
     if (wish === undefined) return;
     if (deed.did === "delete") wish.badFile = { at: wish.stop === null ? at : null, next: null };
@@ -107,6 +111,7 @@ export class Past {
     this.asked.add(name(wish.release));
     this.stopped.delete(name(wish.release));
     for (const owed of this.returns.values()) owed.mayStay ||= isSame(owed.from, wish.release);
+    for (const kept of this.kept.values()) kept.mayEnd = true;
     // A site that has not gone back yet now has what a person wants.
     for (const site of wish.sites) {
       const held = this.history(site).at(-1);
@@ -128,21 +133,34 @@ export class Past {
     // Failures at further sites do not take back what has passed all waves.
     if (!isByPerson && this.wasThereBefore(release, 0))
       for (const names of [this.stopped, this.doubted]) names.delete(name(release));
-    for (const site of wish.sites) {
-      const all = this.facts.clusters.get(site) ?? [];
-      const history = all.filter((held) => held.at <= this.now + (isSame(held, release) ? ACCEPTED_MS : 0));
-      const own = history.slice(history.findLastIndex((held) => !isSame(held, release)) + 1);
-      if (own[0] === undefined) continue;
-      const wasThere = this.wasThereBefore(release, own[0].at);
-      if (wasThere && !isByPerson) continue;
-      const candidates = this.waysBack(history, release);
-      for (const held of own) this.takenBack.add(held);
-      const isMigrated = own.some(({ hasMigrated }) => hasMigrated);
-      const to = candidates.filter(({ version }) => !this.isBelowFloor(site, version) && (isByPerson || !isMigrated));
-      const isUnchanged = wasThere && own[0].at < wish.askedAt;
-      const mayStay = isUnchanged || isMigrated || to.length < candidates.length;
-      this.returns.set(site, { from: release, to, mayStay, isUnchanged });
-    }
+    for (const site of wish.sites) this.sendBack(site, release, wish.askedAt, isByPerson);
+  }
+
+  private sendBack(site: string, release: Release, askedAt: number, isByPerson: boolean): void {
+    const all = this.facts.clusters.get(site) ?? [];
+    const history = all.filter((held) => held.at <= this.now + (isSame(held, release) ? ACCEPTED_MS : 0));
+    const own = history.slice(history.findLastIndex((held) => !isSame(held, release)) + 1);
+    if (own[0] === undefined) return;
+    const wasThere = this.wasThereBefore(release, own[0].at);
+    if (wasThere && !isByPerson) return;
+    const candidates = this.waysBack(history, release);
+    for (const held of own) this.takenBack.add(held);
+    const isMigrated = own.some(({ hasMigrated }) => hasMigrated);
+    const to = candidates.filter(({ version }) => !this.isBelowFloor(site, version) && (isByPerson || !isMigrated));
+    const isUnchanged = wasThere && own[0].at < askedAt;
+    const mayStay = isUnchanged || isMigrated || to.length < candidates.length;
+    this.returns.set(site, { from: release, to, mayStay, isUnchanged });
+  }
+
+  private revertSite(site: string): void {
+    const { version = "", replicas = 0 } = this.history(site).at(-1) ?? {};
+    this.kept.set(site, { from: { version, replicas }, mayEnd: false });
+    this.sendBack(site, { version, replicas }, 0, true);
+  }
+
+  private endKeeping(site: string): void {
+    const owed = this.returns.get(site);
+    if (this.kept.delete(site) && owed !== undefined) owed.mayStay = true;
   }
 
   /** What a site had committed before a release. Past one that people doubted, it may go further. */

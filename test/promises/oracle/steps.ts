@@ -14,6 +14,8 @@ export function judgeStep(past: Past, site: string, held: Held): string | null {
   if (!isRedeploy && (owed?.mayStay || !isSame(owed?.from, held))) past.returns.delete(site);
   if (isOwnRollback || owed?.to.some((release) => isSame(release, held))) return null;
 
+  const kept = past.kept.get(site);
+  if (kept?.mayEnd === false && isSame(kept.from, held)) return "2: a site that was sent back gets the version again";
   if (isWayBack(past, earlier, held)) return null;
   const wish = past.wishFor(site);
   if (wish === undefined) return "2: a site changes that no rollout selects";
@@ -104,11 +106,12 @@ export function judgeRefusal(past: Past, { release, sites, refusal }: Commit): s
   return isTrue ? null : "2: a file is refused without a true reason";
 }
 
-/** The hub stops a run by itself only for a site that has failed. */
+/** The hub stops a run by itself only for a site that has failed, or for a wave without sites. */
 export function judgeStop(past: Past, rollout: string, line: string): string | null {
   const wish = past.wishes.get(rollout);
   if (wish === undefined || past.stopByHub(wish, line) === null || !past.isStaged(wish)) return null;
   const { version } = wish.release;
+  if (line.includes("no site can show") && past.kept.has(CANARY.site)) return null;
   const hasFailed = (site: string) =>
     past.isBelowFloor(site, version) || past.history(site).some((held) => held.hasFailed && held.version === version);
   return wish.sites.some(hasFailed) ? null : "5: a run stops, and no site has failed";

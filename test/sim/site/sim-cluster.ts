@@ -35,6 +35,8 @@ export class SimCluster {
   private readonly random: Random;
   private readonly behaviourOf: (version: Version, values: string) => Behaviour;
   private applied: Applied | null = null;
+  /** Until then, the Pods of a restart are not ready. */
+  private restartsUntil = 0;
 
   constructor(random: Random, behaviourOf: SimCluster["behaviourOf"]) {
     this.random = random;
@@ -53,6 +55,11 @@ export class SimCluster {
     const migrates = runsJobs && nature !== "refused" && content.phases?.[0]?.noReturn === true;
     this.applied = { version, given, record, key, nature, since: now, migrates, at, healthyAt, endsAt };
     this.history.push(this.applied);
+    this.restartsUntil = 0;
+  }
+
+  restartPods(until: number): void {
+    this.restartsUntil = until;
   }
 
   isApplied(now: number): boolean {
@@ -70,7 +77,8 @@ export class SimCluster {
 
   verdict(now: number): HealthVerdict {
     const { applied } = this;
-    if (applied === null || now < applied.healthyAt) return { health: "progressing", reason: "starting" };
+    if (applied === null || now < Math.max(applied.healthyAt, this.restartsUntil))
+      return { health: "progressing", reason: "starting" };
     switch (applied.nature) {
       case "unwell":
         return { health: "progressing", reason: "not ready" };
@@ -87,7 +95,12 @@ export class SimCluster {
   changesAt(now: number): number | null {
     const { applied } = this;
     if (applied === null) return null;
-    const ahead = [applied.at, applied.healthyAt, ...(applied.nature === "mayfly" ? [applied.endsAt] : [])];
+    const ahead = [
+      applied.at,
+      applied.healthyAt,
+      this.restartsUntil,
+      ...(applied.nature === "mayfly" ? [applied.endsAt] : []),
+    ];
     const next = Math.min(...ahead.filter((at) => at > now));
     return Number.isFinite(next) ? next : null;
   }

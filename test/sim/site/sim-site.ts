@@ -157,6 +157,13 @@ export class SimSite {
     this.context.checker.atSites.diskLost(this.id);
   }
 
+  /** As `skerry site restart`, which an agent refuses during an update. */
+  restartPods(bundle: string, takesMs: number): void {
+    if (this.process === null || this.bundle(this.process, bundle).isMoving()) return;
+    this.options.clusterOf(bundle).restartPods(this.context.queue.now + takesMs);
+    this.wake();
+  }
+
   /** Objects were changed by hand, and the agent restored them. */
   drifts(times: number): void {
     const at = formatTimestamp(this.context.queue.now);
