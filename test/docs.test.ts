@@ -39,6 +39,11 @@ test.each(pages)("%s: the files of this repository that it names are there", (pa
   expect(named.flatMap(([, path = ""]) => (existsSync(join(ROOT, path)) ? [] : path))).toEqual([]);
 });
 
+test("the README leads to each page of the manual", () => {
+  const manual = pages.filter((page) => /^docs\/(?!reference\/|decisions\/)/.test(page));
+  expect(manual.filter((page) => !textOf("README.md").includes(`(${page})`))).toEqual([]);
+});
+
 test.each(Object.entries(LAYERS))(
   "docs/develop/architecture.md lists the rooms of %s in their order",
   (program, rooms) => {
@@ -52,13 +57,15 @@ test.each(Object.entries(LAYERS))(
 const QUOTED: Readonly<Record<string, readonly string[]>> = {
   "docs/bundles/build.md": ["left out:"],
   "docs/sites/drift.md": ["cannot be put back"],
-  "docs/hub/hub.md": [
+  "docs/troubleshooting.md": [
     "signed by a key that the root no longer has; keeps running",
     "of its delegation; keeps running",
     "up to date (head ",
     "updates may be withheld since ",
     "gets no new versions:",
     "newer than",
+    "too few sites are available",
+    "no site can show that the version works",
   ],
   "docs/hub/people.md": [
     "(by the hub's token)",
