@@ -10,6 +10,7 @@ import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { upgradeProblem } from "../join/agent-upgrades.ts";
 import { listWarnings, refuseMisspelledBundles } from "../join/check-list.ts";
+import { hubForJoins } from "../join/hub-for-joins.ts";
 import { createJoinFiles, type JoinBatch } from "../join/join-files.ts";
 import { readSiteList } from "../join/site-list.ts";
 import type { RootChain } from "../sign/root-chain.ts";
@@ -99,7 +100,7 @@ async function createBatch(
   if (!duration.safeParse(options.for).success || durationMs(options.for) === 0) {
     throw new AppError("usage", `--for ${options.for} is not a duration`, { fix: "write 30d or 12h" });
   }
-  const hub = root.hubs.find((each) => webAddressOf(each) !== null);
+  const hub = hubForJoins(root.hubs, options.hub ?? context.env["SKERRY_HUB"]);
   if (hub === undefined) {
     throw new AppError("config", "the root names no hub with TLS, which new sites need", {
       where: `root/${root.number}.json /hubs`,
