@@ -4,8 +4,8 @@ import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
+import { RateLimit } from "../../shared/rate-limit.ts";
 import type { AgentStore } from "../store/store.ts";
-import { RateLimit } from "./rate-limit.ts";
 
 const ANSWERS_PER_MINUTE = 12;
 const MINUTE_MS = 60_000;
@@ -40,12 +40,12 @@ export class Answers {
   constructor(deps: AnswerDeps, send: Answers["send"]) {
     this.deps = deps;
     this.send = send;
-    this.limit = new RateLimit(deps.clock, ANSWERS_PER_MINUTE, MINUTE_MS);
+    this.limit = new RateLimit(ANSWERS_PER_MINUTE, MINUTE_MS);
   }
 
   /** Call it before any work for the answer with this id. */
   isAllowed(id: string): boolean {
-    const isAllowed = this.limit.tryTake();
+    const isAllowed = this.limit.allows(this.deps.clock.monotonic());
     if (!isAllowed) this.deps.log.debug({ id }, "too many questions of the hub: not answered");
     return isAllowed;
   }

@@ -12,6 +12,7 @@ import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
+import { RateLimit } from "../../shared/rate-limit.ts";
 import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore } from "../store/store.ts";
@@ -20,7 +21,6 @@ import { eventForHub, type HubVersion, reportForHub } from "./for-hub.ts";
 import { buildHello } from "./hello.ts";
 import type { Link } from "./link.ts";
 import { openAck, openAsk, openIdentify, openTrust, type Sender, signFrame } from "./messages.ts";
-import { RateLimit } from "./rate-limit.ts";
 import { isReportDue, type UnnumberedReport } from "./report.ts";
 
 const EVENTS_PER_MESSAGE = 100;
@@ -88,7 +88,7 @@ export class HubSession {
 
   constructor(deps: HubSessionDeps) {
     this.deps = deps;
-    this.refusalLimit = new RateLimit(deps.clock, REFUSALS_PER_HOUR, HOUR_MS);
+    this.refusalLimit = new RateLimit(REFUSALS_PER_HOUR, HOUR_MS);
     this.answers = new Answers(deps, (body) => {
       void this.send("up/answer", signFrame(deps.sender, { kind: "up/answer", body: { boot: deps.boot, ...body } }));
     });
@@ -322,7 +322,7 @@ export class HubSession {
   /** Reports the same bytes once, because a retained message comes again with every connection. */
   private reportRefusal(frame: Uint8Array, details: Pick<NewEvent, "code" | "words">): void {
     const hash = sha256Hex(frame);
-    if (hash === this.lastRefusedHash || !this.refusalLimit.tryTake()) return;
+    if (hash === this.lastRefusedHash || !this.refusalLimit.allows(this.deps.clock.monotonic())) return;
     this.lastRefusedHash = hash;
     this.deps.log.warn({ ...details }, "message refused");
     this.deps.store.addEvents([{ at: formatTimestamp(this.deps.clock.now()), kind: "refused", ...details }]);

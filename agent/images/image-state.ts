@@ -1,4 +1,5 @@
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { Holder, LiveHolder } from "./holder-pod.ts";
 
 /**
@@ -61,10 +62,12 @@ export function holderState(holder: Holder, live: readonly LiveHolder[], now: nu
   if (refused !== undefined) {
     return { state: "refused", message: `the registry refuses ${shortName(refused.image)}: ${refused.message}` };
   }
-  const more = missing.length > 1 ? ` and ${missing.length - 1} more` : "";
   const error = errors.find(({ message }) => message)?.message;
   const lastTry = error === undefined ? "" : `; the last try failed: ${error}`;
-  return { state: "downloading", message: `${shortName(first)}${more} to node ${node.name}${lastTry}` };
+  return {
+    state: "downloading",
+    message: `${listFirst([shortName(first)], 1, missing.length)} to node ${node.name}${lastTry}`,
+  };
 }
 
 /** For a node that fails to pull an image which the agent has. */

@@ -1,4 +1,5 @@
 import { formatRef, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { type ContainerLog, type LogQuery, MAX_LOGS, type SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { FailureCause } from "../store/store.ts";
 
@@ -68,5 +69,5 @@ export function matchesWorkload(query: Pick<LogQuery, "workload" | "namespace">,
 
 export function namesOf(workloads: readonly BundleWorkload[]): string {
   const names = workloads.map(({ ref }) => `${ref.kind.toLowerCase()}/${ref.name} in ${ref.namespace}`);
-  return names.slice(0, MAX_NAMES).join(", ") + (names.length > MAX_NAMES ? ", and more" : "");
+  return listFirst(names, MAX_NAMES);
 }

@@ -3,7 +3,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import { RateLimit } from "../hub-link/rate-limit.ts";
+import { RateLimit } from "../../shared/rate-limit.ts";
 import { type Kube, KubeError, type Rights, type Servers, type WatchEvent } from "../kube/kube.ts";
 import { diskStep, freeInStats, type ObservedNode, observeNode, withNodes } from "../observe/node-facts.ts";
 import { GRANT_COMMAND } from "../rights/missing-rights.ts";
@@ -45,7 +45,7 @@ export class FactsWatcher {
 
   constructor(deps: FactsWatcherDeps) {
     this.deps = deps;
-    this.rises = new RateLimit(deps.clock, RISES_A_DAY, 1440 * MINUTE_MS);
+    this.rises = new RateLimit(RISES_A_DAY, 1440 * MINUTE_MS);
     this.clockOffset = deps.clock.now() - deps.clock.monotonic();
   }
 
@@ -124,7 +124,8 @@ export class FactsWatcher {
     if (free === null) return;
     const last = this.disks.get(name);
     const step = diskStep(free, last);
-    if (last === undefined || step <= last || this.rises.tryTake()) this.disks.set(name, step);
+    if (last === undefined || step <= last || this.rises.allows(this.deps.clock.monotonic()))
+      this.disks.set(name, step);
   }
 
   private publish(): void {

@@ -76,8 +76,7 @@ function listenAt({ clock, log }: StatusServerDeps, where: string, listener: Req
       mkdirSync(dirname(where), { recursive: true, mode: 0o700 });
       next.listen(where);
     } else {
-      const colon = where.lastIndexOf(":");
-      next.listen(Number(where.slice(colon + 1)), where.slice(0, colon).replace(/^\[|\]$/g, ""));
+      next.listen(hostAndPort(where));
     }
   };
   start();
@@ -86,6 +85,12 @@ function listenAt({ clock, log }: StatusServerDeps, where: string, listener: Req
     server?.close();
     server?.closeAllConnections();
   };
+}
+
+/** Of `host:port` or `[address]:port`. */
+export function hostAndPort(address: string): { host: string; port: number } {
+  const colon = address.lastIndexOf(":");
+  return { host: address.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(address.slice(colon + 1)) };
 }
 
 interface Answer {

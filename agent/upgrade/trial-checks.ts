@@ -2,6 +2,7 @@ import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { copyDatabase } from "../../shared/database/copy-database.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { AgentConfig } from "../config.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
@@ -79,7 +80,7 @@ export class TrialSite {
     const delegations = delegationsFor(trust.root.document, trust.record.bundles);
     const missing = await missingRights(rbacFor(delegations, [], "required").objects, site.kube);
     if (missing.length === 0) return null;
-    const message = `the root asks for rights that the agent does not have (${missing.slice(0, 3).join(", ")}): run \`${GRANT_COMMAND}\``;
+    const message = `the root asks for rights that the agent does not have (${listFirst(missing, 3)}): run \`${GRANT_COMMAND}\``;
     await this.deps.ask({ ask: "wait", message });
     return message;
   }

@@ -1,5 +1,6 @@
 import { createServer } from "node:http";
 import { VERSION } from "../../shared/version.ts";
+import { hostAndPort } from "../status/server.ts";
 
 /**
  * Answers the probes of a new agent's pod: it is ready when `message` returns null. The Service of
@@ -25,8 +26,7 @@ export function serveTrialPage(
   });
   // Without the port, the probes fail, and the kubelet starts the agent again.
   server.on("error", () => {});
-  const colon = page.listen.lastIndexOf(":");
-  server.listen(Number(page.listen.slice(colon + 1)), page.listen.slice(0, colon).replace(/^\[|\]$/g, ""));
+  server.listen(hostAndPort(page.listen));
   return () => {
     server.close();
     server.closeAllConnections();

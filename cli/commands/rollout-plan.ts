@@ -1,8 +1,7 @@
 import { basename } from "node:path";
 import { Command } from "commander";
+import { openRolloutFile, withLocation } from "../../hub/common/repository/open-rollout-file.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
-import { openRolloutFile } from "../../hub/repository/rollout-file.ts";
-import { withLocation } from "../../hub/repository/with-location.ts";
 import { jobsOfDowngrades } from "../../hub/rollout/finished-jobs.ts";
 import { approvalsAfter, approvalWarnings } from "../../hub/rollout/plan/approvals.ts";
 import { checkHubValues } from "../../hub/rollout/plan/hub-values.ts";
@@ -15,6 +14,7 @@ import type { Rollout } from "../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
@@ -122,10 +122,9 @@ function planLines({ waves, left, doubly, own = [] }: Plan, spec: Rollout, isPub
     ...(spec.lane === "emergency" ? ["first 2 people must approve: this is an emergency"] : []),
     ...waves.flatMap(({ name, sites }) => {
       const remark = namedWaves.has(name) ? "" : ", in no wave of the file";
-      const more = sites.length > MAX_SITES_SHOWN ? ` and ${sites.length - MAX_SITES_SHOWN} more` : "";
       const approvals = approvalsAfter(spec, name);
       return [
-        `wave ${name} (sites: ${sites.length}${remark}): ${sites.slice(0, MAX_SITES_SHOWN).join(" ")}${more}`,
+        `wave ${name} (sites: ${sites.length}${remark}): ${listFirst(sites, MAX_SITES_SHOWN, sites.length, " ")}`,
         ...(approvals === 0
           ? []
           : [`  then ${approvals} ${approvals === 1 ? "person" : "people"} must approve wave ${name}`]),

@@ -1,6 +1,7 @@
 import { closestMatch, editDistance } from "../../shared/closest-match.ts";
 import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { combineErrors } from "../build/error-list.ts";
 import type { ListedSite } from "./site-list.ts";
 
@@ -30,9 +31,12 @@ export function listWarnings(sites: readonly Row[], published: readonly string[]
       ? []
       : [`${site} has the bundle ${name}, which is not published; did you mean ${meant}?`];
   });
-  const [first, ...others] = sites.filter(({ serial, hostname }) => isShared && !serial && !hostname);
-  if (first === undefined) return misspelled;
-  const names = `${first.site}${others.length === 0 ? "" : ` and ${others.length} more`}`;
+  const unmatched = sites.filter(({ serial, hostname }) => isShared && !serial && !hostname);
+  if (unmatched.length === 0) return misspelled;
+  const names = listFirst(
+    unmatched.map(({ site }) => site),
+    1,
+  );
   return [
     ...misspelled,
     `no machine can be accepted as ${names}: add a serial or a hostname to the list in joins/, or create a batch with --each`,

@@ -1,5 +1,6 @@
 import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
@@ -44,7 +45,9 @@ async function oldAgentWarnings(sites: readonly SiteView[], need: AgentNeed): Pr
     if (isOld && (await isConcerned(site))) old.push(site);
   }
   if (old.length === 0) return [];
-  const names = old.slice(0, LISTED_SITES).map(({ id, agent }) => `${id} (${agent})`);
-  const more = old.length > names.length ? ` and ${old.length - names.length} more` : "";
-  return [`these sites have an agent before ${needed}, so ${effect}: ${names.join(", ")}${more}; upgrade their agents`];
+  const names = listFirst(
+    old.map(({ id, agent }) => `${id} (${agent})`),
+    LISTED_SITES,
+  );
+  return [`these sites have an agent before ${needed}, so ${effect}: ${names}; upgrade their agents`];
 }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { openRolloutFile } from "../../hub/repository/rollout-file.ts";
+import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";

@@ -4,13 +4,13 @@ import { type ParsedBundle, readBundle } from "../build/build-bundle.ts";
 import { isSameRepository, splitImage } from "../build/images/image-name.ts";
 import { formatLock, imagesInFiles, readLock, unpinnedImages } from "../build/images/lock-file.ts";
 import { RegistryClient } from "../build/images/registry-client.ts";
-import { resolveAll } from "../build/images/update-lock.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
 import { filesAt, readCommittedText, readTexts } from "../git/repository.ts";
 import { type Draft, withFile } from "./draft.ts";
 import { editYaml } from "./edit-yaml.ts";
 import { lineOf, listTags, movesByPolicy, movesToImage, type TagMoves, withoutName } from "./move-tags.ts";
+import { resolveAll } from "./update-lock.ts";
 
 type Env = CliContext["env"];
 type Moves = TagMoves["moves"];

@@ -1,4 +1,5 @@
 /** `sealed/values.json`: the values of all secret variables, encrypted for the operators. */
+
 import * as z from "zod/mini";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatSelector } from "../../shared/documents/format-selector.ts";
@@ -14,6 +15,7 @@ import {
   variableName,
 } from "../../shared/documents/schema-types.ts";
 import { boxKeyLine, type SiteRecord } from "../../shared/documents/site-record.ts";
+import { listFirst } from "../../shared/list-first.ts";
 
 export const VALUES_FOLDER = "sealed";
 export const VALUES_PATH = `${VALUES_FOLDER}/values.json`;
@@ -99,8 +101,7 @@ const NAMED_SITES = 5;
 export function describeEntry(entry: Entry): string {
   if (entry.kind === "list") {
     const { sites } = entry;
-    const more = sites.length > NAMED_SITES ? ` and ${sites.length - NAMED_SITES} more` : "";
-    return `${sites.length === 1 ? "a value" : "values"} for ${sites.slice(0, NAMED_SITES).join(", ")}${more}`;
+    return `${sites.length === 1 ? "a value" : "values"} for ${listFirst(sites, NAMED_SITES)}`;
   }
   const selector = formatSelector(entry.selector);
   const labels = selector === "" ? "" : ` with ${selector}`;

@@ -1,4 +1,5 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { Alert, AlertKind, AlertPhase } from "../store/alert-state.ts";
 import { phaseOf } from "./next-alerts.ts";
 
@@ -60,9 +61,7 @@ export function notificationOf(alert: Alert, { fleet, page }: { fleet: string; p
   const { id, kind, subjects, first, total, words, since, endedAt } = alert;
   const state = phaseOf(alert);
   const [open, ended] = TITLES[kind](first, total);
-  const shown = subjects.slice(0, SHOWN_SUBJECTS);
-  const more = subjects.length - shown.length;
-  const names = shown.join(", ") + (more === 0 ? "" : ` and ${more} more`);
+  const names = listFirst(subjects, SHOWN_SUBJECTS);
   const lines = [
     ...(state === "open" && words !== "" ? [words] : []),
     ...(subjects.length > 0 && total > 1 ? [state === "open" ? names : `Not yet: ${names}`] : []),
@@ -77,7 +76,7 @@ export function notificationOf(alert: Alert, { fleet, page }: { fleet: string; p
     lines: lines.map(oneLine),
     since: formatTimestamp(since),
     endedAt: endedAt === null ? null : formatTimestamp(endedAt),
-    subjects: shown,
+    subjects: subjects.slice(0, SHOWN_SUBJECTS),
     total,
     page,
   };

@@ -6,12 +6,12 @@ import { AppError, formatError, type RefusalCode } from "../../shared/errors.ts"
 import "../../shared/messages/packet-numbers.ts";
 import { PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
 import type { Log } from "../../shared/ports.ts";
+import { listen } from "../tls/listen.ts";
 import { Admission } from "./admission.ts";
 import type { Bus, BusEvents, ConnectionProofs, SiteConnection } from "./bus.ts";
 import { Deliveries } from "./deliveries.ts";
 import { GuardedSocket } from "./guarded-socket.ts";
 import { keyedQueue } from "./keyed-queue.ts";
-import { listen } from "./listen.ts";
 import { OpenQuestion } from "./open-question.ts";
 import { SiteSubscriptions } from "./site-subscriptions.ts";
 import { connectViolation, publishViolation, siteFilter, subscribeViolation, UNKNOWN_SITE } from "./topic-rules.ts";

@@ -1,6 +1,6 @@
 import { type AppError, ERROR_CODES, formatError } from "../../shared/errors.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import { RateLimiter } from "../messages/rate-limiter.ts";
+import { RateLimit } from "../../shared/rate-limit.ts";
 import { notice } from "../store/notice.ts";
 import type { Notice } from "../store/store.ts";
 import { type EngineState } from "./engine-state.ts";
@@ -14,8 +14,8 @@ const NOTICES_PER_HOUR = 120;
 /** Logs refusals and returns them as notices, without repeating the same one all the time. */
 export class RefusalLog {
   private readonly options: { clock: Clock; log: Log; sites: Pick<EngineState, "record" | "isRetired"> };
-  private readonly limiter = new RateLimiter(INTERVAL_MS);
-  private readonly noticeLimiter = new RateLimiter(HOUR_MS, NOTICES_PER_HOUR);
+  private readonly limiter = new RateLimit(1, INTERVAL_MS);
+  private readonly noticeLimiter = new RateLimit(NOTICES_PER_HOUR, HOUR_MS);
   private reportedFiles: ReadonlyMap<string, string> = new Map();
 
   constructor(options: RefusalLog["options"]) {
@@ -47,11 +47,11 @@ export class RefusalLog {
   messageRefusals(refused: readonly RefusedMessage[]): Notice[] {
     const { clock, log, sites } = this.options;
     return refused.flatMap(({ client, code, words }) => {
-      if (!this.limiter.allows(`${sites.record(client) === undefined ? "" : client} ${code}`, clock.monotonic()))
+      if (!this.limiter.allows(clock.monotonic(), `${sites.record(client) === undefined ? "" : client} ${code}`))
         return [];
       log.warn({ client, code }, `refused: ${words}`);
       // A retired machine that still runs must not keep an alert open.
-      if (sites.isRetired(client) || !this.noticeLimiter.allows("", clock.monotonic())) return [];
+      if (sites.isRetired(client) || !this.noticeLimiter.allows(clock.monotonic())) return [];
       return [notice(clock.now(), "refused", `from ${client}: ${words}`, { code })];
     });
   }

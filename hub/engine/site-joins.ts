@@ -6,6 +6,7 @@ import type { JoinStatement } from "../../shared/messages/join.ts";
 import { toRelay } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { TurnQueue } from "../../shared/process/turn-queue.ts";
+import { RateLimit } from "../../shared/rate-limit.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import type { Origin } from "../common/audit/entry.ts";
 import type { JoinBatchView, JoinList, NewJoinBatch } from "../common/contract/joins.ts";
@@ -18,7 +19,6 @@ import {
   revokedRefusal,
   unknownRoot,
 } from "../joins/join-refusal.ts";
-import { RateLimiter } from "../messages/rate-limiter.ts";
 import type { AcceptedRecord } from "../repository/repository-state.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, StoredState, Writer } from "../store/store.ts";
@@ -64,7 +64,7 @@ export class SiteJoins implements JoinPort {
   private readonly tokens = new Map<string, { batch: string; token: JoinToken }>();
   /** By the id of the request. */
   private readonly machines = new Map<string, Machine>();
-  private readonly misuses = new RateLimiter(MISUSE_REPORTED_MS);
+  private readonly misuses = new RateLimit(1, MISUSE_REPORTED_MS);
   /** One change after the other, so that each sees the one before. */
   private readonly changes = new TurnQueue();
 
@@ -192,7 +192,7 @@ export class SiteJoins implements JoinPort {
   /** Somebody may have a copy of a join file. */
   private async reportMisuse({ name }: JoinBatch, { code, detail }: JoinRefusal, machine: string): Promise<void> {
     const { clock, log } = this.options;
-    if (!this.misuses.allows(`${name} ${code}`, clock.monotonic())) return;
+    if (!this.misuses.allows(clock.monotonic(), `${name} ${code}`)) return;
     const words = `machine ${machine} may not join with batch ${name}: ${detail}`;
     log.warn({ code }, words);
     await this.commitEvent("refused", words);

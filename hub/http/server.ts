@@ -1,8 +1,7 @@
 import { createServer, type Server } from "node:http";
 import { getRequestListener } from "@hono/node-server";
-import { AppError } from "../../shared/errors.ts";
 import type { Log } from "../../shared/ports.ts";
-import { LISTEN_BACKLOG } from "../config.ts";
+import { type ListenAddress, listen } from "../tls/listen.ts";
 import { currentFleet } from "../views/fleet-view.ts";
 import { SiteViews } from "../views/site-views.ts";
 import { FleetAccess } from "./fleet-access.ts";
@@ -49,8 +48,8 @@ export async function apiServer(options: ApiOptions): Promise<Api> {
     await closed(plain);
   };
   try {
-    const url = port === undefined ? null : `http://${await listen(plain, { host, port, key: "http" }, log)}`;
-    const httpsUrl = https && secure ? `https://${await listen(secure, { ...https, key: "tls.https" }, log)}` : null;
+    const url = port === undefined ? null : `http://${await serve(plain, { host, port, key: "http" }, log)}`;
+    const httpsUrl = https && secure ? `https://${await serve(secure, { ...https, key: "tls.https" }, log)}` : null;
     return { url: url ?? httpsUrl ?? "", httpsUrl, stop };
   } catch (error) {
     await stop();
@@ -65,26 +64,9 @@ function closed(server: Server): Promise<void> {
   });
 }
 
-/** Returns host and port. `key`: of the configuration, for messages. */
-function listen(
-  server: Server,
-  { host, port, key }: { host: string; port: number; key: string },
-  log: Log,
-): Promise<string> {
-  const { promise, resolve, reject } = Promise.withResolvers<string>();
+/** Returns host and port. */
+async function serve(server: Server, address: ListenAddress, log: Log): Promise<string> {
+  const { host } = address;
   keepProxyConnections(server);
-  server.once("error", (cause: NodeJS.ErrnoException) => {
-    const isInUse = cause.code === "EADDRINUSE";
-    const words = isInUse ? "another process uses this port" : `cannot listen here: ${cause.message}`;
-    const fix = `choose another \`${key}\` host or port in the hub's configuration`;
-    reject(new AppError(isInUse ? "busy" : "config", words, { where: `${host}:${port}`, cause, fix }));
-  });
-  server.listen({ host, port, backlog: LISTEN_BACKLOG }, () => {
-    // Without a listener, an error would end the process.
-    server.on("error", (error) => log.error({ error: error.message }, `the port of \`${key}\` failed`));
-    const address = server.address();
-    const bound = address !== null && typeof address === "object" ? address.port : port;
-    resolve(`${host.includes(":") ? `[${host}]` : host}:${bound}`);
-  });
-  return promise;
+  return `${host.includes(":") ? `[${host}]` : host}:${await listen(server, address, log, "busy")}`;
 }

@@ -4,7 +4,7 @@ import { readCredentials } from "../../shared/http/credential-files.ts";
 import type { BrokerQuestions, Bus, BusEvents, ConnectionProofs, SiteConnection } from "../broker/bus.ts";
 import { type Broker, embeddedBroker } from "../broker/embedded-broker.ts";
 import type { ExternalBroker } from "../broker/external-broker.ts";
-import { mqttsServer } from "../broker/listen.ts";
+import { mqttsServer } from "../broker/mqtts-server.ts";
 import { siteAccess } from "../broker/site-access.ts";
 import { type HubConfig, readToken } from "../config.ts";
 import type { Engine } from "../engine/engine.ts";

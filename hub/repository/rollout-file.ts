@@ -1,11 +1,9 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { type Rollout, rolloutFile, withRolloutDefaults } from "../../shared/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
-import { decodeText } from "../../shared/files/decode-text.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { type AuthorizedContent, verifyRolloutAuthorization } from "../../shared/verify/rollout-authorization.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
-import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
+import { openRolloutFile } from "../common/repository/open-rollout-file.ts";
 import type { FileCommit, RolloutFile } from "./repository-state.ts";
 import { signedDocuments } from "./signed-documents.ts";
 
@@ -52,13 +50,6 @@ function readRolloutFile(name: string, path: string, bytes: Uint8Array, context:
     if (!(error instanceof AppError)) throw error;
     return { ...file, move, kind: "refused", error };
   }
-}
-
-/** With all defaults. Throws what is wrong with the file, with its line. */
-export function openRolloutFile(bytes: Uint8Array, path: string): { spec: Rollout; where(pointer: string): string } {
-  const text = decodeText(bytes, path);
-  const { value, where } = readYamlWithLines(text, path, rolloutFile);
-  return { spec: withRolloutDefaults(value), where };
 }
 
 function findAuthorization(name: string, documents: ReadonlyMap<string, SignedDocument>): SignedDocument {

@@ -3,6 +3,7 @@ import { join, posix } from "node:path";
 import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { listFirst } from "../../../shared/list-first.ts";
 import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
@@ -280,9 +281,8 @@ function missingObjectsWarning(
   const names = new Set(output.files.map(({ object }) => formatRef(refOf(object))));
   const missing = withApis.files.map(({ object }) => formatRef(refOf(object))).filter((name) => !names.has(name));
   if (missing.length === 0) return [];
-  const more = missing.length > 5 ? ` and ${missing.length - 5} more` : "";
   return [
-    `${where}: the chart leaves out ${missing.slice(0, 5).join(", ")}${more}, because the sites may lack an API: ` +
+    `${where}: the chart leaves out ${listFirst(missing, 5)}, because the sites may lack an API: ` +
       `list the APIs that they have under content.apiVersions, or [] for none: ${apis.join(", ")}`,
   ];
 }

@@ -1,6 +1,6 @@
 import type { Context, Hono } from "hono";
 import { AppError, formatError } from "../../../shared/errors.ts";
-import { GuessLimiter, MAX_WRONG } from "../../people/guess-limiter.ts";
+import { RateLimit } from "../../../shared/rate-limit.ts";
 import { LoginCodes } from "../../people/login-codes.ts";
 import { flowOf, newFlowSecret } from "../../people/sign-in-flow.ts";
 import type { ApiOptions } from "../options.ts";
@@ -11,6 +11,9 @@ import { bearerToken, isSameOrigin } from "../request-guard.ts";
 import { addCommandLoginRoutes, giveCode, leaveFor, parseLoginRequest } from "./command-login-routes.ts";
 import { dropCookie, mayHaveCookies, readCookie, writeCookie } from "./session-cookie.ts";
 import { signInPage } from "./sign-in-page.ts";
+
+/** Wrong tokens from one address in a minute. */
+const MAX_WRONG = 10;
 
 const FORM_MAX_BYTES = 16 * 1024;
 const SESSION_SECONDS = 86_400;
@@ -25,7 +28,7 @@ export function addSignInRoutes(app: Hono, options: ApiOptions): void {
   const { people, hub, clock, log } = options;
   if (people === undefined) return;
   const { sessions, provider } = people;
-  const limiter = new GuessLimiter(clock);
+  const guesses = new RateLimit(MAX_WRONG, 60_000);
 
   const page = (context: Context, to: string, status: 200 | 400 | 401 | 403 | 429 | 502 = 200, problem?: Problem) => {
     context.header("cache-control", "no-store");
@@ -60,13 +63,12 @@ export function addSignInRoutes(app: Hono, options: ApiOptions): void {
     // to be guessed.
     const secret = await sessions.startWithToken(String(form["token"]).trim(), originOf(context));
     if (secret !== null) return enter(context, secret, to);
-    const address = callerAddress(context);
-    if (!limiter.mayTry(address)) {
+    const wrong = guesses.count(clock.monotonic(), callerAddress(context));
+    if (wrong > MAX_WRONG) {
       const message = "Too many wrong tokens came from your address.";
       return page(context, to, 429, { message, fix: "This one is wrong, too." });
     }
-    limiter.recordWrong(address);
-    if (!limiter.mayTry(address)) await sessions.recordGuesses(MAX_WRONG, originOf(context));
+    if (wrong === MAX_WRONG) await sessions.recordGuesses(MAX_WRONG, originOf(context));
     const fix = "It may have been revoked. The hub's shared token belongs to no person, and cannot sign in.";
     return page(context, to, 401, { message: "This hub does not know the token.", fix });
   });

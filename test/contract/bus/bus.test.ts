@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
-import { mqttsServer } from "../../../hub/broker/listen.ts";
+import { mqttsServer } from "../../../hub/broker/mqtts-server.ts";
 import { secureServer } from "../../../hub/http/secure-server.ts";
 import { ServerCertificate } from "../../../hub/tls/server-certificate.ts";
 import { inMemoryNetwork } from "../../support/bus.ts";

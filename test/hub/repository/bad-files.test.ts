@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { openRolloutFile } from "../../../hub/repository/rollout-file.ts";
+import { openRolloutFile } from "../../../hub/common/repository/open-rollout-file.ts";
 import { formatError } from "../../../shared/errors.ts";
 
 /**

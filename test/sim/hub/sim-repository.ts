@@ -1,3 +1,4 @@
+import { openRolloutFile } from "../../../hub/common/repository/open-rollout-file.ts";
 import type { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import type {
   AcceptedRecord,
@@ -5,7 +6,6 @@ import type {
   RolloutFile,
   BundleVersion as SeenVersion,
 } from "../../../hub/repository/repository-state.ts";
-import { openRolloutFile } from "../../../hub/repository/rollout-file.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";

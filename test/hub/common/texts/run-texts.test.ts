@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import type { RunView } from "../../../hub/common/contract/fleet.ts";
-import { gateSentences, waveState } from "../../../hub/common/texts/gate-text.ts";
-import { fleetVerbEffect, verbEffect } from "../../../hub/common/texts/verb-effect.ts";
-import { ALL_COUNTED, sampleOf } from "../rollout/samples.ts";
+import type { RunView } from "../../../../hub/common/contract/fleet.ts";
+import { gateSentences, waveState } from "../../../../hub/common/texts/gate-text.ts";
+import { fleetVerbEffect, verbEffect } from "../../../../hub/common/texts/verb-effect.ts";
+import { ALL_COUNTED, sampleOf } from "../../rollout/samples.ts";
 
 const waves = [
   { name: "lab", counts: { succeeded: 2 }, sites: [1, 2] },

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { chainRows, findBreak, NO_ROWS } from "../../../hub/common/audit/chain.ts";
-import type { AuditEntry, AuditRow } from "../../../hub/common/audit/entry.ts";
+import { chainRows, findBreak, NO_ROWS } from "../../../../hub/common/audit/chain.ts";
+import type { AuditEntry, AuditRow } from "../../../../hub/common/audit/entry.ts";
 
 function entry(reason: string): AuditEntry {
   const common = {

@@ -2,8 +2,8 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
-import { nameSites } from "../release/change-records.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
+import { nameSites } from "./change-records.ts";
 
 /** Only a warning: an overlay may remove the Secret at these sites. */
 export async function missingValueWarnings(folder: string, manifest: BundleManifest): Promise<string[]> {

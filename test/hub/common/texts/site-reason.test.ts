@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { isPresentFailure } from "../../../hub/common/texts/labels.ts";
-import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
-import { digestOf } from "../rollout/samples.ts";
-import { siteOf, snapshotOf } from "../views/sample.ts";
+import { isPresentFailure } from "../../../../hub/common/texts/labels.ts";
+import { reasonsOf } from "../../../../hub/common/texts/site-reason.ts";
+import { fleetView } from "../../../../hub/views/fleet-view.ts";
+import type { ReportItem } from "../../../../shared/messages/report.ts";
+import { digestOf } from "../../rollout/samples.ts";
+import { siteOf, snapshotOf } from "../../views/sample.ts";
 
 function reasons(item: Partial<ReportItem>, assigned: number): string[] {
   const digest = digestOf(2).slice(0, 32);

@@ -1,14 +1,14 @@
 import { join } from "node:path";
-import type { Journal } from "../../../shared/ports.ts";
-import { withDetails } from "../../error-details.ts";
-import type { Repository } from "../../git/repository.ts";
-import { openDraft, saveDraft } from "../../release/draft.ts";
-import { lockCharts } from "../../release/update-charts.ts";
-import { writeWhole } from "../../sign/signed-files.ts";
-import { readBundle } from "../build-bundle.ts";
-import { combineErrors, ErrorList } from "../error-list.ts";
-import { formatLock, readLock, unpinnedImages } from "./lock-file.ts";
-import { RegistryClient } from "./registry-client.ts";
+import type { Journal } from "../../shared/ports.ts";
+import { readBundle } from "../build/build-bundle.ts";
+import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { formatLock, readLock, unpinnedImages } from "../build/images/lock-file.ts";
+import { RegistryClient } from "../build/images/registry-client.ts";
+import { withDetails } from "../error-details.ts";
+import type { Repository } from "../git/repository.ts";
+import { writeWhole } from "../sign/signed-files.ts";
+import { openDraft, saveDraft } from "./draft.ts";
+import { lockCharts } from "./update-charts.ts";
 
 /**
  * Downloads the charts, resolves every image without a digest, and writes `lock.yaml`. If one of

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { eventText } from "../../../hub/common/texts/labels.ts";
-import { problemFromError } from "../../../hub/http/problem-response.ts";
-import { AppError } from "../../../shared/errors.ts";
+import { eventText } from "../../../../hub/common/texts/labels.ts";
+import { problemFromError } from "../../../../hub/http/problem-response.ts";
+import { AppError } from "../../../../shared/errors.ts";
 
 test("the detail of a problem repeats neither its code nor its fix", async () => {
   const error = new AppError("sender", "ada may not pause it", { where: "pos-1", fix: "ask a person" });

@@ -1,0 +1,22 @@
+import type { Server } from "node:net";
+import type { Duplex } from "node:stream";
+import { createServer } from "node:tls";
+import type { Log } from "../../shared/ports.ts";
+import { listen } from "../tls/listen.ts";
+import type { ServerCertificate } from "../tls/server-certificate.ts";
+
+/** MQTT with TLS on a port of its own. Throws `config` where it cannot listen. */
+export async function mqttsServer(
+  address: { host: string; port: number },
+  certificate: ServerCertificate,
+  onSite: (stream: Duplex, remote: string) => void,
+  log: Log,
+): Promise<Server> {
+  const server = createServer(certificate.current, (socket) => {
+    socket.setNoDelay(true);
+    onSite(socket, `${socket.remoteAddress}:${socket.remotePort}`);
+  });
+  certificate.keepCurrent(server);
+  await listen(server, { ...address, key: "tls.mqtts" }, log);
+  return server;
+}

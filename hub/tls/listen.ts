@@ -1,0 +1,35 @@
+import { once } from "node:events";
+import type { AddressInfo, Server } from "node:net";
+import { AppError } from "../../shared/errors.ts";
+import type { Log } from "../../shared/ports.ts";
+import { LISTEN_BACKLOG } from "../config.ts";
+
+export interface ListenAddress {
+  host: string;
+  port: number;
+  /** Of the configuration, for messages. */
+  key: string;
+}
+
+/** Returns the port. Throws `config`, or `inUse` where another process has the port. */
+export async function listen(
+  server: Server,
+  { host, port, key }: ListenAddress,
+  log: Log,
+  inUse: "busy" | "config" = "config",
+): Promise<number> {
+  await once(server.listen({ host, port, backlog: LISTEN_BACKLOG }), "listening").catch(
+    (cause: NodeJS.ErrnoException) => {
+      const details = {
+        where: `${host}:${port}`,
+        cause,
+        fix: `choose another \`${key}\` host or port in the hub's configuration`,
+      };
+      if (cause.code === "EADDRINUSE") throw new AppError(inUse, "another process uses this port", details);
+      throw new AppError("config", `cannot listen here: ${cause.message}`, details);
+    },
+  );
+  // Without a listener, an error would end the process.
+  server.on("error", (error) => log.error({ error: error.message }, `the port of \`${key}\` failed`));
+  return (server.address() as AddressInfo).port;
+}
