@@ -9,8 +9,7 @@ import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
 import { whyNotDuringPause } from "../people/limit-pause.ts";
-import { RepositoryPoller } from "../repository/repository-poller.ts";
-import type { RepositoryReader } from "../repository/repository-reader.ts";
+import { type PolledRepository, RepositoryPoller } from "../repository/repository-poller.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
 import type { RollbackPreview } from "../rollout/available-verbs.ts";
@@ -95,7 +94,8 @@ export class Engine implements HubPort, BusEvents {
     this.archiveReader = new ArchiveReader(options.store);
     this.wakeTimer = new WakeTimer(clock, () => this.onTimer());
     const onPoll = (read: RepositoryState | null, words: string | null) => this.onPoll(read, words);
-    this.repositoryPoller = new RepositoryPoller({ repository, everyMs: pollMs, clock, log, onPoll });
+    const onRead = (read: RepositoryState) => this.onRead(read);
+    this.repositoryPoller = new RepositoryPoller({ repository, everyMs: pollMs, clock, log, onRead, onPoll });
   }
 
   start(bus: Bus): void {
@@ -366,6 +366,13 @@ export class Engine implements HubPort, BusEvents {
     if (this.diffCollector.requestDiffs()) this.wakeTimer.wakeWithin(FOLLOW_UP_MS);
   }
 
+  /** A new hub lets its sites in while its mirror fills. Versions and rollouts wait for that. */
+  private async onRead(read: RepositoryState): Promise<void> {
+    if (this.state.roots.length > 0) return;
+    const store = () => this.storeDocuments(read, [], { bundles: new Map(), rollouts: null });
+    await this.turns.run(store).catch((error) => this.errors.add(error));
+  }
+
   private onPoll(read: RepositoryState | null, words: string | null): Promise<void> {
     this.repositoryState = read ?? this.repositoryState;
     const notices = words === null ? [] : [notice(this.options.clock.now(), "source", words)];
@@ -374,8 +381,25 @@ export class Engine implements HubPort, BusEvents {
 
   /** Stores new documents, and applies changed rollout files. The next poll repeats a failure. */
   private async storeRepository(notices: Notice[]): Promise<void> {
-    const { repositoryState: read, state, refusals } = this;
+    const { repositoryState: read, state } = this;
     if (read === null) return this.commit("follow", { notices });
+    await this.storeDocuments(read, notices);
+    const people = await this.options.store.listPeople();
+    await this.followTime();
+    const past = { seen: state.rollouts, runs: state.runs.values(), archive: state.archive.values(), people };
+    await this.decide({ changes: rolloutChanges(read, past) });
+    if (read.rollouts !== null) state.mainCommits = read.mainCommits;
+    this.repositoryState = null;
+    this.notifySubscribers();
+  }
+
+  /** Roots and site records. `withheld` replaces what must not be in effect yet. */
+  private async storeDocuments(
+    read: RepositoryState,
+    notices: Notice[],
+    withheld: Partial<RepositoryState> = {},
+  ): Promise<void> {
+    const { state, refusals } = this;
     const now = this.options.clock.now();
     // What a new hub finds in the repository is no change.
     const isFirst = state.roots.length === 0;
@@ -395,16 +419,9 @@ export class Engine implements HubPort, BusEvents {
         ? []
         : records.flatMap(([site, next]) => recordAuditEntries(state.record(site), next, read.roots, now)),
     });
-    state.applyRepository(read, records);
+    state.applyRepository({ ...read, ...withheld }, records);
     refusals.markReported(read.refusals);
     this.publisher.documentsChanged();
-    const people = await this.options.store.listPeople();
-    await this.followTime();
-    const past = { seen: state.rollouts, runs: state.runs.values(), archive: state.archive.values(), people };
-    await this.decide({ changes: rolloutChanges(read, past) });
-    if (read.rollouts !== null) state.mainCommits = read.mainCommits;
-    this.repositoryState = null;
-    this.notifySubscribers();
   }
 
   /** One transaction; none where nothing changed. `onStored` runs before subscribers hear of it. */
@@ -432,7 +449,7 @@ interface EngineOptions {
   store: Store;
   writer: Pick<Writer, "commit">;
   state: EngineState;
-  repository: Pick<RepositoryReader, "poll">;
+  repository: PolledRepository;
   /** The part of a snapshot that is true of this moment, and is never stored. */
   observe?(): Pick<Snapshot, "connected" | "problems">;
   assignKey: PrivateKey;

@@ -3,6 +3,7 @@ import { TOPIC_KINDS, type TopicKind } from "../../shared/messages/protocol.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { Histogram } from "../../shared/prometheus-text.ts";
 import type { BusEvents } from "../broker/bus.ts";
+import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { Batch, Writer } from "../store/store.ts";
 import { increment } from "./increment.ts";
 
@@ -67,11 +68,11 @@ export class HubCounters {
     };
   }
 
-  countPolls<T>(repository: { poll(): Promise<T> }): { poll(): Promise<T> } {
+  countPolls(repository: PolledRepository): PolledRepository {
     return {
-      poll: async () => {
+      poll: async (onRead) => {
         try {
-          const state = await repository.poll();
+          const state = await repository.poll(onRead);
           this.repositoryReadAt = this.clock.now();
           this.pollFailure = null;
           return state;

@@ -14,6 +14,7 @@ import type { TrustDocument } from "../common/mirror/document-files.ts";
 import { recordGroup, writeDocuments, writeIndex, writePacked } from "../common/mirror/mirror-documents.ts";
 import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
 import { listVersions, writeVersion } from "../common/mirror/mirror-version.ts";
+import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import type { BundleVersion, RepositoryState } from "../repository/repository-state.ts";
 
@@ -50,7 +51,7 @@ export class RepositoryMirror {
 
   constructor({ folder, source, log }: { folder: string; source: Pick<Source, "manifest" | "blobs">; log: Log }) {
     // Each step can be repeated, and the next start compares everything.
-    this.folder = new MirrorFolder(folder, noJournal);
+    this.folder = new MirrorFolder(folder, noJournal, PARALLEL_WRITES);
     this.source = source;
     this.log = log;
   }
@@ -110,6 +111,8 @@ export class RepositoryMirror {
     ].filter((document) => this.hasChanged(document));
     await writeDocuments(this.folder, documents);
     for (const { path, signed } of documents) this.written.set(path, signed);
+    // Sites poll while a new mirror fills.
+    if (index === null) await this.updateIndex();
     for (const [name, versions] of bundles) await this.writeVersions(name, [...versions.values()]);
     await this.updateIndex();
   }
@@ -124,7 +127,7 @@ export class RepositoryMirror {
         if (this.isStopped) return;
         const some = changed.slice(start, start + RECORDS_AT_ONCE);
         // People find thousands of records better in the fleet repository.
-        await writePacked(this.folder, some, PARALLEL_WRITES);
+        await writePacked(this.folder, some);
         for (const { path, signed } of some) this.written.set(path, signed);
       }
       if (changed.length > 0) await this.updateIndex(changed.map(({ site }) => recordGroup(site)));
@@ -184,13 +187,11 @@ export class RepositoryMirror {
 }
 
 /** The hub assigns a version only when sites can download it. */
-export function withMirror(
-  repository: Pick<RepositoryReader, "poll">,
-  mirror: RepositoryMirror,
-): Pick<RepositoryReader, "poll"> {
+export function withMirror(repository: Pick<RepositoryReader, "poll">, mirror: RepositoryMirror): PolledRepository {
   return {
-    poll: async () => {
+    poll: async (onRead) => {
       const state = await repository.poll();
+      if (state !== null) await onRead(state);
       await mirror.update(state);
       return state;
     },

@@ -1,15 +1,21 @@
 import { formatError } from "../../shared/errors.ts";
 import { requestedWaitMs } from "../../shared/http/retry-after.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import type { RepositoryReader } from "./repository-reader.ts";
 import type { RepositoryState } from "./repository-state.ts";
 
+export interface PolledRepository {
+  /** Null where nothing changed. `onRead` may get the result before sites can download it. */
+  poll(onRead: (state: RepositoryState) => Promise<void>): Promise<RepositoryState | null>;
+}
+
 export interface PollerOptions {
-  repository: Pick<RepositoryReader, "poll">;
+  repository: PolledRepository;
   /** From the end of one poll to the next. */
   everyMs: number;
   clock: Clock;
   log: Log;
+  /** The versions of `state` may not be in the mirror yet. */
+  onRead(state: RepositoryState): Promise<void>;
   /**
    * `state` is null if nothing changed. `words` report the loss or the return of the repository.
    */
@@ -63,11 +69,11 @@ export class RepositoryPoller {
   }
 
   private async poll(): Promise<void> {
-    const { repository, log, onPoll } = this.options;
+    const { repository, log, onRead, onPoll } = this.options;
     let state: RepositoryState | null = null;
     let failure: string | null = null;
     try {
-      state = await repository.poll();
+      state = await repository.poll(async (read) => (this.stopped ? undefined : onRead(read)));
     } catch (error) {
       failure = formatError(error);
       this.notBefore = this.options.clock.monotonic() + requestedWaitMs(error);

@@ -9,9 +9,11 @@ import { AppError } from "../errors.ts";
 /** 16 MiB, the most that a frame can make the decoder keep. */
 const DECOMPRESS_PARAMS = { [zlib.constants.ZSTD_d_windowLogMax]: 24 };
 const COMPRESS_PARAMS = { [zlib.constants.ZSTD_c_compressionLevel]: 19 };
+/** So few bytes take less time than the way to another thread. */
+const AT_ONCE_MAX_BYTES = 4 * 1024;
 
 export function compressZstd(bytes: Uint8Array, dictionary: Uint8Array = new Uint8Array()): Buffer {
-  return zlib.zstdCompressSync(bytes, { ...withDictionary(dictionary), params: COMPRESS_PARAMS });
+  return zlib.zstdCompressSync(bytes, compressOptions(bytes, dictionary));
 }
 
 /** For megabytes, which take seconds, in which the program must do other work. */
@@ -19,7 +21,13 @@ export async function compressZstdInBackground(
   bytes: Uint8Array,
   dictionary: Uint8Array = new Uint8Array(),
 ): Promise<Buffer> {
-  return promisify(zlib.zstdCompress)(bytes, { ...withDictionary(dictionary), params: COMPRESS_PARAMS });
+  if (bytes.length + dictionary.length <= AT_ONCE_MAX_BYTES) return compressZstd(bytes, dictionary);
+  return promisify(zlib.zstdCompress)(bytes, compressOptions(bytes, dictionary));
+}
+
+/** Without the size, zstd sets up its tables for megabytes, also for a file of one line. */
+function compressOptions(bytes: Uint8Array, dictionary: Uint8Array): zlib.ZstdOptions {
+  return { ...withDictionary(dictionary), params: COMPRESS_PARAMS, pledgedSrcSize: bytes.length };
 }
 
 /**

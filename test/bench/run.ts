@@ -14,6 +14,7 @@ import { history } from "./history.ts";
 import { IDLE_HELP, idle } from "./idle.ts";
 import { imageUpdate } from "./image-update.ts";
 import { joinBench } from "./join.ts";
+import { mirrorBench } from "./mirror.ts";
 import { noop } from "./noop.ts";
 import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
@@ -37,6 +38,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "rollout-step": rolloutStep,
   "wire-update": wireUpdate,
   "first-sync": firstSync,
+  mirror: mirrorBench,
   verify,
   join: joinBench,
   "secret-set": secretSet,

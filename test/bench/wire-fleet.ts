@@ -17,21 +17,30 @@ import { createRepository } from "../lab/git/repository.ts";
 export const FILES = 2_000;
 export const SITE = "s-0";
 
-export interface WireFleet {
+interface EmptyFleet {
   dir: string;
   /** The folder with `origin.git`. */
   served: string;
   mirror: string;
+  /** Of all sites. */
+  reportKey: string;
+  skerry(...args: string[]): Promise<void>;
+  /** Commits the source of a version, with one object for each greeting. */
+  commit(bundle: string, version: string, greetings: readonly string[]): void;
+  remove(): void;
+}
+
+export interface WireFleet extends EmptyFleet {
   identity: SiteIdentity;
   /**
    * Changes one line of one of the 2,000 objects and publishes the next version to Git and mirror.
    * Returns the version.
    */
   update(): Promise<string>;
-  remove(): void;
 }
 
-export async function wireFleet(): Promise<WireFleet> {
+/** With a root and sites, and without bundles. */
+export async function emptyFleet(): Promise<EmptyFleet> {
   const dir = mkdtempSync(join(tmpdir(), "skerry-wire-"));
   const [folder, served, mirror] = [join(dir, "fleet"), join(dir, "served"), join(dir, "mirror")];
   mkdirSync(served);
@@ -69,7 +78,7 @@ export async function wireFleet(): Promise<WireFleet> {
     writeFileSync(join(dir, "site.yaml"), record);
     await skerry("site", "sign", "../site.yaml", "--key", "../ada");
   }
-  const write = (bundle: string, version: string, greetings: readonly string[]) => {
+  const commit = (bundle: string, version: string, greetings: readonly string[]) => {
     mkdirSync(join(folder, "bundles", bundle, "manifests"), { recursive: true });
     writeFileSync(
       join(folder, "bundles", bundle, "bundle.yaml"),
@@ -77,46 +86,46 @@ export async function wireFleet(): Promise<WireFleet> {
     );
     const objects = greetings.map((greeting, index) => object(index, greeting));
     writeFileSync(join(folder, "bundles", bundle, "manifests", "all.yaml"), objects.join("---\n"));
-  };
-  const publish = async (bundle: string, version: string) => {
     git("add", "--all");
     git("commit", "--quiet", "-m", `${bundle} ${version}`);
+  };
+  return {
+    dir,
+    served,
+    mirror,
+    reportKey: formatPublicKey(report.public),
+    skerry,
+    commit,
+    remove: () => rmSync(dir, { recursive: true, force: true }),
+  };
+}
+
+export async function wireFleet(): Promise<WireFleet> {
+  const fleet = await emptyFleet();
+  const { skerry, commit, mirror } = fleet;
+  const publish = async (bundle: string, version: string, greetings: readonly string[]) => {
+    commit(bundle, version, greetings);
     await skerry("bundle", "build", `bundles/${bundle}`);
     await skerry("bundle", "sign", `${bundle}@${version}`, "--key", "../ada");
     await skerry("bundle", "publish", `${bundle}@${version}`);
     await skerry("bundle", "publish", `${bundle}@${version}`, "--to", mirror);
   };
   for (let index = 1; index < 10; index += 1) {
-    for (const version of ["1.0.0", "1.0.1"]) {
-      write(`bundle-${index}`, version, [`hello ${index}`, version]);
-      await publish(`bundle-${index}`, version);
-    }
+    for (const version of ["1.0.0", "1.0.1"]) await publish(`bundle-${index}`, version, [`hello ${index}`, version]);
   }
   let patch = -1;
   const greetings = Array.from({ length: FILES }, (_, index) => `hello ${index}`);
   const update = async () => {
     patch += 1;
     greetings[(patch * 617) % FILES] = `changed in 1.0.${patch}`;
-    write("pos", `1.0.${patch}`, greetings);
-    await publish("pos", `1.0.${patch}`);
+    await publish("pos", `1.0.${patch}`, greetings);
     return `1.0.${patch}`;
   };
   await update();
-  const pinned = execFileSync("git", ["-C", origin, "show", "trust:root/1.json"]);
-  return {
-    dir,
-    served,
-    mirror,
-    identity: {
-      site: SITE,
-      reportKey: formatPublicKey(report.public),
-      box: "",
-      rootDigest: sha256Hex(pinned),
-      unseal: () => new Map(),
-    },
-    update,
-    remove: () => rmSync(dir, { recursive: true, force: true }),
-  };
+  const pinned = execFileSync("git", ["-C", join(fleet.served, "origin.git"), "show", "trust:root/1.json"]);
+  const { reportKey } = fleet;
+  const identity = { site: SITE, reportKey, box: "", rootDigest: sha256Hex(pinned), unseal: () => new Map() };
+  return { ...fleet, identity, update };
 }
 
 /** One site for each branch of records. */

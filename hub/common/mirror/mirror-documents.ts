@@ -10,9 +10,6 @@ import { recordBranch } from "../../../shared/source/source.ts";
 import { documentFiles, type TrustDocument } from "./document-files.ts";
 import type { MirrorFolder } from "./mirror-folder.ts";
 
-/** Waiting for the disk takes most of the time, and a disk syncs many files as fast as one. */
-const PARALLEL_WRITES = 16;
-
 /** Writes each document as separate files for people, and as one file for the sites. */
 export async function writeDocuments(mirror: MirrorFolder, documents: readonly TrustDocument[]): Promise<void> {
   const signatureFiles = new Map<string, string[]>();
@@ -23,29 +20,14 @@ export async function writeDocuments(mirror: MirrorFolder, documents: readonly T
       signatureFiles.set(folder + document, [...(signatureFiles.get(folder + document) ?? []), folder + name]);
     }
   }
-  await forEach(documents, PARALLEL_WRITES, (document) =>
+  await mirror.forEach(documents, (document) =>
     writeDocument(mirror, document, signatureFiles.get(document.path) ?? []),
   );
 }
 
 /** Only the files for the sites. */
-export function writePacked(
-  mirror: MirrorFolder,
-  documents: readonly TrustDocument[],
-  parallelWrites: number,
-): Promise<void> {
-  return forEach(documents, parallelWrites, ({ path, signed }) =>
-    mirror.write(packedPath(path), packSignedDocument(signed)),
-  );
-}
-
-async function forEach<T>(items: readonly T[], parallel: number, work: (item: T) => Promise<void>): Promise<void> {
-  const waiting = items.values();
-  const workOnWaiting = async () => {
-    for (const item of waiting) await work(item);
-  };
-  const done = await Promise.allSettled(Array.from({ length: parallel }, workOnWaiting));
-  for (const result of done) if (result.status === "rejected") throw result.reason;
+export function writePacked(mirror: MirrorFolder, documents: readonly TrustDocument[]): Promise<void> {
+  return mirror.forEach(documents, ({ path, signed }) => mirror.write(packedPath(path), packSignedDocument(signed)));
 }
 
 async function writeDocument(

@@ -16,18 +16,32 @@ import { PACKED_DOCUMENT_MAX_BYTES } from "../../../shared/source/packed-documen
 const LOCK = ".lock";
 /** A lock file is empty for a moment after its creation. */
 const EMPTY_LOCK_MAX_AGE_MS = 10_000;
+/** Waiting for the disk takes most of the time, and a disk syncs many files as fast as one. */
+const PARALLEL_WRITES = 16;
 
 /** The folder of a mirror. Every file and version folder in it is written atomically. */
 export class MirrorFolder {
   readonly #top: string;
   readonly #journal: Journal;
+  readonly #parallelWrites: number;
   readonly #written = new Set<string>();
   /** Folders that exist, and are no links out of the mirror. Checked again after each `sync`. */
   readonly #checked = new Set<string>();
 
-  constructor(top: string, journal: Journal) {
+  constructor(top: string, journal: Journal, parallelWrites = PARALLEL_WRITES) {
     this.#top = top;
     this.#journal = journal;
+    this.#parallelWrites = parallelWrites;
+  }
+
+  /** Several at a time. After an error, too, it ends only when no write is left running. */
+  async forEach<T>(items: Iterable<T>, write: (item: T) => Promise<void>): Promise<void> {
+    const waiting = [...items].values();
+    const writeWaiting = async () => {
+      for (const item of waiting) await write(item);
+    };
+    const done = await Promise.allSettled(Array.from({ length: this.#parallelWrites }, writeWaiting));
+    for (const result of done) if (result.status === "rejected") throw result.reason;
   }
 
   /** Null if the file does not exist. */

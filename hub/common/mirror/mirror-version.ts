@@ -38,10 +38,7 @@ export async function writeVersion(mirror: MirrorFolder, added: CompleteVersion)
   const packedDocument = packSignedDocument(document);
   const packedFiles = await compressZstdInBackground(Buffer.concat(files.map(({ bytes }) => bytes)));
   const { deltas, leftOut } = await buildDeltas(added, bases, packedDocument.length + packedFiles.length);
-  for (const { bytes } of files) {
-    const path = mirrorPath.blob(sha256Hex(bytes));
-    if ((await mirror.read(path)) === null) await mirror.write(path, await compressZstdInBackground(bytes));
-  }
+  await writeBlobs(mirror, files);
   await mirror.putFolder(mirrorPath.folder(name, version), [
     ...documentFiles({ path: "bundle.json", signed: document }),
     { path: "bundle.zst", bytes: packedDocument },
@@ -51,6 +48,13 @@ export async function writeVersion(mirror: MirrorFolder, added: CompleteVersion)
   await mirror.sync();
   await mirror.writeList(mirrorPath.versions(name), next);
   return leftOut;
+}
+
+/** Those that the mirror does not have yet. */
+async function writeBlobs(mirror: MirrorFolder, files: CompleteVersion["files"]): Promise<void> {
+  const missing = new Map(files.map(({ bytes }) => [mirrorPath.blob(sha256Hex(bytes)), bytes]));
+  for (const name of await mirror.names("blobs")) missing.delete(`blobs/${name}`);
+  await mirror.forEach(missing, async ([path, bytes]) => mirror.replace(path, await compressZstdInBackground(bytes)));
 }
 
 async function readDeltaBase(mirror: MirrorFolder, name: string, entry: VersionList[number]): Promise<DeltaBase> {

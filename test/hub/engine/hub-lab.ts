@@ -7,6 +7,7 @@ import { markRestored } from "../../../hub/admin/restore-command.ts";
 import type { Bus } from "../../../hub/broker/bus.ts";
 import { Engine } from "../../../hub/engine/engine.ts";
 import { EngineState } from "../../../hub/engine/engine-state.ts";
+import { type RepositoryMirror, withMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { RecordProofs } from "../../../hub/repository/record-proof.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { verifyStoredDocuments } from "../../../hub/repository/verify-stored-documents.ts";
@@ -60,6 +61,8 @@ export class HubLab {
   slowStore: Promise<void> | null = null;
   /** How a site acknowledges a message that it has heard. */
   acknowledge: (site: FakeSite) => Promise<void> = async () => {};
+  /** Null: sites have another source. */
+  mirror: RepositoryMirror | null = null;
   private polled: Promise<unknown> = Promise.resolve();
   private readonly dir = mkdtempSync(join(tmpdir(), "skerry-hub-loop-"));
   private running: { hub: Engine; store: Store; life: { alive: boolean } } | null = null;
@@ -89,13 +92,14 @@ export class HubLab {
     const recordProofs = new RecordProofs(this.assignKey, digest);
     const { roots, records } = await verifyStoredDocuments(state, digest, { recordProofs, log: quiet });
     const reader = new RepositoryReader({ source: this.repository.source, journal, digest, roots, records });
+    const repository = { poll: () => (this.polled = reader.poll()) };
     const write = (_fields: object, words: string) => void this.logged.push(words);
     const hub = new Engine({
       fleet: FLEET,
       store,
       writer: recordProofs.addTo(this.failing(await writerOf(store))),
       state: new EngineState(state, roots, records),
-      repository: { poll: () => (this.polled = reader.poll()) },
+      repository: this.mirror === null ? repository : withMirror(repository, this.mirror),
       assignKey: this.assignKey,
       lifetimeMs: 30 * 86_400_000,
       pollMs: 5_000,

@@ -99,7 +99,7 @@ test("counts messages, transactions and refusals at the edges of the engine", as
   await expect(
     counters.countCommits({ commit: () => Promise.reject(new Error("full")) }).commit("ingest", {}),
   ).rejects.toThrow("full");
-  await counters.countPolls({ poll: async () => null }).poll();
+  await counters.countPolls({ poll: async () => null }).poll(async () => {});
   const samples = samplesOf(
     await hubMetrics({
       read: (): Snapshot => snapshotOf(),

@@ -19,7 +19,14 @@ function watched(failures: Error[] = []) {
     return null;
   };
   const repository = { poll } as unknown as RepositoryReader;
-  const watch = new RepositoryPoller({ repository, everyMs: 30_000, clock, log: quiet, onPoll: async () => {} });
+  const watch = new RepositoryPoller({
+    repository,
+    everyMs: 30_000,
+    clock,
+    log: quiet,
+    onRead: async () => {},
+    onPoll: async () => {},
+  });
   const pass = async (ms: number) => {
     for (let left = ms; left > 0; left -= 500) {
       clock.advance(500);
