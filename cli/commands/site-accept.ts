@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import type { JoinList } from "../../hub/common/contract/joins.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { secretsOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
@@ -9,22 +10,35 @@ import { type AcceptPlan, describeMachine, exitCodeOf, mergePlans, planAccept } 
 import { type Candidates, candidateByWords, candidatesOfBatch } from "../join/candidates.ts";
 import { formerKeys } from "../join/former-keys.ts";
 import { listJoinBatches, readJoinBatch } from "../join/join-files.ts";
-import { publishSites } from "../join/publish-sites.ts";
 import { draftFor, draftOf, reachedFloors, rowOf } from "../join/site-drafts.ts";
 import { readSiteList } from "../join/site-list.ts";
+import {
+  type DraftChange,
+  type DraftOptions,
+  nameSites,
+  publishDrafts,
+  readSites,
+  requireNoDraftEdits,
+  shellLine,
+} from "../release/change-records.ts";
+import { openWorkplace, type Workplace, type WorkplaceOptions } from "../release/workplace.ts";
 import { type JoiningSecrets, joiningSecrets } from "../secrets/joining-sites.ts";
-import { keptSecrets } from "../secrets/seal-records.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../sign/group-keys.ts";
+import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { readText } from "../sign/signed-files.ts";
 import { readFleetLabels, readSiteRecord } from "../sign/write-site-records.ts";
-import { type OutputOption, openFleet, type SigningOptions, withPersonOptions, withSigningOptions } from "./options.ts";
+import { type OutputOption, withPersonOptions } from "./options.ts";
+import { withWorkplaceOptions } from "./release.ts";
 
-interface AcceptOptions extends SigningOptions, GroupKeyOption, HubOptions, OutputOption {
+interface RecordOptions extends WorkplaceOptions {
+  as?: string;
+}
+
+interface AcceptOptions extends RecordOptions, GroupKeyOption, HubOptions, OutputOption {
   batch?: string;
   words?: string;
   from?: string;
   withSecrets?: true;
-  dryRun?: true;
 }
 
 /** So many missing sites are named. */
@@ -45,42 +59,67 @@ export function addAcceptCommands(command: Command, context: CliContext): void {
   );
 }
 
-interface RetireOptions extends SigningOptions {
-  reason: string;
-}
-
 export function addRetireCommand(command: Command, context: CliContext): void {
   const retire = command
     .command("retire <site...>")
     .description("close sites: they keep what they run, and get nothing new")
     .requiredOption("--reason <text>", "reason, for the commit");
-  withSigningOptions(retire).action(async (sites: string[], { reason, ...options }: RetireOptions) => {
-    const fleet = await openFleet(context);
-    const records = await readRecords(fleet.repository.folder, sites);
-    const drafts = sites.map((site) => {
-      const record = records.get(site);
-      if (record !== undefined) return { ...draftOf(record), retired: true };
-      throw new AppError("not-found", `there is no site ${site}`, {
-        where: `sites/${site}.json`,
-        fix: "run `git pull`",
-      });
+  withRecordOptions(retire).action(async (ids: string[], options: RecordOptions & { reason: string }) => {
+    const place = await openWorkplace(context, { push: false, ...options });
+    const { newest } = await readRootChain(place.checkout.repository.folder);
+    const { sites, unsigned } = await readSites(place, newest, new Set(ids));
+    refuseUnsigned(unsigned[0]);
+    const records = new Map(sites.map(({ record }) => [record.id, record]));
+    const unknown = ids.find((id) => !records.has(id));
+    if (unknown !== undefined) {
+      throw new AppError("not-found", `there is no site ${unknown}`, { where: `sites/${unknown}.json` });
+    }
+    context.print(`retire ${nameSites(sites)}`);
+    const changes = sites.map(({ record }) => ({ record, draft: { ...draftOf(record), retired: true } }));
+    await signAndPublish(place, changes, options, {
+      subject: `Retire ${ids.join(", ")}: ${options.reason}`,
+      nextSigner: place.checkout.continuation(
+        shellLine(["skerry", "site", "retire", ...ids, "--reason", options.reason]),
+      ),
+      groupKeys: new Map(),
+      secretsOf: ({ id }) => Promise.resolve(secretsOf(records.get(id) ?? { values: {} })),
     });
-    const message = `Retire ${sites.join(", ")}: ${reason}`;
-    const secretsOf = keptSecrets(context, fleet.repository.folder, fleet);
-    await context.progress.during(
-      "signing and publishing",
-      () => publishSites(context, fleet, drafts, { ...options, groupKeys: new Map(), secretsOf, message }),
-      { mayPrompt: true },
-    );
   });
 }
 
+function withRecordOptions(command: Command): Command {
+  return withWorkplaceOptions(command)
+    .option("--as <name>", "name of the key (default: its name in the root)")
+    .option("--push", "also push the commit to main");
+}
+
+function refuseUnsigned(id: string | undefined): void {
+  if (id === undefined) return;
+  throw new AppError("signature", "the record does not have enough valid signatures", {
+    where: `sites/${id}.json`,
+    fix: `see \`git log sites/${id}.*\`; if the draft is right, run \`skerry site sign sites/${id}.yaml\``,
+  });
+}
+
+async function signAndPublish(
+  place: Workplace,
+  changes: readonly DraftChange[],
+  { key, as }: RecordOptions,
+  options: DraftOptions,
+): Promise<void> {
+  await requireNoDraftEdits(place, changes);
+  if (place.dryRun) return place.context.print("dry run: nothing was changed");
+  const root = (await readRootChain(place.checkout.repository.folder)).newest.document;
+  await place.keys.require({ root, role: root.roles.site }, "a site record", key === undefined ? "usage" : "key");
+  await publishDrafts(place, changes, { ...options, as });
+  place.context.print(`signed site records: ${changes.length}`);
+}
+
 function withAcceptOptions(command: Command): Command {
-  return withPersonOptions(withGroupKeyOption(withSigningOptions(command)))
+  return withPersonOptions(withGroupKeyOption(withRecordOptions(command)))
     .option("--batch <name>", "machines with the join files of this batch")
     .option("--words <words>", "the eight words that one machine without a join file shows")
-    .option("--with-secrets", "also sites that get secrets, and whose join file is not for them alone")
-    .option("--dry-run", "show what would be signed, and change nothing");
+    .option("--with-secrets", "also sites that get secrets, and whose join file is not for them alone");
 }
 
 async function acceptSites(
@@ -89,21 +128,29 @@ async function acceptSites(
   options: AcceptOptions,
   replace: boolean,
 ): Promise<void> {
-  const fleet = await openFleet(context);
-  const { folder } = fleet.repository;
+  const place = await openWorkplace(context, { push: false, ...options });
+  const { folder } = place.checkout.repository;
+  const roots = await readRootChain(folder);
   const hub = new HubClient(context, options);
   const { requests } = await hub.joins();
-  const candidates = await findCandidates(context, fleet, requests, ids, options, replace);
+  const candidates = await findCandidates(place, roots, requests, ids, options, replace);
   const listed = new Set(candidates.flatMap(({ sites }) => sites.map(({ site }) => site)));
   const unknown = ids.find((id) => !listed.has(id));
   if (unknown !== undefined) {
     throw new AppError("usage", `no list has the site ${unknown}`, { fix: "correct the name, or the list in joins/" });
   }
-  const records = await readRecords(folder, [...listed]);
   const only = new Set(ids);
+  const { sites, unsigned } = await readSites(place, roots.newest, only.size > 0 ? only : listed);
+  const signed = new Map(sites.map(({ record }) => [record.id, record]));
+  // A record that waits for a signer keeps other machines out, too.
+  const records = new Map(signed);
+  for (const id of [...listed].filter((each) => !signed.has(each))) {
+    const record = await readSiteRecord(join(folder, "sites", `${id}.json`));
+    if (record !== null) records.set(id, record);
+  }
   const wanted = [...records.values()].filter(({ id }) => only.size === 0 || only.has(id));
   const replaced = await formerKeys(folder, replace ? wanted : []);
-  const { newValues, secretsOf } = await joiningSecrets(context, folder, fleet, records, replace);
+  const { newValues, ...secrets } = await joiningSecrets(context, folder, roots, records);
   const planOptions = { newValues, records, only, replace, replaced, withSecrets: options.withSecrets === true };
   const plan = mergePlans(
     candidates.map((each) => planAccept(replace ? asRecorded(each, records) : each, planOptions)),
@@ -113,31 +160,36 @@ async function acceptSites(
   const isRerun = replace ? (await formerKeys(folder, wanted, 1)).size > 0 : wanted.length > 0;
   context.setExitCode(exitCodeOf(plan, isRerun));
   if (options.dryRun || plan.accepted.length === 0) return;
-  if (replace) {
-    const known = await hub.fleet();
-    for (const [id, record] of records) records.set(id, { ...record, floors: reachedFloors(record, known) });
-  }
-  const drafts = plan.accepted.map((accepted) => draftFor(accepted, records.get(accepted.row.site)));
-  const [first] = drafts;
-  const subject = drafts.length === 1 ? `site ${first?.id}` : `${drafts.length} sites`;
+  if (replace) refuseUnsigned(unsigned.find((id) => plan.accepted.some(({ row }) => row.site === id)));
+  const known = replace ? await hub.fleet() : null;
+  const changes = plan.accepted.map((accepted) => {
+    const record = signed.get(accepted.row.site);
+    return {
+      record,
+      draft: draftFor(accepted, record && known ? { ...record, floors: reachedFloors(record, known) } : record),
+    };
+  });
+  const one = changes.length === 1 ? changes[0]?.draft.id : undefined;
+  const what = one === undefined ? `${changes.length} sites` : `site ${one}`;
   const source = options.batch === undefined ? "" : ` of ${options.batch}`;
-  const message = `${replace ? "Replace the machines of" : "Accept"} ${subject}${source}`;
-  const groupKeys = await readGroupKeys(options, context.path);
-  await context.progress.during(
-    "signing and publishing",
-    () => publishSites(context, fleet, drafts, { ...options, groupKeys, secretsOf, message }),
-    { mayPrompt: true },
-  );
+  await signAndPublish(place, changes, options, {
+    subject: `${replace ? "Replace the machines of" : "Accept"} ${what}${source}`,
+    // The next signer does not have the folder joins/.
+    nextSigner: `${place.checkout.pullLine} && skerry site sign sites/${one ?? "*"}.yaml && skerry publish`,
+    groupKeys: await readGroupKeys(options, context.path),
+    ...secrets,
+  });
 }
 
 async function findCandidates(
-  { path }: CliContext,
-  { repository: { folder }, chain }: Awaited<ReturnType<typeof openFleet>>,
+  { context: { path }, checkout }: Workplace,
+  { chain }: RootChain,
   requests: JoinList["requests"],
   ids: readonly string[],
   { batch, words, from }: AcceptOptions,
   replace: boolean,
 ): Promise<Candidates[]> {
+  const { folder } = checkout.repository;
   if (words !== undefined) {
     const [id = ""] = ids;
     if (ids.length !== 1)
@@ -167,15 +219,6 @@ function asRecorded(candidates: Candidates, records: ReadonlyMap<string, SiteRec
     return record === undefined ? row : { ...row, ...rowOf(record) };
   });
   return { ...candidates, sites };
-}
-
-async function readRecords(folder: string, ids: readonly string[]): Promise<Map<string, SiteRecord>> {
-  const records = new Map<string, SiteRecord>();
-  for (const id of ids) {
-    const record = await readSiteRecord(join(folder, "sites", `${id}.json`));
-    if (record !== null) records.set(id, record);
-  }
-  return records;
 }
 
 function jsonOf({ accepted, ...rest }: AcceptPlan): object {

@@ -46,12 +46,13 @@ export function verifyStaged({ manifest, document, files }: StagedBundle, root: 
   return verified.digest;
 }
 
-/** The commit to push for a version; null if it is already published. */
+/** The commit to push for a version; null if it is already published. A restart needs a force push. */
 export async function prepareBundleBranch(
   repository: Repository,
   staged: StagedBundle,
   chain: readonly TrustedRoot[],
-): Promise<BranchUpdate | null> {
+  mayRestart: boolean,
+): Promise<(BranchUpdate & { restarts: boolean }) | null> {
   const { folder } = repository;
   const { manifest, document, files } = staged;
   const { signed, all } = await readSignedHistory(repository, manifest.name, chain);
@@ -61,18 +62,17 @@ export async function prepareBundleBranch(
     ...files.map(({ path, bytes }) => ({ path: `files/${path}`, bytes })),
   ];
   const tree = await writeTree(folder, await writeBlobs(folder, content));
-  const parent = await parentCommit(folder, all);
+  const restarts = mayRestart && all.versions.length >= VERSIONS_PER_BRANCH;
+  const parent = restarts ? await restartBranch(folder, all) : all.head;
   const commit = await writeCommit(folder, { tree, parent, message: manifest.version, at: manifest.createdAt });
-  return { branch: `bundles/${manifest.name}`, commit, expected: all.head };
+  return { branch: `bundles/${manifest.name}`, commit, expected: all.head, restarts };
 }
 
-/** The commit that the next version follows. Restarts a branch that has become too long. */
-async function parentCommit(folder: string, history: BundleHistory): Promise<string | null> {
-  const { head, versions } = history;
-  if (versions.length < VERSIONS_PER_BRANCH) return head;
+/** Returns the commit that the next version follows. */
+async function restartBranch(folder: string, history: BundleHistory): Promise<string | null> {
   const archived = allVersions(history).slice(KEPT_VERSIONS);
   let parent: string | null = null;
-  for (const { commit, manifest } of versions.slice(0, KEPT_VERSIONS).toReversed()) {
+  for (const { commit, manifest } of history.versions.slice(0, KEPT_VERSIONS).toReversed()) {
     const { version, createdAt } = manifest;
     const tree = await gitText(folder, ["rev-parse", `${commit}^{tree}`]);
     const message: string = parent === null ? branchStartMessage(version, archived) : version;

@@ -1,8 +1,8 @@
 import { AppError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
 import type { StagedBundle } from "../build/staged-bundle.ts";
+import { pushToOrigin } from "../git/push.ts";
 import { fetchOrigin, type Repository } from "../git/repository.ts";
-import { runGit } from "../git/run-git.ts";
 import type { BranchUpdate } from "../git/write-commit.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { prepareBundleBranch } from "./bundle-branch.ts";
@@ -23,14 +23,23 @@ export async function publishToGit(
   staged: StagedBundle | null,
   journal: Journal,
 ): Promise<PublishResult> {
-  await fetchOrigin(repository);
-  journal("publish.commit", "before");
-  const { updates, leftOut } = await prepareTrustBranches(repository, roots);
-  const bundle = staged === null ? null : await prepareBundleBranch(repository, staged, roots.chain);
-  if (bundle !== null) updates.push(bundle);
-  journal("publish.commit", "after");
-  if (updates.length > 0) await push(repository, updates, journal);
-  return { branches: updates.map(({ branch }) => branch), leftOut };
+  const publish = async (mayRestart: boolean): Promise<PublishResult> => {
+    await fetchOrigin(repository);
+    journal("publish.commit", "before");
+    const { updates, leftOut } = await prepareTrustBranches(repository, roots);
+    const bundle = staged === null ? null : await prepareBundleBranch(repository, staged, roots.chain, mayRestart);
+    if (bundle !== null) updates.push(bundle);
+    journal("publish.commit", "after");
+    try {
+      if (updates.length > 0) await push(repository, updates, journal);
+    } catch (error) {
+      if (bundle?.restarts !== true || !(error instanceof AppError) || error.code !== "config") throw error;
+      const warning = `origin refuses a force push to ${bundle.branch}, so the branch keeps all versions, and a new site on Git downloads them all`;
+      return { ...(await publish(false)), warnings: [warning] };
+    }
+    return { branches: updates.map(({ branch }) => branch), leftOut };
+  };
+  return await publish(true);
 }
 
 /** Some servers, such as Azure DevOps, do not support an atomic push. */
@@ -44,7 +53,7 @@ export async function push(repository: Repository, updates: readonly BranchUpdat
 }
 
 async function pushOnce(
-  { folder, origin }: Repository,
+  repository: Repository,
   updates: readonly BranchUpdate[],
   options: readonly string[],
   journal: Journal,
@@ -52,13 +61,9 @@ async function pushOnce(
   const leases = updates.map(({ branch, expected }) => `--force-with-lease=refs/heads/${branch}:${expected ?? ""}`);
   const refspecs = updates.map(({ branch, commit }) => `${commit}:refs/heads/${branch}`);
   journal("publish.push", "before");
-  try {
-    const args = ["push", "--quiet", ...options, "--no-verify", ...leases, "origin", ...refspecs];
-    await runGit(folder, args, { failure: "unreachable" });
-  } catch (cause) {
-    if (!(cause instanceof AppError) || !cause.message.includes("stale info")) throw cause;
-    const fix = "run this command again";
-    throw new AppError("busy", "another publisher pushed at the same time", { where: origin, fix, cause });
-  }
+  await pushToOrigin(repository, [...options, "--no-verify", ...leases, "origin", ...refspecs], {
+    busy: "run this command again",
+    config: `at the Git server, allow pushes to ${updates.map(({ branch }) => branch).join(", ")}`,
+  });
   journal("publish.push", "after");
 }

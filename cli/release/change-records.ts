@@ -10,12 +10,11 @@ import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
-import { verifySiteRecord } from "../../shared/verify/site-record.ts";
 import { branchHead, filesAt, type Repository, readFiles } from "../git/repository.ts";
-import { signSites } from "../join/publish-sites.ts";
 import { draftOf } from "../join/site-drafts.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { readRootChain } from "../sign/root-chain.ts";
+import { type RecordSecrets, signSites, validRecord } from "../sign/sign-sites.ts";
 import { readSignedDocument, readTextOrEmpty, writeUnsigned } from "../sign/signed-files.ts";
 import { readSiteRecord, type SiteDraft } from "../sign/write-site-records.ts";
 import { missingSigners, waitsForSigner } from "./own-keys.ts";
@@ -34,29 +33,51 @@ export interface RecordChange extends SignedSite {
   next: SiteRecord;
 }
 
+export interface DraftChange {
+  /** Undefined for a new site. */
+  record: SiteRecord | undefined;
+  draft: SiteDraft;
+}
+
+/** Sites that are not retired. */
+export async function readSignedSites(place: Workplace, root: TrustedRoot): Promise<SignedSite[]> {
+  const { sites, unsigned } = await readSites(place, root);
+  place.context.printNotes(
+    "left out",
+    unsigned.map((id) => `sites/${id}.json does not have enough valid signatures`),
+  );
+  return sites.filter(({ record }) => record.retired !== true);
+}
+
 /**
- * Sites that are not retired. Anyone who can push can change the files in `sites/`, so only signed
- * content is signed again.
+ * Anyone who can push can change the files in `sites/`, so only signed content is signed again.
+ * `unsigned`: the sites that have a file, and no such content. `ids`: read only these.
  */
-export async function readSignedSites({ context, checkout }: Workplace, root: TrustedRoot): Promise<SignedSite[]> {
+export async function readSites(
+  { checkout }: Workplace,
+  root: TrustedRoot,
+  ids?: Iterable<string>,
+): Promise<{ sites: SignedSite[]; unsigned: string[] }> {
   const { folder } = checkout.repository;
   const atOrigin = await readPublishedRecords(checkout.repository);
   const names = await listFolder(join(folder, "sites"));
   const sites: SignedSite[] = [];
-  for (const id of names.flatMap((name) => siteOfPath(`sites/${name}`) ?? [])) {
+  const unsigned: string[] = [];
+  for (const id of ids ?? names.flatMap((name) => siteOfPath(`sites/${name}`) ?? [])) {
     const path = `sites/${id}.json`;
-    const local = validRecord(await readSignedDocument(join(folder, path), names), id, root);
+    const file = await readSignedDocument(join(folder, path), names);
     const published = validRecord(atOrigin.get(path) ?? null, id, root);
-    const record = local ?? published;
-    if (record === null) context.printNotes("left out", [`${path} does not have enough valid signatures`]);
-    else if (published !== null && published.number > record.number) {
-      throw new AppError("record", `record ${published.number} is published, and this checkout has ${record.number}`, {
+    const record = validRecord(file, id, root) ?? published;
+    if (record === null) {
+      if (file !== null) unsigned.push(id);
+    } else if (published !== null && (file === null || published.number > record.number)) {
+      throw new AppError("record", `record ${published.number} is published, and this checkout lacks it`, {
         where: path,
         fix: "ask the person who signed it to push their commit, and run `git pull`",
       });
-    } else if (record.retired !== true) sites.push({ record, published: published ?? record });
+    } else sites.push({ record, published: published ?? record });
   }
-  return sites;
+  return { sites, unsigned };
 }
 
 async function readPublishedRecords(repository: Repository): Promise<ReadonlyMap<string, SignedDocument>> {
@@ -66,15 +87,6 @@ async function readPublishedRecords(repository: Repository): Promise<ReadonlyMap
     return head === null ? [] : readFiles(folder, await filesAt(folder, head, "sites/"));
   });
   return signedDocuments((await Promise.all(branches)).flat());
-}
-
-function validRecord(document: SignedDocument | null, site: string, root: TrustedRoot): SiteRecord | null {
-  try {
-    return document === null ? null : verifySiteRecord(document, site, root);
-  } catch (error) {
-    if (error instanceof AppError) return null;
-    throw error;
-  }
 }
 
 /** Those that the sites do not have yet. */
@@ -92,14 +104,18 @@ export function nameSites(changes: readonly SignedSite[]): string {
 }
 
 /** The drafts are written again from the records, so other edits of them would be lost. */
-export async function requireNoDraftEdits({ checkout }: Workplace, changes: readonly RecordChange[]): Promise<void> {
+export async function requireNoDraftEdits(
+  { checkout }: Workplace,
+  changes: readonly (RecordChange | DraftChange)[],
+): Promise<void> {
   const edited = new Set(await checkout.changedFiles(["sites"]));
-  for (const { next } of changes) {
+  for (const change of changes) {
+    const next = "draft" in change ? change.draft : draftOf(change.next);
     const where = `sites/${next.id}.yaml`;
     if (!edited.has(where)) continue;
     const draft: unknown = parseDocument(await readTextOrEmpty(join(checkout.repository.folder, where))).toJS();
     // An interrupted command leaves this draft.
-    if (equalJson(draft, draftOf(next))) continue;
+    if (equalJson(draft, next)) continue;
     throw new AppError("usage", "the file has changes that are not committed, and would be replaced", {
       where,
       fix: "sign it with `skerry site sign` and commit it, or put the changes aside with `git stash`",
@@ -111,24 +127,51 @@ export async function requireNoDraftEdits({ checkout }: Workplace, changes: read
  * A new record takes its number and its group keys from the file. So the file must have the signed
  * record, or the next one, which another signer has begun to sign.
  */
-async function restoreRecords({ context, checkout }: Workplace, changes: readonly RecordChange[], root: number) {
-  for (const { record, next } of changes) {
+async function restoreRecords({ context, checkout }: Workplace, changes: readonly DraftChange[], root: number) {
+  for (const { record, draft } of changes) {
+    if (record === undefined) continue;
     const file = join(checkout.repository.folder, "sites", `${record.id}.json`);
     const present = await readSiteRecord(file).catch(() => null);
-    const isNext = equalJson(present, { ...next, root, number: record.number + 1 }, ["createdAt"]);
+    const hasKeys = draft.box !== record.box || equalJson(present?.groups, record.groups);
+    const isNext = present?.number === record.number + 1 && present.root === root && hasKeys;
     if (!isNext && !equalJson(present, record)) await writeUnsigned(file, canonicalJson(record), context.journal);
   }
 }
 
-/**
- * Signs, commits, pushes and publishes the records. Throws `threshold` after the push if others
- * must sign them, too: they run `command`.
- */
-export async function publishRecords(
+/** As `publishDrafts`, for records that keep their keys. Other signers run `command`. */
+export function publishRecords(
   place: Workplace,
   changes: readonly RecordChange[],
   subject: string,
   command: string,
+): Promise<void> {
+  const secrets = new Map(changes.map(({ next }) => [next.id, secretsOf(next)]));
+  const drafts = changes.map(({ record, next }) => ({ record, draft: draftOf(next) }));
+  return publishDrafts(place, drafts, {
+    subject,
+    nextSigner: place.checkout.continuation(command),
+    groupKeys: new Map(),
+    secretsOf: ({ id }) => Promise.resolve(secrets.get(id) ?? NO_SECRETS),
+  });
+}
+
+export interface DraftOptions extends RecordSecrets {
+  /** Of the commit. */
+  subject: string;
+  /** The line that the next signer runs. */
+  nextSigner: string;
+  /** The name of the key, where it is not that in the root. */
+  as?: string | undefined;
+}
+
+/**
+ * Signs, commits, pushes and publishes the records. Throws `threshold` after the push if others
+ * must sign them, too. Each step leaves what is done, so an interrupted call can be repeated.
+ */
+export async function publishDrafts(
+  place: Workplace,
+  changes: readonly DraftChange[],
+  { subject, nextSigner, ...options }: DraftOptions,
 ): Promise<void> {
   const { context, checkout, keys } = place;
   const { repository } = checkout;
@@ -136,15 +179,10 @@ export async function publishRecords(
   const root = roots.newest.document;
   const rule = { root, role: root.roles.site, namespace: SITE_NAMESPACE };
   await restoreRecords(place, changes, root.number);
-  const drafts = changes.map(({ next }) => draftOf(next));
-  const secrets = new Map(changes.map(({ next }) => [next.id, secretsOf(next)]));
-  const options = {
-    keyFiles: await keys.filesFor(rule),
-    groupKeys: new Map(),
-    secretsOf: ({ id }: SiteDraft) => Promise.resolve(secrets.get(id) ?? NO_SECRETS),
-  };
-  const signing = () => signSites(context, repository.folder, roots.newest, drafts, options);
-  const { incomplete } = await context.progress.during("signing", signing, { mayPrompt: true });
+  const drafts = changes.map(({ draft }) => draft);
+  const keyFiles = await keys.filesFor(rule);
+  const signing = () => signSites(context, repository.folder, roots.newest, drafts, { ...options, keyFiles });
+  const incomplete = await context.progress.during("signing", signing, { mayPrompt: true });
   const ids = new Set(drafts.map(({ id }) => id));
   // Also the signatures of the records before, which are deleted now.
   const files = (await checkout.changedFiles(["sites"])).filter((file) => ids.has(file.split(/[/.]/)[1] ?? ""));
@@ -153,7 +191,7 @@ export async function publishRecords(
   const path = `sites/${incomplete[0]}.json`;
   const first = incomplete.length === 0 ? null : await readSignedDocument(join(repository.folder, path));
   const missing = first && missingSigners(first, rule);
-  if (missing !== null) throw waitsForSigner(path, missing, checkout.continuation(command));
+  if (missing !== null) throw waitsForSigner(path, missing, nextSigner);
   const publish = () => publishToGit(repository, roots, null, context.journal);
   const { branches, leftOut } = await context.progress.during("publishing", publish, { mayPrompt: true });
   context.print(branches.length === 0 ? "already published" : `published ${branches.join(", ")}`);

@@ -1,7 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import type { CliContext } from "../context.ts";
-import { withDetails } from "../error-details.ts";
 import { commitFiles } from "../git/commit-files.ts";
+import { pushToOrigin } from "../git/push.ts";
 import { branchHead, fetchOrigin, openRepository, type Repository } from "../git/repository.ts";
 import { gitText, gitTextOrNull, runGit } from "../git/run-git.ts";
 
@@ -16,20 +16,24 @@ export interface CheckoutOptions {
   /** Push to this branch instead of `main`. */
   branch?: string | undefined;
   dryRun?: boolean | undefined;
+  /** False: the person pushes later, so the checkout may be on any branch, or behind origin. */
+  push?: boolean | undefined;
 }
 
 /**
  * Fetches, and checks that the checkout can be pushed. It never pulls: people must not sign commits
  * that they have not seen.
  */
-export async function openCheckout(context: CliContext, { branch, dryRun }: CheckoutOptions): Promise<Checkout> {
+export async function openCheckout(context: CliContext, options: CheckoutOptions): Promise<Checkout> {
+  const { branch, dryRun } = options;
+  const pushes = options.push !== false || branch !== undefined;
   const repository = await openRepository(context.repo());
   const { folder } = repository;
   if (branch !== undefined) await requireReviewBranch(folder, branch);
   await context.progress.during("fetching", () => fetchOrigin(repository), { mayPrompt: true });
   const main = await branchHead(repository, MAIN);
-  const checkout = new Checkout(context, repository, main, branch);
-  if (dryRun === true || main === null) return checkout;
+  const checkout = new Checkout(context, repository, main, branch, pushes);
+  if (dryRun === true || !pushes || main === null) return checkout;
   const current = await gitText(folder, ["branch", "--show-current"]);
   if (branch === undefined && current !== "" && !NAMES_OF_MAIN.has(current)) {
     throw new AppError("usage", `this checkout is on the branch ${current}, and the command pushes to main`, {
@@ -59,19 +63,33 @@ export class Checkout {
   readonly main: string | null;
   readonly review: string | undefined;
   readonly #context: CliContext;
+  readonly #pushes: boolean;
+  /** The commits of this command that origin lacks. */
+  #unpushed = 0;
 
-  constructor(context: CliContext, repository: Repository, main: string | null, review: string | undefined) {
+  constructor(
+    context: CliContext,
+    repository: Repository,
+    main: string | null,
+    review: string | undefined,
+    pushes: boolean,
+  ) {
+    this.#pushes = pushes;
     this.#context = context;
     this.repository = repository;
     this.main = main;
     this.review = review;
   }
 
+  /** The line that gives another person the commits. */
+  get pullLine(): string {
+    const { review } = this;
+    return review === undefined ? "git pull" : `git fetch && git switch -C ${review} origin/${review}`;
+  }
+
   /** The line that another person runs to go on with `command`. */
   continuation(command: string): string {
-    const { review } = this;
-    if (review === undefined) return `git pull && ${command}`;
-    return `git fetch && git switch -C ${review} origin/${review} && ${command} --branch ${review}`;
+    return `${this.pullLine} && ${command}${this.review === undefined ? "" : ` --branch ${this.review}`}`;
   }
 
   /** Files below these paths that differ from the last commit. */
@@ -92,26 +110,37 @@ export class Checkout {
     await this.#switchToReview();
     const commit = await commitFiles(this.repository, files, `${subject}\n\n${TRAILER}`, author);
     this.#context.journal("publish.commit", "after");
-    if (commit !== null) this.#context.print(`committed ${commit}: ${subject}`);
+    if (commit === null) return;
+    this.#unpushed += 1;
+    this.#context.print(`committed ${commit}: ${subject}`);
   }
 
+  /** If origin refuses, the commits are taken back, and their changes stay in the work tree. */
   async push(): Promise<void> {
+    if (!this.#pushes) return this.#context.print("not pushed: run `git push`, or add --push the next time");
     const { repository, review } = this;
-    const { folder, origin } = repository;
+    const { folder } = repository;
     const branch = review ?? MAIN;
+    const unpushed = this.#unpushed;
+    this.#unpushed = 0;
+    // An interrupted command may have made the commits.
+    await this.#switchToReview();
     const remote = await branchHead(repository, branch);
     if (remote !== null && (await this.#isPushed(remote))) return;
     if (review !== undefined && remote !== null) await this.#requireReplaceable(remote, `origin/${review}`);
     const lease = review === undefined ? [] : [`--force-with-lease=refs/heads/${review}:${remote ?? ""}`];
     this.#context.journal("publish.push", "before");
-    const args = ["push", "--quiet", ...lease, "origin", `HEAD:refs/heads/${branch}`];
     const head = await gitText(folder, ["rev-parse", "HEAD"]);
-    await runGit(folder, args, { failure: "unreachable" }).catch((cause: unknown) => {
-      const isRace = cause instanceof AppError && /fetch first|non-fast-forward|stale info/.test(cause.message);
-      const fix = isRace
-        ? "run `git pull --rebase origin main`, and this command again"
-        : "run this command again; if main is protected, add --branch NAME";
-      throw withDetails(cause, { where: origin, fix });
+    await pushToOrigin(repository, [...lease, "origin", `HEAD:refs/heads/${branch}`], {
+      busy: `run \`git pull --rebase --autostash origin ${branch}\`, and this command again`,
+      config: `if ${branch} is protected, run this command again with --branch NAME`,
+    }).catch(async (error: unknown) => {
+      const isRefused = error instanceof AppError && error.code !== "unreachable";
+      if (isRefused && unpushed > 0) {
+        await runGit(folder, ["reset", "--quiet", "--soft", `HEAD~${unpushed}`]);
+        this.#context.print("took the commits back; their changes stay in this checkout");
+      }
+      throw error;
     });
     // A clone of a single branch does not do this for other branches.
     await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);

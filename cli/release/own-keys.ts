@@ -2,7 +2,7 @@ import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { type PublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { parsePublicKeyFile } from "../../shared/crypto/ssh-public-key-file.ts";
 import type { RootDocument, SigningRole } from "../../shared/documents/root.ts";
-import { AppError } from "../../shared/errors.ts";
+import { AppError, type ErrorCode } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { CliContext } from "../context.ts";
 import { localKeys } from "../sign/local-keys.ts";
@@ -43,10 +43,10 @@ export class OwnKeys {
     return [...new Set([...local, ...fitting])];
   }
 
-  /** Throws `usage` if the user has no key of the role. `what` needs the signature. */
-  async require(rule: Omit<SigningRule, "namespace">, what: string): Promise<void> {
+  /** Throws `code` if the user has no key of the role. `what` needs the signature. */
+  async require(rule: Omit<SigningRule, "namespace">, what: string, code: ErrorCode = "usage"): Promise<void> {
     if ((await this.filesFor(rule)).length > 0) return;
-    throw new AppError("usage", `${what} must be signed by ${rule.role.keys.join(" or ")}`, {
+    throw new AppError(code, `${what} must be signed by ${rule.role.keys.join(" or ")}`, {
       fix: "name the file of such a key with --key; the option can be repeated",
     });
   }

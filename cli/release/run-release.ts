@@ -107,9 +107,13 @@ async function printPlan({ context }: Workplace, plan: ReleasePlan): Promise<voi
   context.printNotes("warning", built.warnings);
   const changes = before === null ? "" : `, with these changes since ${before.manifest.version}`;
   context.print(`${plan.isPublished ? "use the published" : "sign"} ${name}@${version}${changes}:`);
+  if (before !== null && before.manifest.epoch !== manifest.epoch) {
+    context.print(`  epoch of the delegation: ${before.manifest.epoch} -> ${manifest.epoch}`);
+  }
   // The floor rises with every version, and is not final here.
   const base = { manifest: { ...(before ?? built).manifest, floor: manifest.floor }, files: before?.files ?? [] };
-  context.print(diffBundles(base, built).map((line) => `  ${line}`));
+  const lines = diffBundles(base, built);
+  context.print((lines.length > 0 ? lines : ["the same content"]).map((line) => `  ${line}`));
   if (manifest.remove === true) context.print(`  ${DELETES}`);
 }
 
@@ -216,9 +220,10 @@ async function publishVersion(place: Workplace, plan: ReleasePlan, command: stri
   await publishImagesOf(context, folder, staged.manifest, mirror);
   // Roots and site records go with the version, so the hub has them before it reads the rollout.
   const publish = () => publishToGit(repository, roots, staged, journal);
-  const { leftOut } = await context.progress.during("publishing", publish, { mayPrompt: true });
+  const { leftOut, warnings = [] } = await context.progress.during("publishing", publish, { mayPrompt: true });
   context.print(`published ${name}@${version} sha256:${built.digest}`);
   context.printNotes("left out", leftOut);
+  context.printNotes("warning", warnings);
   await copyToFolder(place, roots, staged, mirror);
 }
 

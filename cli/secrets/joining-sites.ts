@@ -1,7 +1,5 @@
 /** The values that `site accept` and `site replace` give to new machines. */
-import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { AppError } from "../../shared/errors.ts";
 import type { CliContext } from "../context.ts";
 import type { AcceptedBox } from "../join/accept-plan.ts";
 import type { RootChain } from "../sign/root-chain.ts";
@@ -16,13 +14,11 @@ export interface JoiningSecrets {
   secretsOf: SecretsOfDraft;
 }
 
-/** `records`: those in the checkout. With `replace`, labels and bundles come from them. */
 export async function joiningSecrets(
   context: CliContext,
   folder: string,
   roots: RootChain,
   records: ReadonlyMap<string, SiteRecord>,
-  replace: boolean,
 ): Promise<JoiningSecrets> {
   const file = await readValuesFile(folder, roots);
   const sealer = sealerOf(context, file);
@@ -37,17 +33,6 @@ export async function joiningSecrets(
         has.includes(entry) ? [] : variableOf(entry),
       );
     },
-    secretsOf: (draft) => {
-      const { id, labels, bundles } = draft;
-      const before = signed.get(id) ?? null;
-      const isAsSigned = equalJson([labels, bundles], [before?.labels, before?.bundles]);
-      if (replace && records.has(id) && !isAsSigned && entriesFor(file, draft).length > 0) {
-        throw new AppError("signature", `the record was changed after it was signed, so ${id} gets no secret values`, {
-          where: `sites/${id}.json`,
-          fix: `see who did this with \`git log sites/${id}.json\`, and revert that commit`,
-        });
-      }
-      return sealer.secretsFor(draft, before);
-    },
+    secretsOf: (draft) => sealer.secretsFor(draft, signed.get(draft.id) ?? null),
   };
 }

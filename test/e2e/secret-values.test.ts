@@ -62,10 +62,8 @@ test("a new and a replaced machine get their values, also through a hub of 0.2.0
   const second = await switchOn("second");
   const replace = ["site", "replace", "s-1", "--batch", "second", ...KEY];
   expect(await skerry(replace)).toMatch(/^exit 3: .*--with-secrets/);
-  const signed = readFileSync(path, "utf8");
-  writeFileSync(path, signed.replace("north", "south"));
-  expect(await skerry([...replace, "--with-secrets"])).toContain("the record was changed after it was signed");
-  writeFileSync(path, signed);
+  // An edit of the record gives the new machine no values of others.
+  writeFileSync(path, readFileSync(path, "utf8").replace("north", "south"));
   expect(await skerry([...replace, "--with-secrets"])).toContain("signed site records: 1");
   expect(valueFor(second.box)).toBe("of the north");
   expect(() => valueFor(first.box)).toThrow("encrypted for other keys");

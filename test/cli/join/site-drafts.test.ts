@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { updateDraft } from "../../../cli/join/publish-sites.ts";
 import { draftOf, reachedFloors } from "../../../cli/join/site-drafts.ts";
+import { updateDraft } from "../../../cli/sign/sign-sites.ts";
 import { draftRecord } from "../../../cli/sign/write-site-records.ts";
 import type { FleetExport } from "../../../hub/views/fleet-export.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";

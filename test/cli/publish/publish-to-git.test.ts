@@ -138,7 +138,7 @@ describe("bundle publish", () => {
     expect((await publish()).out).toEqual(["already up to date"]);
   });
 
-  test("restarts the branch after 100 versions", async () => {
+  const publish100Versions = async () => {
     await buildAndSign(fleet, "1.4.2");
     await publish();
     const first = JSON.parse(shown("bundles/pos:bundle.json"));
@@ -149,6 +149,19 @@ describe("bundle publish", () => {
       commitFiles(fleet.origin, "bundles/pos", { "bundle.json": body, ...signatures }, `1.4.2-${seq}`);
     }
     await fleet.skerry("publish");
+  };
+
+  test("keeps a long branch where origin allows no force push", async () => {
+    await publish100Versions();
+    execFileSync("git", ["-C", fleet.origin, "config", "receive.denyNonFastForwards", "true"]);
+    await release("1.5.0");
+    expect(await publish("1.5.0")).toMatchObject({ code: 0, err: [expect.stringContaining("keeps all versions")] });
+    expect(JSON.parse(shown("bundles/pos:bundle.json"))).toMatchObject({ version: "1.5.0", seq: 101 });
+    expect(JSON.parse(shown("bundles/pos~100:bundle.json"))).toMatchObject({ seq: 1 });
+  });
+
+  test("restarts the branch after 100 versions", async () => {
+    await publish100Versions();
     await release("1.5.0");
     expect((await publish("1.5.0")).err).toEqual([]);
     const log = execFileSync("git", ["-C", fleet.origin, "log", "--format=%s", "bundles/pos"]).toString();
@@ -234,7 +247,7 @@ describe("refuses to publish", () => {
     await buildAndSign(fleet, "1.4.2");
     const hook = '#!/bin/sh\ncase "$1" in refs/heads/bundles/*) exit 1;; esac\n';
     await writeFile(join(fleet.origin, "hooks/update"), hook, { mode: 0o755 });
-    await expectRefusal("unreachable");
+    await expectRefusal("config");
   });
 });
 

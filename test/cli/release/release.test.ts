@@ -72,6 +72,19 @@ test("manifests alone get a delegation, a bundle.yaml and a rollout file", async
   expect(await fleet.ok("release", "signage")).toEqual(["signage@0.1.0: nothing is new"]);
 });
 
+test("a release after a new epoch says why it signs the same content again", async () => {
+  const fleet = await released();
+  await fleet.write("root.yaml", fleet.read("root.yaml").replaceAll("epoch: 1", "epoch: 2"));
+  await fleet.ok("root", "rotate", "--from", "root.yaml");
+  await fleet.ok("root", "sign", ...ADA);
+  fleet.commit("a new epoch");
+  expect((await fleet.ok("release", "--all", ...ADA)).slice(1, 3)).toEqual([
+    "  epoch of the delegation: 1 -> 2",
+    "  the same content",
+  ]);
+  expect(fleet.newest()).toMatchObject({ version: "1.4.3", epoch: 2 });
+});
+
 test("a shallow clone continues the history, by a release and by the single steps", async () => {
   const fleet = await released();
   const ci = fleet.clone("ci", "--depth=1");
@@ -230,7 +243,10 @@ test("nothing is signed on top of a first root that somebody has replaced", asyn
   fleet.git("pull", "--quiet");
   await fleet.write("bundles/signage/screen.yaml", SIGNAGE_YAML);
   const refs = fleet.refs();
-  expect((await fleet.skerry("release", "signage", ...ADA)).err[0]).toContain("the first root was replaced");
+  const commands = ["release signage", "site accept --batch b", "site replace s-1", "site retire s-1 --reason closed"];
+  for (const command of commands) {
+    expect((await fleet.skerry(...command.split(" "), ...ADA)).err[0]).toContain("the first root was replaced");
+  }
   expect([fleet.refs(), fleet.git("status", "--short")]).toEqual([refs, "?? bundles/signage/\n"]);
 });
 

@@ -101,3 +101,26 @@ test("two signers add an application and relabel, each with the same command", a
   expect(recordOf(fleet, "s-3")).toMatchObject({ number: 2, labels: { region: "west" } });
   expect(fleet.git("status", "--short", "--branch")).toBe("## main...origin/main\n");
 });
+
+test("`site retire` signs only what was signed, and pushes main only with --push", async () => {
+  const fleet = await releaseFleet();
+  await addSites(fleet, SITES);
+  const other = fleet.clone("other");
+  await other.ok("site", "label", "s-3", "region=west", ...ADA);
+  const retire = (site: string, ...flags: string[]) =>
+    fleet.skerry("site", "retire", site, "--reason", "closed", ...flags, ...ADA);
+  expect((await retire("s-3")).err).toEqual([expect.stringContaining("record 2 is published, and this checkout")]);
+  expect((await retire("s-1", "--push")).err).toEqual([expect.stringMatching(/^busy: .*git pull/)]);
+  await fleet.write("sites/s-1.json", fleet.read("sites/s-1.json").replace('"pos"', '"*"'));
+  fleet.commit("more bundles");
+  const refs = fleet.refs();
+  expect([(await retire("s-1", "--dry-run")).code, fleet.refs()]).toEqual([0, refs]);
+  expect((await retire("s-1")).code).toBe(0);
+  expect(recordOf(fleet, "s-1")).toMatchObject({ number: 2, retired: true, bundles: ["pos"] });
+  expect(fleet.pushed("main", "sites/s-1.json")).not.toContain("retired");
+
+  fleet.git("pull", "--quiet", "--rebase");
+  expect((await retire("s-3", "--push")).code).toBe(0);
+  expect(recordOf(fleet, "s-3")).toMatchObject({ number: 3, retired: true, labels: { region: "west" } });
+  expect(fleet.git("status", "--short", "--branch")).toBe("## main...origin/main\n");
+});

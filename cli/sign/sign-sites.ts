@@ -1,0 +1,104 @@
+import { join } from "node:path";
+import { type Document, parseDocument } from "yaml";
+import type { AgeIdentity } from "../../shared/crypto/age-key.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-record.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import type { SignedDocument } from "../../shared/ports.ts";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { verifySiteRecord } from "../../shared/verify/site-record.ts";
+import type { CliContext } from "../context.ts";
+import { roleKeys, signFiles } from "./sign-file.ts";
+import { readSignedDocument, readTextOrEmpty, writeInGroups, writeJournaled } from "./signed-files.ts";
+import { draftRecord, readSiteRecord, type SecretsOfDraft, type SiteDraft, writeRecord } from "./write-site-records.ts";
+
+export interface RecordSecrets {
+  groupKeys: ReadonlyMap<string, AgeIdentity>;
+  secretsOf: SecretsOfDraft;
+}
+
+/**
+ * Writes the drafts and their records, and signs those that lack signatures. Returns the sites that
+ * others must sign, too.
+ */
+export async function signSites(
+  context: CliContext,
+  folder: string,
+  root: TrustedRoot,
+  drafts: readonly SiteDraft[],
+  { keyFiles, as, groupKeys, secretsOf }: RecordSecrets & { keyFiles: readonly string[]; as?: string | undefined },
+): Promise<string[]> {
+  const keys = roleKeys(root.document, root.document.roles.site);
+  const createdAt = formatTimestamp(context.now);
+  const records = await Promise.all(
+    drafts.map(async (draft) => {
+      const present = await readSiteRecord(join(folder, "sites", `${draft.id}.json`));
+      // Encrypting a key again changes the record, and so removes the signatures that it has.
+      const isNew = ([group]: [string, unknown]) => present?.box !== draft.box || present?.groups[group] === undefined;
+      const options = {
+        root: root.document,
+        createdAt,
+        minNumber: 1,
+        secretsOf,
+        groupKeys: new Map([...groupKeys].filter(isNew)),
+      };
+      return draftRecord(folder, `sites/${draft.id}.yaml`, draft, options);
+    }),
+  );
+  const names = await listFolder(join(folder, "sites"));
+  await writeInGroups([...drafts.entries()], async ([index, draft]) => {
+    const file = join(folder, "sites", `${draft.id}.yaml`);
+    const before = await readTextOrEmpty(file);
+    const after = updateDraft(before, draft);
+    if (after !== before) await writeJournaled(file, after, context.journal);
+    const record = records[index];
+    if (record !== undefined) await writeRecord(record, names, context.journal);
+  });
+  const ids = drafts.map(({ id }) => id);
+  const unsigned = await incompleteRecords(folder, ids, root);
+  const files = unsigned.map((id) => join(folder, "sites", `${id}.json`));
+  for (const keyFile of files.length > 0 ? keyFiles : []) {
+    await signFiles({ files, namespace: SITE_NAMESPACE, keyFile, as, keys }, context.journal);
+  }
+  return await incompleteRecords(folder, ids, root);
+}
+
+/** Sites whose records do not have enough signatures. */
+async function incompleteRecords(folder: string, ids: readonly string[], root: TrustedRoot): Promise<string[]> {
+  const names = await listFolder(join(folder, "sites"));
+  const incomplete: string[] = [];
+  for (const id of ids) {
+    const signed = await readSignedDocument(join(folder, "sites", `${id}.json`), names);
+    if (validRecord(signed, id, root) === null) incomplete.push(id);
+  }
+  return incomplete;
+}
+
+/** Null unless the record has enough valid signatures. */
+export function validRecord(document: SignedDocument | null, site: string, root: TrustedRoot): SiteRecord | null {
+  try {
+    return document === null ? null : verifySiteRecord(document, site, root);
+  } catch (error) {
+    if (error instanceof AppError) return null;
+    throw error;
+  }
+}
+
+/**
+ * The text of a `site.yaml` with this content. What does not change keeps its place and its
+ * comments. `present` is empty for a new file.
+ */
+export function updateDraft(present: string, draft: SiteDraft): string {
+  // Quotes what YAML 1.1 reads as another type, because Skerry refuses it without quotes.
+  const document: Document = parseDocument(present, { compat: "yaml-1.1" });
+  document.contents ??= document.createNode({});
+  const before = document.toJS() as Readonly<Record<string, unknown>>;
+  const after: Readonly<Record<string, unknown>> = draft;
+  for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
+    if (after[key] === undefined) document.delete(key);
+    else if (!equalJson(after[key], before[key])) document.set(key, document.createNode(after[key], { flow: true }));
+  }
+  return document.toString({ lineWidth: 0 });
+}
