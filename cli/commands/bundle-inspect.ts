@@ -4,10 +4,11 @@ import { plainJson } from "../../shared/plain-text.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { parseVersion } from "../bundle-version.ts";
 import type { CliContext } from "../context.ts";
+import { listBundles } from "../git/bundle-history.ts";
 import { openRepository } from "../git/repository.ts";
 import { diffBundles } from "../inspect/diff-bundles.ts";
 import { renderForSite } from "../inspect/render-for-site.ts";
-import { findVersion, listBundles, listVersions, readSigners, type VersionContent } from "../inspect/versions.ts";
+import { findVersion, listVersions, readSigners, type VersionContent } from "../inspect/versions.ts";
 import { type OutputOption, openFleet, outputOption } from "./options.ts";
 
 /** Commands that only read this repository; they do not fetch. */

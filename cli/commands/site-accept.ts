@@ -4,6 +4,7 @@ import type { JoinList } from "../../hub/common/contract/joins.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { secretsOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { type AcceptPlan, describeMachine, exitCodeOf, mergePlans, planAccept } from "../join/accept-plan.ts";
@@ -244,8 +245,7 @@ function printPlan(
   );
   context.print(waiting.map(({ message }) => message));
   if (missing.length > 0) {
-    const more = missing.length > NAMED ? ` and ${missing.length - NAMED} more` : "";
-    context.print(`no machine has asked yet to be ${missing.slice(0, NAMED).join(", ")}${more}`);
+    context.print(`no machine has asked yet to be ${listFirst(missing, NAMED)}`);
   }
   if (accepted.length === 0) context.print("no site to accept");
 }

@@ -5,8 +5,7 @@ import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import type { CliContext } from "../context.ts";
-import { readHistory } from "../git/bundle-history.ts";
-import { listBundles } from "../inspect/versions.ts";
+import { listBundles, readHistory } from "../git/bundle-history.ts";
 import { readLabelList } from "../join/site-list.ts";
 import {
   nameSites,

@@ -1,10 +1,11 @@
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import type { CliContext } from "../context.ts";
+import { listBundles } from "../git/bundle-history.ts";
 import { openRepository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
-import { listBundles, listVersions } from "../inspect/versions.ts";
+import { listVersions } from "../inspect/versions.ts";
 import type { Candidate, NameKind } from "./complete-words.ts";
 
 /** A person waits with a finger on the Tab key. */

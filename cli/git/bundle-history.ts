@@ -1,9 +1,11 @@
+import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { BUNDLE_MAX_BYTES, type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
 import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { unpackDocument } from "../../shared/source/packed-document.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
@@ -167,4 +169,13 @@ export async function readSignedManifest(folder: string, commit: string): Promis
     body: body ?? Buffer.alloc(0),
     signatures: new Map(signatures.map((name, index) => [keyOf(name), String(texts[index] ?? "")])),
   };
+}
+
+/** Names of all bundles that are published or were built here, sorted. */
+export async function listBundles({ folder, origin }: Repository): Promise<string[]> {
+  const base = origin === "" ? "refs/heads/bundles/" : "refs/remotes/origin/bundles/";
+  const refs = await gitText(folder, ["for-each-ref", "--format=%(refname)", base]);
+  const published = refs.split("\n").flatMap((ref) => (ref === "" ? [] : [ref.slice(base.length)]));
+  const built = (await listFolder(join(folder, ".skerry"))).filter((name) => !name.startsWith("."));
+  return [...new Set([...published, ...built])].toSorted();
 }

@@ -14,7 +14,6 @@ import {
   versionOrder,
 } from "../git/bundle-history.ts";
 import { filesAt, type Repository, readFiles } from "../git/repository.ts";
-import { gitText } from "../git/run-git.ts";
 import { validSigners } from "../sign/signers.ts";
 
 /** A version with its content: a published one as of the last fetch, or one that was built here. */
@@ -29,15 +28,6 @@ export interface VersionContent {
 export interface VersionSummary extends VersionEntry {
   name: string;
   state: "published" | "built" | "published, content no longer on the branch";
-}
-
-/** Names of all bundles that are published or were built here, sorted. */
-export async function listBundles({ folder, origin }: Repository): Promise<string[]> {
-  const base = origin === "" ? "refs/heads/bundles/" : "refs/remotes/origin/bundles/";
-  const refs = await gitText(folder, ["for-each-ref", "--format=%(refname)", base]);
-  const published = refs.split("\n").flatMap((ref) => (ref === "" ? [] : [ref.slice(base.length)]));
-  const built = (await listFolder(join(folder, ".skerry"))).filter((name) => !name.startsWith("."));
-  return [...new Set([...published, ...built])].toSorted();
 }
 
 /** Versions that were built but not published, then the published ones, the newest first. */

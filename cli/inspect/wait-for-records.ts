@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { siteDetails } from "../../hub/common/contract/site.ts";
-import { siteOfPath } from "../../hub/repository/signed-documents.ts";
+import { siteOfPath } from "../../hub/common/repository/document-files.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
 import { SITE_MAX_BYTES, type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";

@@ -1,12 +1,14 @@
 /** Changes many site records at once, from what their signers have signed before. */
+
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { signedDocuments, siteOfPath } from "../../hub/repository/signed-documents.ts";
+import { signedDocuments, siteOfPath } from "../../hub/common/repository/document-files.ts";
 import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
 import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-record.ts";
 import { NO_SECRETS, secretsOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
@@ -98,9 +100,10 @@ export function pendingChanges(changes: readonly RecordChange[]): RecordChange[]
 
 /** `s-1, s-2 and 798 more` */
 export function nameSites(changes: readonly SignedSite[]): string {
-  const more = changes.length > NAMED_SITES ? ` and ${changes.length - NAMED_SITES} more` : "";
-  const named = changes.slice(0, NAMED_SITES).map(({ record }) => record.id);
-  return named.join(", ") + more;
+  return listFirst(
+    changes.map(({ record }) => record.id),
+    NAMED_SITES,
+  );
 }
 
 /** The drafts are written again from the records, so other edits of them would be lost. */

@@ -3,11 +3,12 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { type PublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
-import { signSsh, verifySsh } from "../../shared/crypto/sshsig.ts";
+import { verifySsh } from "../../shared/crypto/sshsig.ts";
 import type { RootDocument, SigningRole } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { inOneLine, runProcess } from "../run-process.ts";
+import { signSsh } from "./sign-ssh.ts";
 import { readBytes, readText, writeInGroups, writeWhole } from "./signed-files.ts";
 
 export interface SignatureRequest {

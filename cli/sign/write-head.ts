@@ -8,9 +8,8 @@ import type { Journal } from "../../shared/ports.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { withDetails } from "../error-details.ts";
-import { readHistory, readSignedManifest, versionOrder } from "../git/bundle-history.ts";
+import { listBundles, readHistory, readSignedManifest, versionOrder } from "../git/bundle-history.ts";
 import { branchHead, findBlobs, type Repository } from "../git/repository.ts";
-import { listBundles } from "../inspect/versions.ts";
 import { readBytesOrNull, writeUnsigned } from "./signed-files.ts";
 
 export interface WrittenHead {

@@ -3,6 +3,7 @@ import { AppError } from "../../shared/errors.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
+import { signedDocuments, siteOfPath } from "../common/repository/document-files.ts";
 import { checkFiles, readVersions } from "./bundle-versions.ts";
 import type {
   AcceptedHead,
@@ -19,8 +20,6 @@ import {
   recheckRecord,
   refusalOrThrow,
   rootsBefore,
-  signedDocuments,
-  siteOfPath,
   verifyEach,
 } from "./signed-documents.ts";
 

@@ -3,9 +3,9 @@ import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { type AuthorizedContent, verifyRolloutAuthorization } from "../../shared/verify/rollout-authorization.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { signedDocuments } from "../common/repository/document-files.ts";
 import { openRolloutFile } from "../common/repository/open-rollout-file.ts";
 import type { FileCommit, RolloutFile } from "./repository-state.ts";
-import { signedDocuments } from "./signed-documents.ts";
 
 /** Runs have names like `<rollout>-12`, which must be DNS labels. */
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,50}[a-z0-9])?$/;

@@ -4,29 +4,22 @@
  */
 import { hash } from "node:crypto";
 import { AppError } from "../errors.ts";
-import { armor, dearmor } from "./armor.ts";
-import { type PrivateKey, type PublicKey, publicKeyFromWire } from "./ssh-public-key.ts";
-import { isValidInBackground, signBlob, verifyBlob } from "./ssh-signature.ts";
-import { SshReader, sshString, sshUint32 } from "./ssh-wire.ts";
+import { dearmor } from "./armor.ts";
+import { type PublicKey, publicKeyFromWire } from "./ssh-public-key.ts";
+import { isValidInBackground, verifyBlob } from "./ssh-signature.ts";
+import { SshReader, sshString } from "./ssh-wire.ts";
 
 export type MessageHash = "sha256" | "sha512";
 
-const MAGIC = "SSHSIG";
-const VERSION = 1;
-const LABEL = "SSH SIGNATURE";
+export const MAGIC = "SSHSIG";
+export const VERSION = 1;
+export const LABEL = "SSH SIGNATURE";
 
 /** The bytes that the key signs. */
 export function signedData(namespace: string, algorithm: MessageHash, message: Uint8Array): Uint8Array {
   if (namespace === "") throw new AppError("internal", "a signature needs a namespace");
   const digest = hash(algorithm, message, "buffer");
   return Buffer.concat([Buffer.from(MAGIC), ...[namespace, "", algorithm, digest].map(sshString)]);
-}
-
-/** As `ssh-keygen -Y sign -n NAMESPACE` does, with SHA-512. */
-export function signSsh(message: Uint8Array, namespace: string, key: PrivateKey): string {
-  const signature = signBlob(signedData(namespace, "sha512", message), key);
-  const fields = [key.public.wire, namespace, "", "sha512", signature].map(sshString);
-  return armor(LABEL, Buffer.concat([Buffer.from(MAGIC), sshUint32(VERSION), ...fields]));
 }
 
 /**

@@ -31,7 +31,7 @@ import {
   signedSite,
 } from "../support/fleet.ts";
 import { box } from "../support/secrets.ts";
-import { waitFor } from "../support/wait.ts";
+import { waitFor, waitUntil } from "../support/wait.ts";
 
 /**
  * A whole agent as its program runs it (`runAgent`), with sources over HTTP, a hub over a real
@@ -310,13 +310,13 @@ export async function until<T>(
   what: string,
   withinMs = 120_000,
 ): Promise<T> {
-  const end = Date.now() + withinMs;
-  for (;;) {
-    const seen = await look();
-    if (holds(seen)) return seen;
-    if (Date.now() > end) throw new Error(`${what}; last seen: ${JSON.stringify(seen)}`);
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
+  let seen!: T;
+  const isSeen = async () => {
+    seen = await look();
+    return holds(seen);
+  };
+  await waitUntil(isSeen, () => `${what}; last seen: ${JSON.stringify(seen)}`, { withinMs });
+  return seen;
 }
 
 /**

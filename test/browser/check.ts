@@ -1,5 +1,6 @@
 import { strict as assert } from "node:assert";
 import type { Locator } from "playwright-core";
+import { waitFor } from "../support/wait.ts";
 import type { Stage } from "./stage.ts";
 
 /** A check of the page. It throws if it fails. */
@@ -13,9 +14,5 @@ export const REFUSED = /status of 4\d\d/;
 
 /** Waits, because the page renders changes with a delay. */
 export async function counts(what: Locator, expected: number): Promise<void> {
-  const end = performance.now() + 30_000;
-  while ((await what.count()) !== expected) {
-    assert.ok(performance.now() < end, `${what} are ${await what.count()}, not ${expected}`);
-    await what.page().waitForTimeout(25);
-  }
+  await waitFor(async () => assert.deepEqual({ [String(what)]: await what.count() }, { [String(what)]: expected }));
 }

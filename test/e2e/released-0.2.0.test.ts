@@ -1,12 +1,13 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { readMachine } from "../../agent/join/machine.ts";
 import type { EventList, EventView, FleetView } from "../../hub/common/contract/fleet.ts";
 import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
+import { waitFor } from "../support/wait.ts";
 
 /** The present programs go on with a fleet of release 0.2.0 (`test/golden/released/README.md`). */
 
@@ -15,7 +16,7 @@ const clusters = new Map<string, Cluster>();
 let fleet: StoredFleet;
 afterEach(() => undo.all());
 
-const eventually = (check: () => Promise<unknown>) => vi.waitFor(check, { timeout: 120_000, interval: 250 });
+const eventually = (check: () => Promise<unknown>) => waitFor(check, { everyMs: 250 });
 
 async function run(command: string): Promise<string> {
   const { code, out, err } = await fleet.run(command);

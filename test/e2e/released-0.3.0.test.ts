@@ -1,12 +1,13 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import type { EventList, EventView, FleetView } from "../../hub/common/contract/fleet.ts";
 import { type JsonObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
+import { waitFor } from "../support/wait.ts";
 
 /** The present programs go on with a fleet of release 0.3.0 (`test/golden/released/README.md`). */
 
@@ -20,7 +21,7 @@ const clusters = new Map<string, Cluster>();
 let fleet: StoredFleet;
 afterEach(() => undo.all());
 
-const eventually = (check: () => Promise<unknown>) => vi.waitFor(check, { timeout: 180_000, interval: 500 });
+const eventually = (check: () => Promise<unknown>) => waitFor(check, { withinMs: 180_000, everyMs: 500 });
 
 async function open(): Promise<void> {
   fleet = await openStoredFleet("0.3.0", undo);

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { waitUntil } from "../support/wait.ts";
 import { type Orders, type Point, readTally, type Tally } from "./killing-journal.ts";
 import type { ProgramName, Victim, Victims } from "./victims.ts";
 
@@ -93,10 +94,10 @@ export async function untilTrue(
   lives: Pick<Lives, "failure">,
   holds: () => boolean | Promise<boolean>,
 ): Promise<void> {
-  const end = performance.now() + PATIENCE_MS;
-  while (!(await holds())) {
+  const isOver = async () => {
+    if (await holds()) return true;
     if (lives.failure !== null) throw new Error(`${what}: it ${lives.failure}`);
-    if (performance.now() > end) throw new Error(`${what}: not within ${PATIENCE_MS / 1000} s`);
-    await setTimeout(LOOK_MS);
-  }
+    return false;
+  };
+  await waitUntil(isOver, what, { withinMs: PATIENCE_MS, everyMs: LOOK_MS });
 }

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import type { Run } from "../../hub/rollout/run.ts";
 import { selfSigned } from "../../hub/tls/certificate.ts";
 import type { SiteEvent } from "../../shared/messages/event.ts";
@@ -12,6 +12,7 @@ import { stageHubs } from "../faults/hub-stage.ts";
 import { startProgram } from "../lab/demo/program.ts";
 import { freePort } from "../support/free-port.ts";
 import { rabbitFolder, startRabbitCluster } from "../support/rabbitmq.ts";
+import { waitUntil } from "../support/wait.ts";
 
 /** Two hubs, three nodes of a broker and a database, each as on a machine of its own. */
 
@@ -29,7 +30,9 @@ site: { deadline: 10m, offlineAfter: 5m, reportEvery: 5s }
 const HUB = join(import.meta.dirname, "../../dist/skerry-hub.js");
 const [TOKEN, PASSWORD] = ["token-of-the-broker", "password-of-the-hub"];
 /** All programs of a cluster share two cores. */
-const PATIENCE = { timeout: 600_000, interval: 200 };
+const PATIENCE_MS = 600_000;
+const until = (holds: () => boolean | Promise<boolean>) =>
+  waitUntil(holds, String(holds), { withinMs: PATIENCE_MS, everyMs: 200 });
 
 test.runIf(hasPostgres && rabbitFolder !== undefined)(
   "a rollout to 300 sites goes on while a broker node, the database and the leading hub are killed in turn",
@@ -70,13 +73,13 @@ test.runIf(hasPostgres && rabbitFolder !== undefined)(
         return hub;
       };
       const leading = await start(0);
-      await leading.line(({ msg }) => msg === "ready", PATIENCE.timeout);
+      await leading.line(({ msg }) => msg === "ready", PATIENCE_MS);
       const next = await start(1);
-      await next.line(({ msg }) => String(msg).includes("standing by"), PATIENCE.timeout);
+      await next.line(({ msg }) => String(msg).includes("standing by"), PATIENCE_MS);
 
       // Until then, it refuses them.
       const knownSites = () => database.sql("SELECT site FROM records", url);
-      await vi.waitUntil(async () => (await knownSites()).length === SITES.length, PATIENCE);
+      await until(async () => (await knownSites()).length === SITES.length);
       publish(1);
       deploy("1.0.0");
       const urls = broker.nodes.map(({ port }) => `mqtts://127.0.0.1:${port}`);
@@ -88,11 +91,11 @@ test.runIf(hasPostgres && rabbitFolder !== undefined)(
         return rows.map(({ body }) => (JSON.parse(String(body)) as Run).phase)[0];
       };
       const opened = (wave: number) =>
-        vi.waitUntil(async () => {
+        until(async () => {
           const found = await phase("pos-1");
           return found?.kind === "rolling" && found.wave >= wave;
-        }, PATIENCE);
-      const completed = (id: string) => vi.waitUntil(async () => (await phase(id))?.kind === "completed", PATIENCE);
+        });
+      const completed = (id: string) => until(async () => (await phase(id))?.kind === "completed");
 
       await opened(1);
       await broker.nodes[0]?.kill();
@@ -107,7 +110,7 @@ test.runIf(hasPostgres && rabbitFolder !== undefined)(
       deploy("1.1.0");
       await completed("pos-2");
       for (const site of sites) site.rest();
-      await vi.waitUntil(() => sites.every(({ unconfirmed }) => unconfirmed === 0), PATIENCE);
+      await until(() => sites.every(({ unconfirmed }) => unconfirmed === 0));
 
       expect(sites.flatMap(({ lost }) => lost)).toEqual([]);
       const rows = await database.sql("SELECT site, body FROM events WHERE site <> '' ORDER BY site, number", url);

@@ -14,10 +14,11 @@ import { clustersOf } from "../lab/demo/clusters.ts";
 import { startProgram } from "../lab/demo/program.ts";
 import { until } from "../lab/demo/stage.ts";
 import { Undo } from "../lab/demo/undo.ts";
+import { waitUntil } from "../support/wait.ts";
 import { findBuildTools, pathWithBuiltTools } from "./build-tools.ts";
 import { OF_TEST, playControllers } from "./played-controllers.ts";
 import { adminOf, type SiteAccess, sitesOfThisRun } from "./sites.ts";
-import { apis, eventually, isGone } from "./workload.ts";
+import { apis, isGone } from "./workload.ts";
 
 const AGENT = join(import.meta.dirname, "../../dist/skerry-agent.js");
 const WITHIN_MS = 10 * 60_000;
@@ -71,7 +72,7 @@ async function prepare(site: SiteAccess, cluster: Cluster, { bundles }: RootDocu
     const ours = namespaces.map(({ metadata }) => metadata.name).filter((name) => name !== "kube-system");
     for (const name of ours) await ask(cluster, "DELETE", `/api/v1/namespaces/${name}`);
     // Other tests use the same namespaces.
-    for (const name of ours) await eventually(`${name} is gone`, () => isGone(core.readNamespace({ name })));
+    for (const name of ours) await waitUntil(() => isGone(core.readNamespace({ name })), `${name} is gone`);
   });
   for (const namespace of namespaces) await ask(cluster, "POST", "/api/v1/namespaces", namespace, "application/json");
   const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";

@@ -2,9 +2,10 @@ import { readFileSync } from "node:fs";
 import { request } from "node:https";
 import { AuthenticationV1Api, KubeConfig } from "@kubernetes/client-node";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { waitUntil } from "../support/wait.ts";
 import { startControlPlane } from "./cluster.ts";
 import { adminOf, type SiteAccess, sitesOfThisRun } from "./sites.ts";
-import { apis, deployment, eventually, isComplete, isGone } from "./workload.ts";
+import { apis, deployment, isComplete, isGone } from "./workload.ts";
 
 const sites = await sitesOfThisRun();
 const NAMESPACE = `control-plane-${process.pid}`;
@@ -40,13 +41,13 @@ describe.each(sites)("site $name", (site) => {
     await apps.createNamespacedDeployment({ namespace, body: deployment("stuck", 1, "skerry.dev/a:1", true) });
     await apps.createNamespacedDeployment({ namespace, body: deployment("well", 3, "skerry.dev/a:1", false) });
     const complete = async () => isComplete(await apps.readNamespacedDeployment({ namespace, name: "well" }));
-    await eventually("well is available", complete);
+    await waitUntil(complete, "well is available");
     await apps.replaceNamespacedDeployment({
       namespace,
       name: "well",
       body: deployment("well", 3, "skerry.dev/a:2", false),
     });
-    await eventually("well is rolled out again", complete);
+    await waitUntil(complete, "well is rolled out again");
 
     const { items: pods } = await core.listNamespacedPod({ namespace, labelSelector: "app=stuck" });
     expect(pods.map(({ spec, status }) => ({ scheduled: spec?.nodeName !== undefined, phase: status?.phase }))).toEqual(
@@ -57,7 +58,7 @@ describe.each(sites)("site $name", (site) => {
 
     for (const name of ["stuck", "well"]) {
       await apps.deleteNamespacedDeployment({ namespace, name, propagationPolicy: "Foreground" });
-      await eventually(`${name} is gone`, () => isGone(apps.readNamespacedDeployment({ namespace, name })));
+      await waitUntil(() => isGone(apps.readNamespacedDeployment({ namespace, name })), `${name} is gone`);
     }
     const left = await core.listNamespacedPod({ namespace });
     expect(left.items).toEqual([]);

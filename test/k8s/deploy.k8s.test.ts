@@ -6,9 +6,10 @@ import { afterEach, beforeAll, beforeEach, expect, it } from "vitest";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
 import { temporaryFile } from "../support/temporary-file.ts";
+import { waitUntil } from "../support/wait.ts";
 import { findBinaries } from "./binaries.ts";
 import { adminOf, type SiteAccess, sitesOfThisRun } from "./sites.ts";
-import { apis, eventually, isGone } from "./workload.ts";
+import { apis, isGone } from "./workload.ts";
 
 /** Applies the manifests of `deploy/` with kubectl. */
 
@@ -37,7 +38,7 @@ async function deleteObjects(): Promise<void> {
   await ctl("delete", "clusterrole,clusterrolebinding", ROLE, "--ignore-not-found");
   await ctl("delete", "pv,storageclass", "-l", "skerry.dev/test=deploy");
   if (!site.workloads) return;
-  for (const name of NAMESPACES) await eventually(`${name} is gone`, () => isGone(core.readNamespace({ name })));
+  for (const name of NAMESPACES) await waitUntil(() => isGone(core.readNamespace({ name })), `${name} is gone`);
 }
 
 async function ctl(...args: readonly string[]): Promise<{ stdout: string; stderr: string }> {
@@ -106,14 +107,15 @@ it("the pod of the agent stays on the node of its volume", async ({ skip }) => {
   const pods = async () => (await core.listNamespacedPod({ namespace: "skerry-system" })).items;
   const seen = new Set<string | undefined>();
   for (let each = 0; each < 5; each += 1) {
-    await eventually("the agent has a node", async () =>
-      (await pods()).some(({ spec }) => spec?.nodeName !== undefined),
+    await waitUntil(
+      async () => (await pods()).some(({ spec }) => spec?.nodeName !== undefined),
+      "the agent has a node",
     );
     const [pod] = await pods();
     seen.add(pod?.spec?.nodeName);
     const name = pod?.metadata?.name ?? "";
     await core.deleteNamespacedPod({ namespace: "skerry-system", name, gracePeriodSeconds: 0 });
-    await eventually(`${name} is gone`, async () => (await pods()).every(({ metadata }) => metadata?.name !== name));
+    await waitUntil(async () => (await pods()).every(({ metadata }) => metadata?.name !== name), `${name} is gone`);
   }
   expect([...seen]).toEqual([node]);
 }, 180_000);

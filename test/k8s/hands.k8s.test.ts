@@ -10,8 +10,9 @@ import { heals } from "../agent/drift/healing.ts";
 import { sendTo } from "../agent/drift/lab.ts";
 import { CONFIG, DEPLOYMENT, SERVICE } from "../agent/drift/objects.ts";
 import { type Cluster, type DriftSite, driftSite, pathOf, placed } from "../agent/drift/site.ts";
-import { at, metaOf, until } from "../contract/kube/objects.ts";
+import { at, metaOf } from "../contract/kube/objects.ts";
 import { IMAGE } from "../shared/render/sample.ts";
+import { waitUntil } from "../support/wait.ts";
 import { findBinaries } from "./binaries.ts";
 import { type SiteAccess, sitesOfThisRun } from "./sites.ts";
 
@@ -224,7 +225,7 @@ describe("does not change what other controllers may set", { timeout: 60_000 }, 
     const replicas = async () => at((await kube.get(refOf(placed(DEPLOYMENT, namespace)))) ?? {}, "spec", "replicas");
     site.events();
     const before = site.requests.apply.length;
-    await until("scaled", async () => (await replicas()) === 4);
+    await waitUntil(async () => (await replicas()) === 4, "scaled");
     expect(await site.writesMeanwhile(async () => {})).toBe(0);
     expect([site.requests.apply.length - before, site.events(), (await site.run())?.drifted]).toEqual([0, [], 0]);
     const more = { ...DEPLOYMENT, metadata: { ...DEPLOYMENT.metadata, labels: { more: "x" } } };

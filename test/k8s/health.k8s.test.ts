@@ -13,13 +13,14 @@ import { systemClock } from "../../shared/process/system-clock.ts";
 import { compileHealthRules } from "../../shared/render/health-rules.ts";
 import { trustUnder } from "../agent/hub-link/session-site.ts";
 import { DEFINITION, IS_OPEN, TILL, TILL_PATH, till } from "../agent/observe/custom-kind.ts";
-import { metaOf, podTemplate, until } from "../contract/kube/objects.ts";
+import { metaOf, podTemplate } from "../contract/kube/objects.ts";
 import { ask } from "../lab/demo/cluster.ts";
 import { DIGEST, IMAGE } from "../shared/render/sample.ts";
 import { inMemoryAgentStore } from "../support/agent-store.ts";
 import { signedBundle, signedRoot, signedSite, trustedRoot } from "../support/fleet.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { fingerprint, unsealing } from "../support/secrets.ts";
+import { waitUntil } from "../support/wait.ts";
 import { type SiteAccess, sitesOfThisRun } from "./sites.ts";
 
 const ADMIN = { manager: "tester", force: true, dryRun: false };
@@ -118,26 +119,29 @@ describe("health on a real server", () => {
         status,
       });
     const waits = (words: string) =>
-      until(words, async () => {
+      waitUntil(async () => {
         const situation = await run();
         return situation?.waitingOn === `${formatRef(refOf(here(till())))} ${words}`;
-      });
+      }, words);
     await waits(`does not meet its health rule \`${IS_OPEN}\`: No such key: status`);
     await says({ phase: "Closed" });
     await waits(`does not meet its health rule \`${IS_OPEN}\``);
     expect(state()).toBe("verifying");
     await says({ phase: "Open" });
-    await until("it is committed", async () => {
+    await waitUntil(async () => {
       await run();
       return state() === "committed";
-    });
+    }, "it is committed");
 
     // A new rule makes the watch send all objects again.
     const closed = compileHealthRules([{ ...TILL, cel: "object.status.phase == 'Closed'" }]);
     live.setRules("pos", { health: closed, overlooked: new Map() });
     const verdict = () => live.view().objects.get(formatRef(refOf(here(till()))))?.verdict;
     expect(verdict()).toMatchObject({ reason: "is checked again, because its health rule changed" });
-    await until("it is judged anew", async () => JSON.stringify(verdict()).includes("does not meet its health rule"));
+    await waitUntil(
+      async () => JSON.stringify(verdict()).includes("does not meet its health rule"),
+      "it is judged anew",
+    );
     live.close();
   });
 
@@ -210,10 +214,10 @@ describe("health on a real server", () => {
       },
     ];
     const { run, state } = cycleOn(objects.map(here), { holdFor: "2s", deadline: "60s" });
-    await until("all are healthy, and stay so", async () => {
+    await waitUntil(async () => {
       const situation = await run();
       if (state() === "failed") throw new Error(JSON.stringify(situation));
       return state() === "committed";
-    });
+    }, "all are healthy, and stay so");
   });
 });

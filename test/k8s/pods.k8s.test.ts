@@ -5,9 +5,10 @@ import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
 import { formatRef, type JsonObject, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
-import { metaOf, podTemplate, until } from "../contract/kube/objects.ts";
+import { metaOf, podTemplate } from "../contract/kube/objects.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { Undo } from "../lab/demo/undo.ts";
+import { waitUntil } from "../support/wait.ts";
 import { withLeastRights } from "./least-rights.ts";
 import { type SiteAccess, sitesOfThisRun } from "./sites.ts";
 import { STUCK_LABEL, STUCK_VALUE } from "./stages.ts";
@@ -73,7 +74,7 @@ it("lists the Pods of each workload, with the words of the scheduler and the kub
   ];
   for (const object of objects) await admin.apply(object, ADMIN);
   const list = async () => (await listWorkloadPods([SHOP], { kube: agent, clock: systemClock })).pods;
-  const pods = await until("the controllers, the scheduler and the nodes are done", async () => {
+  const pods = await waitUntil(async () => {
     const found = await list();
     const counts = objects.map((object) => {
       const below = found.get(formatRef(refOf(object))) ?? [];
@@ -89,7 +90,7 @@ it("lists the Pods of each workload, with the words of the scheduler and the kub
       [1, 0],
     ];
     return isScheduled && JSON.stringify(counts) === JSON.stringify(wanted) && found;
-  });
+  }, "the controllers, the scheduler and the nodes are done");
   const [done] = pods.get(`batch/v1 Job ${SHOP}/once`) ?? [];
   expect([done?.phase, done?.reason]).toEqual(["Succeeded", undefined]);
   const [running] = pods.get(`apps/v1 StatefulSet ${SHOP}/db`) ?? [];

@@ -7,6 +7,7 @@ import type { Kube } from "../../agent/kube/kube.ts";
 import { FIELD_MANAGER, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { metaOf } from "../contract/kube/objects.ts";
 import { IMAGE, rendered } from "../shared/render/sample.ts";
+import { waitFor } from "../support/wait.ts";
 import { sitesOfThisRun } from "./sites.ts";
 
 /** Dry runs on a real API server. */
@@ -124,10 +125,10 @@ it("a dry run reports changes and warnings, checks no quota, and changes nothing
   await kube.apply(quota, ADMIN);
   // Waits until the controllers have finished their changes.
   const used = async () => (await kube.get(refOf(quota)))?.["status"];
-  await expect.poll(used, { timeout: 30_000 }).toMatchObject({ used: { configmaps: "3" } });
-  await expect
-    .poll(async () => (await kube.get(refOf(deployment("till", "day"))))?.["status"], { timeout: 30_000 })
-    .toHaveProperty("observedGeneration");
+  await waitFor(async () => expect(await used()).toMatchObject({ used: { configmaps: "3" } }));
+  await waitFor(async () =>
+    expect((await kube.get(refOf(deployment("till", "day"))))?.["status"]).toHaveProperty("observedGeneration"),
+  );
   const wanted = bundle(
     map("same", { a: "1" }),
     map("other", { a: "2" }),

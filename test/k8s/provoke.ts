@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { Agent, request } from "node:https";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Recorded } from "../support/kube-errors.ts";
+import { waitFor } from "../support/wait.ts";
 import type { ControlPlane } from "./cluster.ts";
 import type { SiteAccess } from "./sites.ts";
 
@@ -124,12 +124,11 @@ export class Provoker {
 
   /** Repeats the request until the server has seen the objects of the case. */
   async until(ask: () => Promise<Recorded>, holds: (answer: Recorded) => boolean): Promise<Recorded> {
-    let answer = await ask();
-    for (const end = Date.now() + 30_000; !holds(answer); answer = await ask()) {
-      if (Date.now() > end) throw new Error(`not provoked: ${JSON.stringify(answer).slice(0, 500)}`);
-      await sleep(100);
-    }
-    return answer;
+    return await waitFor(async () => {
+      const answer = await ask();
+      if (holds(answer)) return answer;
+      throw new Error(`not provoked: ${JSON.stringify(answer).slice(0, 500)}`);
+    });
   }
 
   /** The first event of a watch, as an answer. */

@@ -2,9 +2,10 @@ import { readFile } from "node:fs/promises";
 import { performance } from "node:perf_hooks";
 import { KubeConfig } from "@kubernetes/client-node";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { waitUntil } from "../support/wait.ts";
 import { type ControlPlane, startControlPlane } from "./cluster.ts";
 import type { SiteCluster } from "./site.ts";
-import { apis, deployment, eventually, isComplete, isGone } from "./workload.ts";
+import { apis, deployment, isComplete, isGone } from "./workload.ts";
 
 /**
  * `node test/k8s/selfcheck.ts`: checks the control plane of the tests, and measures its speed and
@@ -49,13 +50,14 @@ async function checkSite(site: SiteCluster): Promise<void> {
   }
   await timed(say("a Deployment and its pods deleted"), async () => {
     await apps.deleteNamespacedDeployment({ namespace: NAMESPACE, name: "well", propagationPolicy: "Foreground" });
-    await eventually(say("deleted"), () =>
-      isGone(apps.readNamespacedDeployment({ namespace: NAMESPACE, name: "well" })),
+    await waitUntil(
+      () => isGone(apps.readNamespacedDeployment({ namespace: NAMESPACE, name: "well" })),
+      say("deleted"),
     );
   });
   await timed(say("its namespace deleted"), async () => {
     await core.deleteNamespace({ name: NAMESPACE });
-    await eventually(say("namespace gone"), () => isGone(core.readNamespace({ name: NAMESPACE })));
+    await waitUntil(() => isGone(core.readNamespace({ name: NAMESPACE })), say("namespace gone"));
   });
 }
 
@@ -69,9 +71,9 @@ async function rollout(site: SiteCluster, namespace: string, name: string): Prom
 
 async function untilComplete(site: SiteCluster, namespace: string, name: string): Promise<void> {
   const { apps } = agentApis(site);
-  await eventually(`${site.name}: ${name} rolled out`, async () => {
+  await waitUntil(async () => {
     return isComplete(await apps.readNamespacedDeployment({ namespace, name }));
-  });
+  }, `${site.name}: ${name} rolled out`);
 }
 
 function agentApis(site: SiteCluster): ReturnType<typeof apis> {

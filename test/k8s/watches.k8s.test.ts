@@ -1,6 +1,5 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { CoreV1Api } from "@kubernetes/client-node";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../../agent/kube/connect.ts";
@@ -16,6 +15,7 @@ import {
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { fingerprint } from "../support/secrets.ts";
+import { waitUntil } from "../support/wait.ts";
 import { type ControlPlane, startControlPlane } from "./cluster.ts";
 import type { SiteCluster } from "./site.ts";
 import { adminOf } from "./sites.ts";
@@ -53,11 +53,7 @@ function watching(kube: Kube): LiveState {
   return made;
 }
 
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (const end = Date.now() + 60_000; !(await holds()); await sleep(50)) {
-    if (Date.now() > end) throw new Error(`not ${what}; ${unseen()}`);
-  }
-}
+const until = (what: string, holds: () => boolean | Promise<boolean>) => waitUntil(holds, () => `${what}; ${unseen()}`);
 const isUpToDate = async (name: string) => seen(name)?.resourceVersion === (await isOf(name));
 
 beforeAll(async () => {

@@ -1,9 +1,5 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { ApiException, AppsV1Api, CoreV1Api, type KubeConfig, type V1Deployment } from "@kubernetes/client-node";
-import { AppError } from "../../shared/errors.ts";
 import { STUCK_LABEL, STUCK_VALUE } from "./stages.ts";
-
-const SECONDS = 60;
 
 /** A Deployment. The pods of a `stuck` one never become ready. */
 export function deployment(name: string, replicas: number, image: string, stuck: boolean): V1Deployment {
@@ -32,16 +28,6 @@ export function isComplete({ spec, status, metadata }: V1Deployment): boolean {
     status?.replicas === replicas &&
     status?.availableReplicas === replicas
   );
-}
-
-/** Waits until `holds` is true. Throws `AppError` "unreachable" after a minute. */
-export async function eventually(what: string, check: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + SECONDS * 1000;
-  while (Date.now() < deadline) {
-    if (await check()) return;
-    await sleep(100);
-  }
-  throw new AppError("unreachable", `${what}: not so after ${SECONDS} s`);
 }
 
 export async function isGone(read: Promise<unknown>): Promise<boolean> {

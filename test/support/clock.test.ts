@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock, JumpingClock, seeded } from "./clock.ts";
+import { waitFor } from "./wait.ts";
 
 it("runs timers in order, each at its own time, also timers that a timer starts", () => {
   const clock = new FakeClock(1_000);
@@ -37,7 +38,7 @@ it("runs the timers that are due after a jump, in their order", async () => {
   await new Promise((resolve) => setTimeout(resolve, 20));
   expect(fired).toEqual([]);
   clock.jump(40_000);
-  await expect.poll(() => fired).toEqual(["half a minute", "a minute"]);
+  await waitFor(() => expect(fired).toEqual(["half a minute", "a minute"]));
   expect(clock.monotonic() - from).toBeGreaterThanOrEqual(60_000);
   const [before, jumped, after] = [Date.now(), clock.now(), Date.now()];
   expect(jumped - 60_000).toBeGreaterThanOrEqual(before);

@@ -1,7 +1,7 @@
+import { signSsh } from "../../cli/sign/sign-ssh.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey, type PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
-import { signSsh } from "../../shared/crypto/sshsig.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
 import { canonicalJson, stringifySorted } from "../../shared/documents/canonical-json.ts";

@@ -1,22 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Kube } from "../../../agent/kube/kube.ts";
-import { LiveState } from "../../../agent/observe/live-state.ts";
-import { BundleReconciler } from "../../../agent/reconcile/bundle-reconciler.ts";
-import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
-import { newCounters } from "../../../agent/status/counters.ts";
-import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { JsonObject, KubeObject, ObjectRef } from "../../../shared/kubernetes/kube-object.ts";
-import { type Clock, type Journal, noJournal } from "../../../shared/ports.ts";
-import { systemClock } from "../../../shared/process/system-clock.ts";
-import { DIGEST } from "../../shared/render/sample.ts";
-import { inMemoryAgentStore } from "../../support/agent-store.ts";
-import { keys, NOW, signedBundle, signedRoot, signedSite, trustedRoot } from "../../support/fleet.ts";
-import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../../support/secrets.ts";
-import { trustUnder } from "../hub-link/session-site.ts";
-
-const GIVE_UP_MS = 120_000;
+import { type Journal, noJournal } from "../../../shared/ports.ts";
+import { keys, NOW } from "../../support/fleet.ts";
+import { reconcilingSite } from "../reconcile/reconciling-site.ts";
 
 /** A cluster with access for the agent, and plain requests for other clients. */
 export interface Cluster {
@@ -26,9 +14,7 @@ export interface Cluster {
   namespace: string;
 }
 
-/**
- * One site with one bundle. The clock of the agent can be advanced, and its requests are counted.
- */
+/** A reconciling site whose requests are counted. */
 export function driftSite({ kube, namespace }: Cluster, journal: Journal = noJournal) {
   const root = {
     bundles: [
@@ -48,9 +34,6 @@ export function driftSite({ kube, namespace }: Cluster, journal: Journal = noJou
       },
     ],
   };
-  const cache = inMemoryAgentStore(journal);
-  cache.saveRoot(1, signedRoot(root));
-  cache.saveRecord({ number: 1, root: 1, document: signedSite() });
   const requests: Record<"apply" | "reown" | "remove" | "get", string[]> = {
     apply: [],
     reown: [],
@@ -83,71 +66,20 @@ export function driftSite({ kube, namespace }: Cluster, journal: Journal = noJou
     list: (kind, options) => kube.list(kind, options),
     watch: (kind, options) => kube.watch(kind, options),
   };
-  let skipped = 0;
   let meanwhile = async () => {};
-  const clock: Clock = { ...systemClock, monotonic: () => systemClock.monotonic() + skipped };
-  let live: LiveState;
-  let cycle: BundleReconciler;
-  let item: Parameters<BundleReconciler["reconcile"]>[0]["assignment"] = null;
-
-  function restart(): void {
-    live?.close();
-    const world = { kube: counting, clock, random: () => 0.1, log: quiet, fingerprint };
-    live = new LiveState({ ...world, onChange: () => {} });
-    const rest = {
-      site: "s-1",
-      unseal: unsealing,
-      store: cache,
-      live,
-      journal,
-      tally: newCounters(),
-      trial: newTrialState(null),
-    };
-    cycle = new BundleReconciler("pos", { ...world, ...rest });
-  }
-  restart();
-
-  const run = () =>
-    cycle.reconcile({
-      assignment: item,
-      adopt: false,
-      adoption: null,
-      trust: trustUnder(trustedRoot(root)),
-      time: { now: NOW, synced: true },
-      boot: "0".repeat(16),
-      maintenanceHold: null,
-      versionMarksKnown: true,
-      committedByOthers: new Map(),
-      claims: new Map(),
-    });
-  const state = () => `${cache.bundleStates()[0]?.state} ${cache.bundleStates()[0]?.running.version}`;
-  const until = async (what: string, holds: () => boolean | Promise<boolean>) => {
-    for (const end = Date.now() + GIVE_UP_MS; ; ) {
-      const situation = await run();
-      if (await holds()) return;
-      if (Date.now() > end) throw new Error(`not ${what}: ${JSON.stringify({ ...situation, hold: undefined })}`);
-      await sleep(10);
-    }
-  };
+  const site = reconcilingSite(counting, { journal, namespace, root, signers: { pos: keys.pos, pos2: keys.pos2 } });
+  const { cache, run, state } = site;
 
   return {
+    ...site,
     requests,
-    cache,
-    run,
-    state,
-    restart,
-    until,
-    /** Deadlines, backoffs and what is remembered of contests pass at once. */
-    skip: (ms: number) => {
-      skipped += ms;
-    },
-    close: () => live.close(),
     /** What happens after each write of ours, before its answer arrives. */
     beforeAnswers: (act: () => Promise<void>) => {
       meanwhile = act;
     },
     /** What the watch has shown of an object: its resource version. */
-    seen: (name: string) => [...live.view().objects.values()].find(({ ref }) => ref.name === name)?.resourceVersion,
+    seen: (name: string) =>
+      [...site.live().view().objects.values()].find(({ ref }) => ref.name === name)?.resourceVersion,
     /** A version comes, and is run until it is committed; `ends` names another end. */
     take: async (
       seq: number,
@@ -155,18 +87,12 @@ export function driftSite({ kube, namespace }: Cluster, journal: Journal = noJou
       more: Partial<BundleManifest> = {},
       ends = "committed",
     ) => {
-      const health = { holdFor: "0", deadline: "60s" };
-      const images = [{ ref: "registry.example/till:1", digest: DIGEST }];
-      const here = objects.map((object) => placed(object, namespace));
-      const made = signedBundle({ seq, health, images, ...more }, here, { pos: keys.pos, pos2: keys.pos2 });
-      const version = { bundle: "pos", version: `1.${seq - 1}.0`, digest: made.digest, root: 1 };
-      const pair: [number, number] = [1, seq];
-      cache.saveManifest({ ...version, pair, floor: [1, 1] }, [...made.checked.keys()], made.document);
-      for (const bytes of made.files.values()) cache.saveBlob(sha256Hex(bytes), bytes);
-      const rest = { mode: "run" as const, run: "pos-1", wave: "all", values: {}, record: 1 };
-      const whole = { bundle: "pos", version: version.version, digest: made.digest, pair, ...rest };
-      item = { item: whole, expires: "2999-01-01T00:00:00Z" };
-      if (ends !== "") await until(ends, () => state().startsWith(ends) && state().endsWith(version.version));
+      site.assign(
+        seq,
+        objects.map((object) => placed(object, namespace)),
+        more,
+      );
+      if (ends !== "") await site.until(ends, () => state().startsWith(ends) && state().endsWith(`1.${seq - 1}.0`));
     },
     /**
      * `drift: words` for each event of the object that was not read yet; of all objects without a

@@ -7,6 +7,7 @@ import type { JsonObject, KubeObject, LiveView } from "../../../shared/kubernete
 import { BUNDLE_LABEL, type RenderedBundle } from "../../../shared/render/render.ts";
 import { object, rendered } from "../../shared/render/sample.ts";
 import { configMap } from "../../support/fleet.ts";
+import { waitFor } from "../../support/wait.ts";
 import { ALL_OF_CONFIG, reader } from "../drift/restarts.ts";
 import { placed } from "../drift/site.ts";
 import { nodePortService } from "../drift/successors.ts";
@@ -180,12 +181,12 @@ describe("objects that need another object of their bundle", () => {
     await site.kube.apply(old.object, FORCED);
     await site.until("served", async () => (await site.kube.get(old.ref)) !== null);
     const wanted = bundleOf([definition({ ...known, colour: { type: "string" } }), till({ colour: "red" })]);
-    await expect
-      .poll(async () => formatChanges(await dryRun(site, wanted)))
-      .toEqual([
+    await waitFor(async () =>
+      expect(formatChanges(await dryRun(site, wanted))).toEqual([
         "change apiextensions.k8s.io/v1 CustomResourceDefinition tills.example.com",
         "not-checked example.com/v1 Till shop/till: its CustomResourceDefinition comes with this bundle",
-      ]);
+      ]),
+    );
     expect(formatChanges(await dryRun(site, bundleOf([definition(known), till({ size: 1 })])))).toEqual([
       "create example.com/v1 Till shop/till",
       "unchanged apiextensions.k8s.io/v1 CustomResourceDefinition tills.example.com",

@@ -15,7 +15,7 @@ import { keys } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { box, fingerprint } from "../../support/secrets.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
-import { PATIENCE_MS } from "../../support/wait.ts";
+import { waitUntil } from "../../support/wait.ts";
 
 const OWNER = { fleet: "shops", site: "s-1" };
 const KEY = formatEd25519(keys.report, "s-1");
@@ -62,14 +62,6 @@ const edit = (changes: JsonObject) =>
     { manager: "somebody", force: true, dryRun: false },
   );
 
-async function until(state: string, isReached: () => boolean): Promise<void> {
-  const end = Date.now() + PATIENCE_MS;
-  while (!isReached()) {
-    if (Date.now() > end) throw new Error(`not ${state}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
-
 describe("the backup Secret", () => {
   it("is created with its namespace, and can be read again", async () => {
     expect(await storage.read()).toEqual({ found: "nothing" });
@@ -105,12 +97,12 @@ describe("the backup Secret", () => {
 
   it("is watched for changes and deletion", async () => {
     const version = await storage.write(backup(1), null);
-    await until("seen", () => storage.watchedVersion() === version);
+    await waitUntil(() => storage.watchedVersion() === version, "seen");
     await edit({ data: { more: "eA==" } });
-    await until("changed", () => storage.watchedVersion() !== version);
+    await waitUntil(() => storage.watchedVersion() !== version, "changed");
     const uid = String((await kube.get(SECRET))?.metadata["uid"]);
     await kube.remove(SECRET, { uid, propagation: "Background" });
-    await until("gone", () => storage.watchedVersion() === "gone");
+    await waitUntil(() => storage.watchedVersion() === "gone", "gone");
   });
 });
 

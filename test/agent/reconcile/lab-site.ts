@@ -1,44 +1,13 @@
 import { writeFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { onTestFinished } from "vitest";
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
-import { LiveState } from "../../../agent/observe/live-state.ts";
-import { BundleReconciler, type BundleReconcilerDeps } from "../../../agent/reconcile/bundle-reconciler.ts";
-import type { DecisionContext } from "../../../agent/reconcile/bundle-resolver.ts";
-import { newTrialState, type TrialState } from "../../../agent/reconcile/trial-state.ts";
-import { newCounters } from "../../../agent/status/counters.ts";
-import type { AgentStore, BundleState } from "../../../agent/store/store.ts";
-import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
-import type { Assignment } from "../../../shared/messages/assignment.ts";
-import type { Clock, Journal } from "../../../shared/ports.ts";
-import { systemClock } from "../../../shared/process/system-clock.ts";
+import type { Journal } from "../../../shared/ports.ts";
 import { startLabCluster } from "../../lab/kube/cluster.ts";
-import { DIGEST, IMAGE } from "../../shared/render/sample.ts";
-import { inMemoryAgentStore } from "../../support/agent-store.ts";
-import { keys, NOW, signedBundle, signedRoot, signedSite, trustedRoot } from "../../support/fleet.ts";
-import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../../support/secrets.ts";
+import { IMAGE } from "../../shared/render/sample.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
-import { trustUnder } from "../hub-link/session-site.ts";
-
-type RootChanges = Parameters<typeof trustedRoot>[0];
-
-interface SiteOptions {
-  journal?: Journal;
-  store?: AgentStore;
-  namespace?: string;
-  root?: RootChanges;
-  trial?: TrialState;
-  imageLoop?: BundleReconcilerDeps["imageLoop"];
-}
-
-const GIVE_UP_MS = 60_000;
-const FORCED = { manager: "tester", force: true, dryRun: false };
+import { reconcilingSite, type SiteOptions } from "./reconciling-site.ts";
 
 /**
  * One bundle on the API server of the lab. There is no hub and no source: the test stores the
@@ -57,153 +26,12 @@ export async function labSite(journal: Journal = () => {}, options: Omit<SiteOpt
   return { ...site, lab };
 }
 
-/** The same on any API server. `root`: changes to the root of the tests. */
-export async function siteOn(
-  kube: Kube & { close(): void },
-  {
-    journal = () => {},
-    namespace = "shop",
-    root = {},
-    trial = newTrialState(null),
-    imageLoop,
-    store = inMemoryAgentStore(journal),
-  }: SiteOptions = {},
-) {
-  const trust = trustUnder(trustedRoot(root));
-  let skipped = 0;
-  const clock: Clock = { ...systemClock, monotonic: () => systemClock.monotonic() + skipped };
-  let live: LiveState;
-  let reconciler: BundleReconciler;
-  let changes: Partial<DecisionContext> = {};
-
-  /** The store and the cluster stay. */
-  function restart(): void {
-    live?.close();
-    reconciler?.checks.stop();
-    live = new LiveState({ kube, clock, random: () => 0.1, log: quiet, onChange: () => {}, fingerprint });
-    const deps: BundleReconcilerDeps = {
-      site: "s-1",
-      unseal: unsealing,
-      fingerprint,
-      store,
-      live,
-      kube,
-      clock,
-      random: () => 0,
-      journal,
-      log: quiet,
-      tally: newCounters(),
-      trial,
-      imageLoop,
-    };
-    reconciler = new BundleReconciler("pos", deps);
-  }
-
-  const hold = (): BundleState | null => store.bundleStates()[0] ?? null;
-  const run = () =>
-    reconciler.reconcile({
-      assignment: null,
-      adopt: false,
-      adoption: null,
-      trust,
-      time: { now: NOW, synced: true },
-      boot: "0".repeat(16),
-      versionMarksKnown: true,
-      maintenanceHold: null,
-      committedByOthers: new Map(),
-      claims: new Map(),
-      ...changes,
-    });
-
-  store.saveRoot(1, signedRoot(root));
-  store.saveRecord({ number: 1, root: 1, document: signedSite() });
-  restart();
-  await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }, FORCED);
-  onTestFinished(() => {
-    live.close();
-    reconciler.checks.stop();
-  });
-
-  function shelve(seq: number, objects: readonly KubeObject[], more: Partial<BundleManifest> = {}): Assignment {
-    const health = { holdFor: "0", deadline: "60s" };
-    const images = [{ ref: "registry.example/till:1", digest: DIGEST }];
-    const made = signedBundle({ seq, health, images, ...more }, objects, { pos: keys.pos, site: keys.site });
-    const version = { bundle: "pos", version: `1.${seq - 1}.0`, digest: made.digest, root: 1 };
-    const pair: VersionOrder = [more.epoch ?? 1, seq];
-    const floor: VersionOrder = more.floor ?? [1, Math.max(1, seq - 1)];
-    store.saveManifest({ ...version, pair, floor }, [...made.checked.keys()], made.document);
-    for (const bytes of made.files.values()) store.saveBlob(sha256Hex(bytes), bytes);
-    const { bundle, digest } = version;
-    const rest = { mode: "run" as const, run: "pos-1", wave: "all", values: {} };
-    return { bundle, version: version.version, digest, pair, record: 1, ...rest };
-  }
-
-  return {
-    kube,
-    cache: store,
-    trust,
-    hold,
-    run,
-    restart,
-    reconciler: () => reconciler,
-    live: () => live,
-    wakeIn: () => reconciler.wakeIn(hold() ?? undefined),
-    /** Advances the monotonic clock. */
-    skip: (ms: number) => {
-      skipped += ms;
-    },
-    /** Stores a version on disk. Returns an assignment for it. */
-    shelve,
-    /** Stores a version on disk and assigns it. */
-    assign: (
-      seq: number,
-      objects: readonly KubeObject[],
-      more: Partial<BundleManifest> = {},
-      item: Partial<Assignment> = {},
-    ) => {
-      const whole = { ...shelve(seq, objects, more), ...item };
-      changes = { ...changes, assignment: { item: whole, expires: "2999-01-01T00:00:00Z" } };
-    },
-    /** Replaces the site record. */
-    record: (record: Partial<SiteRecord>) => {
-      const document = signedSite(record);
-      store.saveRecord({ number: record.number ?? 1, root: 1, document });
-      changes = { ...changes, trust: trustUnder(trustedRoot(root), document) };
-    },
-    /** Changes the context of the next decisions. */
-    now: (more: Partial<DecisionContext>) => {
-      changes = { ...changes, ...more };
-    },
-    /** Reconciles until the condition is met. */
-    until: async (state: string, isReached: () => boolean | Promise<boolean>) => {
-      const end = Date.now() + GIVE_UP_MS;
-      for (;;) {
-        const situation = await run();
-        if (await isReached()) return;
-        if (Date.now() > end) throw new Error(`not ${state}: ${JSON.stringify({ ...situation, hold: hold()?.state })}`);
-        await sleep(10);
-      }
-    },
-    /** `committed 1.0.0` */
-    state: () => `${hold()?.state} ${hold()?.running.version}`,
-    /** Names of the objects of the bundle in the cluster. */
-    names: async (kind = "ConfigMap", apiVersion = "v1") =>
-      (await kube.list({ apiVersion, kind }, { labels: "skerry.dev/bundle=pos" })).objects
-        .map((object) => object.metadata.name)
-        .toSorted(),
-    data: async (name: string) => (await kube.get({ apiVersion: "v1", kind: "ConfigMap", namespace, name }))?.["data"],
-    /** Edits an object as another client. */
-    edit: (object: KubeObject) => kube.apply(object, FORCED),
-    remove: async (name: string) => {
-      const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
-      const uid = String((await kube.get(ref))?.metadata["uid"]);
-      await kube.remove(ref, { uid, propagation: "Background" });
-    },
-    /** Codes of the reported refusals. */
-    refusals: () => store.nextEventBatch(100).flatMap(({ kind, code }) => (kind === "refused" ? [code] : [])),
-    events: () =>
-      store.nextEventBatch(100).map(({ kind, object }) => (object === undefined ? kind : `${kind} ${object}`)),
-  };
+/** The same on any API server. */
+export async function siteOn<K extends Kube>(kube: K, options: SiteOptions = {}) {
+  const site = reconcilingSite(kube, options);
+  onTestFinished(site.close);
+  await site.edit({ apiVersion: "v1", kind: "Namespace", metadata: { name: options.namespace ?? "shop" } });
+  return site;
 }
 
 export function deployment(

@@ -11,6 +11,7 @@ import { FakeClock } from "../../support/clock.ts";
 import { NOW, trustedRoot } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { fingerprint, unsealing } from "../../support/secrets.ts";
+import { waitFor } from "../../support/wait.ts";
 import { trustUnder } from "../hub-link/session-site.ts";
 
 /** How often one cycle reads the store for this many unchanged bundles. */
@@ -52,7 +53,7 @@ async function countReads(bundles: number): Promise<number> {
     onMissingVersions: () => {},
   } as unknown as ReconcileLoopDeps);
   loop.wake();
-  await expect.poll(() => tally.cycles).toBeGreaterThan(0);
+  await waitFor(() => expect(tally.cycles).toBeGreaterThan(0));
   await loop.stop();
   return reads / tally.cycles;
 }

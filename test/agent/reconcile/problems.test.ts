@@ -11,6 +11,7 @@ import { systemClock } from "../../../shared/process/system-clock.ts";
 import { NOW } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { fingerprint, unsealing } from "../../support/secrets.ts";
+import { waitFor } from "../../support/wait.ts";
 import { storeOnDisk } from "../store/full-disk.ts";
 import { labSite } from "./lab-site.ts";
 
@@ -62,7 +63,7 @@ function startLoop(site: Awaited<ReturnType<typeof labSite>>, faults: { cycle: s
   return async () => {
     sent.length = 0;
     loop.wake();
-    await expect.poll(() => sent.length).toBeGreaterThan(0);
+    await waitFor(() => expect(sent.length).toBeGreaterThan(0));
     return validate(report, { number: 1, ...sent.at(-1) }, "report");
   };
 }
@@ -91,7 +92,7 @@ test("the report names a full disk until there is room, and an older hub sees no
   expect([full, reportForHub(full, null)].map(({ items }) => items.map(isHealthy))).toEqual([[true], [false]]);
   expect(reportForHub(full, null)).not.toHaveProperty("problem");
   disk.isFull = false;
-  await expect.poll(async () => (await nextReport()).problem).toBeUndefined();
+  await waitFor(async () => expect((await nextReport()).problem).toBeUndefined());
 });
 
 test("a failed cycle is reported, from the first one on, and proves no health", async () => {
@@ -100,12 +101,14 @@ test("a failed cycle is reported, from the first one on, and proves no health", 
   const nextReport = startLoop(site, faults);
   for (const error of ["from the start", "later"]) {
     faults.cycle = error;
-    await expect.poll(nextReport).toMatchObject({
-      problem: { kind: "cycle", message: expect.stringContaining(error) },
-      items: [{ bundle: "pos", state: "committed", healthyFor: 0, waitingOn: expect.stringContaining(error) }],
-    });
+    await waitFor(async () =>
+      expect(await nextReport()).toMatchObject({
+        problem: { kind: "cycle", message: expect.stringContaining(error) },
+        items: [{ bundle: "pos", state: "committed", healthyFor: 0, waitingOn: expect.stringContaining(error) }],
+      }),
+    );
     expect((await nextReport()).items.map(isHealthy)).toEqual([false]);
     faults.cycle = null;
-    await expect.poll(async () => (await nextReport()).problem).toBeUndefined();
+    await waitFor(async () => expect((await nextReport()).problem).toBeUndefined());
   }
 });

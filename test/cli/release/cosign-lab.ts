@@ -1,4 +1,5 @@
 /** The real cosign and a real registry on 127.0.0.1, with an authority of their own. */
+
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -7,13 +8,13 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { vi } from "vitest";
 import { findTool } from "../../../cli/build/content/run-tool.ts";
 import { OCI_MANIFEST } from "../../../shared/images/oci.ts";
 import { prebuiltFolder } from "../../k8s/prebuilt.ts";
 import type { Undo } from "../../lab/demo/undo.ts";
 import { freePort } from "../../support/free-port.ts";
 import { digestOf } from "../../support/oci-image.ts";
+import { waitFor } from "../../support/wait.ts";
 
 export const IDENTITY = "https://ci.example.com/shops/till@refs/tags/v1";
 export const ISSUER = "https://issuer.example.com";
@@ -97,7 +98,7 @@ async function startRegistry(home: string, undo: Undo): Promise<string> {
   writeFileSync(config, JSON.stringify({ version: "0.1", storage: { inmemory: {} }, http: { addr: host } }));
   const registry = spawn("docker-registry", ["serve", config], { stdio: "ignore" });
   undo.add(() => void registry.kill());
-  await vi.waitFor(() => fetch(`http://${host}/v2/`), { timeout: 120_000, interval: 100 });
+  await waitFor(() => fetch(`http://${host}/v2/`), { everyMs: 100 });
   return host;
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { at, definition, failure, gone, metaOf, OURS, patiently, thing, until } from "./objects.ts";
+import { waitUntil } from "../../support/wait.ts";
+import { at, definition, failure, gone, metaOf, OURS, patiently, thing } from "./objects.ts";
 import type { Ground } from "./suite.ts";
 
 export function defining(ground: Ground): void {
@@ -10,11 +11,11 @@ export function defining(ground: Ground): void {
     const one = thing(group, namespace, "one", { size: 1 });
     expect((await failure(kube.apply(one, OURS))).errorClass).toBe("missing-kind");
     const { object: defined } = await kube.apply(definition(group), OURS);
-    await until("it is established", async () => {
+    await waitUntil(async () => {
       const conditions = at((await kube.get(refOf(defined))) ?? undefined, "status", "conditions");
       const found = Array.isArray(conditions) ? conditions : [];
       return found.some((each) => at(each, "type") === "Established" && at(each, "status") === "True");
-    });
+    }, "it is established");
     const { object } = await patiently(() => kube.apply(one, OURS));
     expect(object["spec"]).toEqual({ size: 1 });
 
@@ -26,10 +27,10 @@ export function defining(ground: Ground): void {
 
     await kube.remove(refOf(defined), { uid: metaOf(defined, "uid"), propagation: "Background" });
     await gone(kube, refOf(defined));
-    await until("the kind is gone", async () => {
+    await waitUntil(async () => {
       const error = await failure(kube.apply(one, OURS));
       return error.errorClass === "missing-kind";
-    });
+    }, "the kind is gone");
     expect(await kube.get(refOf(one))).toBeNull();
   });
 }

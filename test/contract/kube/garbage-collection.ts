@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { at, configMap, failure, gone, metaOf, OURS, until } from "./objects.ts";
+import { waitUntil } from "../../support/wait.ts";
+import { at, configMap, failure, gone, metaOf, OURS } from "./objects.ts";
 import type { Ground } from "./suite.ts";
 
 export function collecting(ground: Ground): void {
@@ -29,10 +30,10 @@ export function collecting(ground: Ground): void {
     const { owner, dependent } = await ownerAndDependent("owner-orphan");
     await kube.remove(refOf(owner), { uid: metaOf(owner, "uid"), propagation: "Orphan" });
     await gone(kube, refOf(owner));
-    const left = await until("the dependent has no owner", async () => {
+    const left = await waitUntil(async () => {
       const object = await kube.get(refOf(dependent));
       return at(object ?? undefined, "metadata", "ownerReferences") === undefined ? object : null;
-    });
+    }, "the dependent has no owner");
     expect(metaOf(left, "uid")).toBe(metaOf(dependent, "uid"));
   });
 

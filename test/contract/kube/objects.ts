@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import { type Kube, KubeError, type WatchEvent } from "../../../agent/kube/kube.ts";
 import type { Json, JsonObject, KubeObject, ObjectRef } from "../../../shared/kubernetes/kube-object.ts";
-import { PATIENCE_MS } from "../../support/wait.ts";
+import { waitUntil } from "../../support/wait.ts";
 
 export const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap" };
 export const DEPLOYMENT = { apiVersion: "apps/v1", kind: "Deployment" };
@@ -98,29 +98,19 @@ export function thing(group: string, namespace: string, name: string, spec: Json
 
 /** Repeats the request while its error is temporary. */
 export async function patiently<T>(work: () => Promise<T>): Promise<T> {
-  const done = await until("it is served", async () => {
+  const done = await waitUntil(async () => {
     try {
       return { value: await work() };
     } catch (error) {
       if (error instanceof KubeError && ["wait", "missing-kind", "throttled"].includes(error.errorClass)) return null;
       throw error;
     }
-  });
+  }, "it is served");
   return done.value;
 }
 
-/** Repeats the request until it returns a value. */
-export async function until<T>(what: string, ask: () => Promise<T | null | undefined | false>): Promise<T> {
-  for (const end = Date.now() + PATIENCE_MS; Date.now() < end; ) {
-    const answer = await ask();
-    if (answer !== null && answer !== undefined && answer !== false) return answer;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  throw new Error(`not within ${PATIENCE_MS / 1000} s: ${what}`);
-}
-
 export async function gone(kube: Kube, ref: ObjectRef): Promise<void> {
-  await until(`${ref.kind} ${ref.name} is gone`, async () => (await kube.get(ref)) === null);
+  await waitUntil(async () => (await kube.get(ref)) === null, `${ref.kind} ${ref.name} is gone`);
 }
 
 export interface Watched {
@@ -150,10 +140,10 @@ export function watch(
   return {
     events,
     first: (what, fits) =>
-      until(what, async () => {
+      waitUntil(async () => {
         if (failed !== undefined) throw failed;
         return events.find(fits);
-      }),
+      }, what),
     stop: async () => {
       abort.abort();
       await ended;

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { WatchEvent } from "../../../agent/kube/kube.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { at, DEPLOYMENT, deployment, gone, metaOf, OURS, until, watch } from "./objects.ts";
+import { waitUntil } from "../../support/wait.ts";
+import { at, DEPLOYMENT, deployment, gone, metaOf, OURS, watch } from "./objects.ts";
 import type { Ground } from "./suite.ts";
 
 /** The kubelets of the tests never make these pods ready. */
@@ -27,10 +28,10 @@ export function running(ground: Ground, canBeStuck: boolean): void {
       const stuck = await kube.apply(deployment(namespace, "stuck", { labels: STUCK }), OURS);
       await kube.apply(deployment(namespace, "later"), OURS);
       await watched.first("available", isAvailable("later"));
-      const left = await until("the stuck one has its pod", async () => {
+      const left = await waitUntil(async () => {
         const object = await kube.get(refOf(stuck.object));
         return at(object ?? undefined, "status", "unavailableReplicas") === 1 ? object : null;
-      });
+      }, "the stuck one has its pod");
       expect(at(left, "status", "availableReplicas") ?? 0).toBe(0);
       expect(watched.events.some(isAvailable("stuck"))).toBe(false);
       await watched.stop();
@@ -41,9 +42,9 @@ export function running(ground: Ground, canBeStuck: boolean): void {
     const { kube, namespace } = ground;
     const { object } = await kube.apply(deployment(namespace, "leaving"), OURS);
     const pods = () => kube.list({ apiVersion: "v1", kind: "Pod" }, { namespace, labels: "app=leaving" });
-    await until("a pod", async () => (await pods()).objects.length === 1);
+    await waitUntil(async () => (await pods()).objects.length === 1, "a pod");
     await kube.remove(refOf(object), { uid: metaOf(object, "uid"), propagation: "Foreground" });
     await gone(kube, refOf(object));
-    await until("no pod", async () => (await pods()).objects.length === 0);
+    await waitUntil(async () => (await pods()).objects.length === 0, "no pod");
   });
 }

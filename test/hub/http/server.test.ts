@@ -445,7 +445,7 @@ it("serves 50 streams for each sender and 200 for all, and a new one when anothe
   expect((await problemOf(await streamAs(api, hub, "eve"))).code).toBe("busy");
   expect(responses.every(({ status }) => status === 200)).toBe(true);
   leaving.abort();
-  await expect.poll(async () => (await streamAs(api, hub, "ada")).status).toBe(200);
+  await waitFor(async () => expect((await streamAs(api, hub, "ada")).status).toBe(200));
 });
 
 it("a stream ends when its token is revoked, and shows no later change", async () => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { EventView, FleetView, RunView, SiteView } from "../../../hub/common/contract/fleet.ts";
 import type { Delegation } from "../../../shared/documents/root.ts";
 import { freePort } from "../../support/free-port.ts";
+import { waitUntil } from "../../support/wait.ts";
 import { createRepository } from "../git/repository.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Cable, layCable } from "./cut.ts";
@@ -278,17 +279,14 @@ export async function until<T>(
   withinMs: number,
   check: () => Promise<T | null | undefined | false>,
 ): Promise<T> {
-  const end = performance.now() + withinMs;
-  let last: unknown = "no result";
-  for (;;) {
+  let last = "the check failed";
+  const look = async () => {
     try {
-      const result = await check();
-      if (result !== null && result !== undefined && result !== false) return result;
-      last = "the check failed";
+      return await check();
     } catch (error) {
-      last = error instanceof Error ? error.message : error;
+      last = String(error);
+      return null;
     }
-    if (performance.now() > end) throw new Error(`${title}: timeout after ${withinMs / 1000} s (${String(last)})`);
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
+  };
+  return await waitUntil(look, () => `${title} (${last})`, { withinMs });
 }

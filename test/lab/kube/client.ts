@@ -80,17 +80,6 @@ export function at(value: unknown, ...path: (string | number)[]): unknown {
   return found;
 }
 
-/** Repeats until the answer is not null. */
-export async function until<T>(what: string, ask: () => Promise<T | null>): Promise<T> {
-  const end = Date.now() + PATIENCE_MS;
-  for (;;) {
-    const found = await ask();
-    if (found !== null) return found;
-    if (Date.now() > end) throw new Error(`never: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
-
 export const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 export const DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments";
 

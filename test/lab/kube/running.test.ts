@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
-import { at, type Client, DEPLOYMENTS, startClient, until, workload } from "./client.ts";
+import { waitUntil } from "../../support/wait.ts";
+import { at, type Client, DEPLOYMENTS, startClient, workload } from "./client.ts";
 
 let client: Client;
 beforeAll(async () => {
@@ -13,10 +14,10 @@ const JOBS = "/apis/batch/v1/namespaces/default/jobs";
 const PODS = "/api/v1/namespaces/default/pods";
 
 async function reached(path: string, what: string, is: (body: JsonObject) => boolean): Promise<JsonObject> {
-  return until(what, async () => {
+  return waitUntil(async () => {
     const { body } = await client.get(path);
     return is(body) ? body : null;
-  });
+  }, what);
 }
 
 function condition(body: JsonObject, type: string): JsonObject | undefined {
@@ -132,7 +133,7 @@ test("a Job whose pods crash fails when its retries are used up", async () => {
 
 test("a Job is deleted after its TTL", async () => {
   await client.apply(`${JOBS}/brief`, job("brief", { ttlSecondsAfterFinished: 0 }));
-  await until("it is gone", async () => ((await client.get(`${JOBS}/brief`)).code === 404 ? true : null));
+  await waitUntil(async () => ((await client.get(`${JOBS}/brief`)).code === 404 ? true : null), "it is gone");
 });
 
 test("pods of a Job remain where it is deleted without a policy, and not with `Background`", async () => {
@@ -146,12 +147,12 @@ test("pods of a Job remain where it is deleted without a policy, and not with `B
   };
   await client.send("DELETE", `${JOBS}/kept`);
   await client.send("DELETE", `${JOBS}/taken`, { propagationPolicy: "Background" });
-  await until("both are gone", async () => {
+  await waitUntil(async () => {
     const { body } = await client.get(JOBS);
     const names = new Set((body["items"] as JsonObject[]).map((one) => at(one, "metadata", "name")));
     return names.has("kept") || names.has("taken") ? null : true;
-  });
-  await until("the pods too", async () => ((await pods("taken")) === 0 ? true : null));
+  }, "both are gone");
+  await waitUntil(async () => ((await pods("taken")) === 0 ? true : null), "the pods too");
   expect(await pods("kept")).toBe(1);
 });
 

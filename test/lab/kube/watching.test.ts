@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from "vitest";
-import { at, type Client, CONFIG_MAPS, configMap, startClient, until, type WatchLine } from "./client.ts";
+import { waitUntil } from "../../support/wait.ts";
+import { at, type Client, CONFIG_MAPS, configMap, startClient, type WatchLine } from "./client.ts";
 import type { LabOptions } from "./cluster.ts";
 
 let client: Client;
@@ -45,7 +46,7 @@ test("a future resourceVersion gives a silent watch, and 504 for a list", async 
   await start({ bookmarkMs: 10 });
   const query = "watch=true&resourceVersion=999999&timeoutSeconds=1";
   const watched = client.watch(`${CONFIG_MAPS}?${query}`, () => false);
-  await until("it is open", async () => (client.cluster.state().openWatches === 1 ? true : null));
+  await waitUntil(async () => (client.cluster.state().openWatches === 1 ? true : null), "it is open");
   await client.apply(`${CONFIG_MAPS}/late`, configMap("late", {}));
   expect(await watched).toEqual({ events: [], ended: true });
   const { code, body } = await client.get(`${CONFIG_MAPS}?resourceVersion=999999`);
@@ -67,12 +68,12 @@ test("an object that loses its label is DELETED, with the resourceVersion of the
 test("closed watches end without an error, and silenced watches stay open", async () => {
   await start();
   const closed = client.watch(`${CONFIG_MAPS}?watch=true`, () => false);
-  await until("it is open", async () => (client.cluster.state().openWatches === 1 ? true : null));
+  await waitUntil(async () => (client.cluster.state().openWatches === 1 ? true : null), "it is open");
   client.cluster.closeWatches();
   expect((await closed).ended).toBe(true);
 
   const silent = client.watch(`${CONFIG_MAPS}?${WATCH}&timeoutSeconds=1`, () => false);
-  await until("it is open", async () => (client.cluster.state().openWatches === 1 ? true : null));
+  await waitUntil(async () => (client.cluster.state().openWatches === 1 ? true : null), "it is open");
   client.cluster.faults.set({ silentWatches: true });
   client.cluster.faults.clear();
   await client.apply(`${CONFIG_MAPS}/unheard`, configMap("unheard", {}));

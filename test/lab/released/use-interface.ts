@@ -1,5 +1,5 @@
-import { vi } from "vitest";
 import type { Json } from "../../../shared/kubernetes/kube-object.ts";
+import { waitUntil } from "../../support/wait.ts";
 import type { Interface } from "./interface.ts";
 import type { Release, StoredFleet } from "./stored-fleet.ts";
 
@@ -110,7 +110,9 @@ export async function useFleet(fleet: StoredFleet, release: Release, found: Inte
   };
   const atSite = (command: string) => `skerry-agent ${command} --config ../${site}.yaml`;
   const until = (command: string, pattern: RegExp) =>
-    vi.waitUntil(async () => pattern.test((await fleet.run(command)).out), { timeout: 120_000, interval: 1_000 });
+    waitUntil(async () => pattern.test((await fleet.run(command)).out), `${command} prints ${pattern}`, {
+      everyMs: 1_000,
+    });
 
   for (const id of ["s-1", site]) await fleet.addCluster(id);
   for (const command of [...json("status", "plan", "diff"), "run --print-config"]) await use(atSite(command));

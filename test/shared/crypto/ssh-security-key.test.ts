@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it } from "vitest";
+import { signSsh } from "../../../cli/sign/sign-ssh.ts";
 import { armor } from "../../../shared/crypto/armor.ts";
 import { parsePrivateKey } from "../../../shared/crypto/ssh-private-key.ts";
 import {
@@ -8,7 +9,7 @@ import {
   publicKeyFromWire,
 } from "../../../shared/crypto/ssh-public-key.ts";
 import { sshString, sshUint32 } from "../../../shared/crypto/ssh-wire.ts";
-import { signSsh, verifySsh } from "../../../shared/crypto/sshsig.ts";
+import { verifySsh } from "../../../shared/crypto/sshsig.ts";
 import { Authenticator, TOKEN_TYPES } from "./authenticator.ts";
 import { Keygen, refusal } from "./ssh-keygen.ts";
 

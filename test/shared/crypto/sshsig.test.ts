@@ -1,11 +1,12 @@
 import { sign } from "node:crypto";
 import { afterAll, describe, expect, it } from "vitest";
+import { signSsh } from "../../../cli/sign/sign-ssh.ts";
 import { armor, dearmor } from "../../../shared/crypto/armor.ts";
 import { ed25519FromSeed, parsePrivateKey } from "../../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey, parsePublicKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { signBlob } from "../../../shared/crypto/ssh-signature.ts";
 import { sshMpint, sshString, sshUint32 } from "../../../shared/crypto/ssh-wire.ts";
-import { signedData, signSsh, verifySsh, verifySshInBackground } from "../../../shared/crypto/sshsig.ts";
+import { signedData, verifySsh, verifySshInBackground } from "../../../shared/crypto/sshsig.ts";
 import { fc } from "../../support/property.ts";
 import { ACCEPTED_KINDS, Keygen, refusal } from "./ssh-keygen.ts";
 

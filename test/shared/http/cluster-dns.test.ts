@@ -2,6 +2,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { expect, it, onTestFinished } from "vitest";
 import { clusterDnsOf, clusterFirst } from "../../../shared/http/cluster-dns.ts";
+import { waitFor } from "../../support/wait.ts";
 
 const [OF_CLUSTER, OF_NODE] = ["10.43.0.7", "192.0.2.1"];
 const [A, PTR] = [1, 12];
@@ -41,7 +42,7 @@ it.each([
     clusterFirst(cluster, `${OF_NODE} alias.test\n`, (_host, _options, done) => done(null, OF_NODE, 4));
   const ask = () => new Promise((resolve) => lookup()(host, {}, (_error, found) => resolve(found)));
   // The server has two seconds, so a busy machine may need another try.
-  if (address === OF_CLUSTER) await expect.poll(ask).toBe(address);
+  if (address === OF_CLUSTER) await waitFor(async () => expect(await ask()).toBe(address));
   else expect(await ask()).toBe(address);
 });
 

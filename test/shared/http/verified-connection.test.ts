@@ -4,6 +4,7 @@ import type { ConnectionOptions } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { explainFailure } from "../../../shared/http/explain-failure.ts";
 import { connectVerified } from "../../../shared/http/verified-connection.ts";
+import { waitFor } from "../../support/wait.ts";
 
 const failureOf = (options: ConnectionOptions) => new Promise((resolve) => connectVerified(options, "", resolve));
 
@@ -20,7 +21,9 @@ test("a server that accepts the connection and stays silent is blamed for the ha
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;
   // On a busy machine, the time can be over before the connection is open.
-  await expect
-    .poll(async () => String(await failureOf({ host: "127.0.0.1", port, timeout: 200 })))
-    .toContain("does not complete the TLS handshake");
+  await waitFor(async () =>
+    expect(String(await failureOf({ host: "127.0.0.1", port, timeout: 200 }))).toContain(
+      "does not complete the TLS handshake",
+    ),
+  );
 });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ClockSync, kernelSaysSynced } from "../../../shared/process/clock-sync.ts";
 import { FakeClock } from "../../support/clock.ts";
+import { waitFor } from "../../support/wait.ts";
 
 let dir: string;
 
@@ -68,7 +69,7 @@ describe("kernelSaysSynced", () => {
   ])("uses the answer of %s: %s", async (name, text, synced) => {
     prints(name, text);
     // A tool has two seconds, so a busy machine may need another try.
-    await expect.poll(kernelSaysSynced).toBe(synced);
+    await waitFor(() => expect(kernelSaysSynced()).toBe(synced));
   });
 
   it("is false without any tool, and asks the next one after a failure", async () => {
@@ -76,7 +77,7 @@ describe("kernelSaysSynced", () => {
     // busybox under the name `adjtimex` does not know --print.
     tool("adjtimex", "exit 1");
     prints("busybox", busybox("8193 (PLL | NANO)", "0 (clock synchronized)"));
-    await expect.poll(kernelSaysSynced).toBe(true);
+    await waitFor(() => expect(kernelSaysSynced()).toBe(true));
   });
 
   it("stops a tool that does not answer", async () => {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
+import { signSsh } from "../../../cli/sign/sign-ssh.ts";
 import {
   isSecurityKey,
   type PrivateKey,
   type PublicKey,
   parsePublicKey,
 } from "../../../shared/crypto/ssh-public-key.ts";
-import { signSsh } from "../../../shared/crypto/sshsig.ts";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { verifyManifest } from "../../../shared/verify/bundle.ts";
