@@ -1,4 +1,4 @@
-/** `npm run test:node [-- [--keep] [--name WORDS] FILTER...]`: the tests on a real kubelet. */
+/** `npm run test:node [-- [--keep] [--long] [--name WORDS] FILTER...]`: the tests on a real kubelet. */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { formatError } from "../../shared/errors.ts";
@@ -6,10 +6,11 @@ import { closeWith, runVitest } from "../support/run-vitest.ts";
 import { programPath, whyNoNode } from "./requirements.ts";
 
 const { values, positionals } = parseArgs({
-  options: { keep: { type: "boolean" }, name: { type: "string", default: "" } },
+  options: { keep: { type: "boolean" }, long: { type: "boolean" }, name: { type: "string", default: "" } },
   allowPositionals: true,
 });
 if (values.keep) process.env["SKERRY_NODE_KEEP"] = "1";
+if (values.long) process.env["SKERRY_NODE_LONG"] = "1";
 process.env["SKERRY_TEST_NAME"] = values.name;
 
 const reason = whyNoNode() ?? (await programPath().then(() => null, formatError));

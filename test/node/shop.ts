@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect } from "vitest";
 import type { BundleStatus, Status } from "../../agent/status/status.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import { CHECKOUT, pushAgent } from "./agent-image.ts";
+import { pushAgent } from "./agent-image.ts";
 import { Fleet, type FleetOptions } from "./fleet.ts";
 import { CONTROL, Machine } from "./machine.ts";
 import { type Probe, startProbe } from "./probe.ts";
@@ -19,6 +19,10 @@ export interface ShopOptions extends FleetOptions {
   install?: boolean;
   /** With `false`, there is no repository, no hub and no agent either. */
   fleet?: boolean;
+  /** With more than one, the agent starts at `box2`, because the first node must not be switched off. */
+  nodes?: number;
+  /** A dead node is not ready after 30 s, and loses its Pods 10 s later. The defaults are 50 s and 5 minutes. */
+  quickEviction?: boolean;
 }
 
 /** Starts a shop for the tests of this file, and removes it after them. */
@@ -47,7 +51,9 @@ export function useShop(options: ShopOptions = {}): Shop {
 
 /** The site `s-1` on a real node, with its fleet and a registry behind the link. */
 export class Shop {
+  /** The first node, with the control plane. */
   readonly node: Machine;
+  private readonly machines = new Map<number, Machine>();
   readonly fleet: Fleet;
   readonly registry: Registry;
   /** Of the built agent, once the shop has started. */
@@ -55,25 +61,58 @@ export class Shop {
 
   constructor(folder: string) {
     this.node = new Machine(folder);
+    this.machines.set(1, this.node);
     this.fleet = new Fleet(this.node);
     this.registry = new Registry(folder);
   }
 
   async start(options: ShopOptions): Promise<void> {
     const { node, fleet, registry } = this;
-    await Promise.all([node.powerOn(), registry.pushApp("base:1", { script: "exec sleep inf" })]);
-    const starting = options.fleet === false ? null : fleet.start(options);
-    const [image] = await Promise.all([pushAgent(registry, "built"), node.installAddons(), starting]);
+    await Promise.all([node.powerOn(options), registry.pushApp("base:1", { script: "exec sleep inf" })]);
+    const further = Array.from({ length: (options.nodes ?? 1) - 1 }, (_, index) => index + 2);
+    // A machine joins under the name of the agent's node.
+    const sites = further.length > 0 && { sites: "site,hostname,bundles\ns-1,box2,agent app-*\n" };
+    const starting = options.fleet === false ? null : fleet.start({ ...sites, ...options });
+    const cluster = node.installAddons().then(() => Promise.all(further.map((number) => this.addNode(number))));
+    const [image] = await Promise.all([pushAgent(registry, "built"), cluster, starting]);
     this.agentImage = image;
     if (options.install === false || starting === null) return;
-    await this.skerryAgent("install", "--join", fleet.joinFile, "--image", image, "--within", "10m");
-    await fleet.accept();
-    await this.untilConnected();
+    await this.install();
   }
 
-  /** The command `skerry-agent`, as a person types it at the machine. */
+  /** Runs `install --join` with these further flags at the first node, and returns its output. */
+  async install(...flags: string[]): Promise<string> {
+    const { node, fleet } = this;
+    const others = this.nodes.map(({ name }) => name).filter((name) => name !== "box2" && this.nodes.length > 1);
+    if (others.length > 0) await node.kubectl("cordon", ...others);
+    const install = ["install", "--join", fleet.joinFile, "--image", this.agentImage, "--within", "10m"];
+    const output = await this.skerryAgent(...install, ...flags);
+    if (others.length > 0) await node.kubectl("uncordon", ...others);
+    await fleet.accept();
+    await this.untilConnected();
+    return output;
+  }
+
+  get nodes(): Machine[] {
+    return [...this.machines.values()].toSorted((a, b) => a.name.localeCompare(b.name));
+  }
+
+  /** `shop.box(2)` is the node `box2`. */
+  box(number: number): Machine {
+    const found = this.machines.get(number);
+    if (found === undefined) throw new Error(`the shop has no node ${number}`);
+    return found;
+  }
+
+  /** As `Machine.addNode`. */
+  async addNode(number: number, hostname?: string): Promise<Machine> {
+    this.machines.set(number, await this.node.addNode(number, hostname));
+    return this.box(number);
+  }
+
+  /** The command `skerry-agent`, as a person types it at the first node. */
   async skerryAgent(...args: string[]): Promise<string> {
-    return await this.node.run("node", join(CHECKOUT, "dist/skerry-agent.js"), ...args);
+    return await this.node.skerryAgent(...args);
   }
 
   /** From the site page. Throws while no agent is ready. */
@@ -127,9 +166,11 @@ export class Shop {
     const part = (title: string, text: string, lines: number) =>
       `----- ${title}\n${text.trimEnd().split("\n").slice(-lines).join("\n")}\n`;
     return [
-      ...globSync(join(node.folder, `log/${logs}.log`)).map((file) => part(file, readFileSync(file, "utf8"), 10)),
+      ...globSync(join(node.folder, `{.,node*}/log/${logs}.log`)).map((file) =>
+        part(file, readFileSync(file, "utf8"), 10),
+      ),
       part("events", await kubectl("events --all-namespaces"), 30),
-      part("Pods", await kubectl("get pods --all-namespaces"), 40),
+      part("Pods", await kubectl("get pods --all-namespaces --output=wide"), 40),
       part("agents", await kubectl("logs --namespace=skerry-system --selector=app=skerry-agent --tail=30"), 60),
       part("site page", await this.status().then(JSON.stringify, String), 10),
     ].join("");

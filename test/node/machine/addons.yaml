@@ -34,8 +34,8 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
         - name: coredns
-          # Also the image of sandboxes. This use keeps it from garbage collection, as a newer
-          # containerd does with a pin.
+          # Also the image of sandboxes. This use keeps it from garbage collection on containerd 1.6,
+          # which has no pins.
           image: registry.wan.test:21500/base:1
           command: [/coredns, -conf, /etc/coredns/Corefile]
           volumeMounts:
