@@ -69,7 +69,7 @@ describe("kernelSaysSynced", () => {
   ])("uses the answer of %s: %s", async (name, text, synced) => {
     prints(name, text);
     // A tool has two seconds, so a busy machine may need another try.
-    await waitFor(() => expect(kernelSaysSynced()).toBe(synced));
+    await waitFor(async () => expect(await kernelSaysSynced()).toBe(synced));
   });
 
   it("is false without any tool, and asks the next one after a failure", async () => {
@@ -77,7 +77,7 @@ describe("kernelSaysSynced", () => {
     // busybox under the name `adjtimex` does not know --print.
     tool("adjtimex", "exit 1");
     prints("busybox", busybox("8193 (PLL | NANO)", "0 (clock synchronized)"));
-    await waitFor(() => expect(kernelSaysSynced()).toBe(true));
+    await waitFor(async () => expect(await kernelSaysSynced()).toBe(true));
   });
 
   it("stops a tool that does not answer", async () => {
