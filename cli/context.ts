@@ -36,7 +36,7 @@ export interface CliContext extends Omit<CliEnvironment, "print"> {
   printDetails(rows: readonly (readonly Cell[])[]): void;
   printJson(value: unknown): void;
   /** Prints each note as `<kind>: <note>` to stderr. */
-  printNotes(kind: "warning" | "left out" | "alarm" | "rights", notes: readonly string[]): void;
+  printNotes(kind: "warning" | "left out" | "alarm" | "rights" | "column", notes: readonly string[]): void;
   /** Shows in a terminal that work takes long. */
   progress: Progress;
   /** Exit code of a command that succeeds. */

@@ -20,6 +20,10 @@ mkdir out
 node release/images.ts --registry "$registry" --push --revision "$(git rev-parse HEAD)" -- "$@"
 # `skerry-agent install` of the package installs exactly this image.
 SKERRY_AGENT_IMAGE="$registry/skerry-agent:$version@$(cat out/skerry-agent.digest)" npm pack --pack-destination out
+# The package is built, so it needs no scripts, and npm would warn of `prepare`.
+tar -xzf "out/skerry-$version.tgz" -C out
+(cd out/package && npm pkg delete scripts && npm pack --pack-destination ..)
+rm -r out/package
 node release/sbom.ts >"out/skerry-$version.cdx.json"
 awk -v title="## $version" '$0 == title { on = 1; next } /^## / { on = 0 } on' CHANGELOG.md >out/notes.md
 (cd out && sha256sum "skerry-$version"* skerry-*.tar >SHA256SUMS)

@@ -10,7 +10,7 @@ export function agentCommand(context: CliContext): Command {
   const command = new Command("agent").description("upgrade the agents of the fleet");
   command
     .command("bundle")
-    .description("write bundles/agent/ for a version of the agent; build, sign and publish it like any bundle")
+    .description("write bundles/agent/ for a version of the agent; then run `skerry release agent`")
     .requiredOption("--version <version>", "version of the agent, such as 0.3.0")
     .requiredOption("--image <image>", "its image with the digest: registry/skerry-agent:0.3.0@sha256:...")
     .action(async ({ version, image }: { version: string; image: string }) => {

@@ -48,6 +48,7 @@ export function joinCommand(context: CliContext): Command {
     const hub = new HubClient(context, options);
     const registered = await hub.createJoinBatch(registration(batch, options.who));
     const published = new Set((await hub.fleet()).versions.map(({ bundle }) => bundle));
+    context.printNotes("column", batch.notes);
     context.printNotes("warning", listWarnings(batch.sites, [...published], options.each !== true));
     if (options.output === "json") return context.printJson({ ...registered, path: batch.path });
     const files = options.each ? "one join file for each site" : "one join file for all sites";

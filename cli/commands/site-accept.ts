@@ -183,7 +183,7 @@ async function acceptSites(
 }
 
 async function findCandidates(
-  { context: { path }, checkout }: Workplace,
+  { context: { path, printNotes }, checkout }: Workplace,
   { chain }: RootChain,
   requests: JoinList["requests"],
   ids: readonly string[],
@@ -210,7 +210,14 @@ async function findCandidates(
       fix: 'add --batch NAME, or --words "..." for one machine without a join file',
     });
   }
-  return Promise.all(names.map(async (name) => candidatesOfBatch(await readJoinBatch(folder, name), requests, chain)));
+  const batches = await Promise.all(names.map((name) => readJoinBatch(folder, name)));
+  // `replace` takes the labels from the record.
+  if (!replace)
+    printNotes(
+      "column",
+      batches.flatMap(({ notes }) => notes),
+    );
+  return batches.map((each) => candidatesOfBatch(each, requests, chain));
 }
 
 /** A replaced machine gets what its site had. */

@@ -105,7 +105,8 @@ async function readList(
   sites: readonly SignedSite[],
 ): Promise<ReadonlyMap<string, LabelChanges>> {
   const fleetLabels = new Set(sites.flatMap(({ record }) => Object.keys(record.labels)));
-  const list = readLabelList(await readText(context.path(file)), file, fleetLabels);
+  const { list, unread } = readLabelList(await readText(context.path(file)), file, fleetLabels);
+  if (unread.length > 0) context.printNotes("left out", [`these columns are not labels: ${unread.join(", ")}`]);
   const known = new Set(sites.map(({ record }) => record.id));
   const unknown = [...list.keys()].filter((id) => !known.has(id));
   if (unknown.length === list.size)

@@ -8,7 +8,10 @@ import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 export const PIPELINES = ["github", "gitlab"] as const;
 export type PipelineKind = (typeof PIPELINES)[number];
 
-const INSTALL = `npm install --global skerry@${VERSION}`;
+/** Anybody may publish a name on npm, and this job has the key. So a person names the package. */
+const INSTALL = `npm install --global "\${SKERRY_PACKAGE:?set this variable to the address of the package}"`;
+/** Helm and cosign read only the file. */
+const LOGIN = `if [ -n "$DOCKER_AUTH_CONFIG" ]; then export DOCKER_CONFIG="$(mktemp -d)"; printf %s "$DOCKER_AUTH_CONFIG" > "$DOCKER_CONFIG/config.json"; fi`;
 const PLAN = `if [ -n "$SKERRY_TOKEN" ]; then for file in $(git ls-files 'rollouts/*.yaml'); do skerry rollout plan "$file"; done; fi`;
 
 const GITHUB = `# Checks pull requests, and releases what is new: after a merge, and when a tag policy finds an image.
@@ -19,6 +22,8 @@ on:
   schedule: [{ cron: "17 * * * *" }]
   workflow_dispatch:
 permissions: { contents: read }
+env:
+  SKERRY_PACKAGE: \${{ vars.SKERRY_PACKAGE }}
 jobs:
   check:
     if: github.event_name == 'pull_request'
@@ -28,11 +33,14 @@ jobs:
       - uses: actions/setup-node@v6
         with: { node-version: 24 }
       - run: ${INSTALL}
-      - run: skerry release --all --dry-run
-      - name: Plan the waves
+      - name: Check, and plan the waves
         env:
+          DOCKER_AUTH_CONFIG: \${{ secrets.DOCKER_AUTH_CONFIG }}
           SKERRY_TOKEN: \${{ secrets.SKERRY_TOKEN }}
-        run: ${PLAN}
+        run: |
+          ${LOGIN}
+          skerry release --all --dry-run
+          ${PLAN}
   release:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-latest
@@ -48,7 +56,10 @@ jobs:
       - name: Release
         env:
           KEY: \${{ secrets.SKERRY_RELEASE_KEY }}
+          DOCKER_AUTH_CONFIG: \${{ secrets.DOCKER_AUTH_CONFIG }}
+          SKERRY_TOKEN: \${{ secrets.SKERRY_RELEASE_TOKEN }}
         run: |
+          ${LOGIN}
           (umask 077; printf '%s\\n' "$KEY" > "$RUNNER_TEMP/key")
           skerry release --all --key "$RUNNER_TEMP/key"
 `;
@@ -58,6 +69,7 @@ const GITLAB = `# Checks merge requests, and releases what is new: after a merge
   image: node:24 # add helm or kustomize if your bundles need them
   before_script:
     - ${INSTALL}
+    - ${LOGIN}
 skerry-check:
   extends: .skerry
   rules:
@@ -75,19 +87,26 @@ skerry-release:
     - git remote set-url origin "https://oauth2:$SKERRY_PUSH_TOKEN@$CI_SERVER_HOST:$CI_SERVER_PORT/$CI_PROJECT_PATH.git"
     - git fetch origin main # the newest commit, also if this job had to wait
     - git checkout -B main FETCH_HEAD
-    - skerry release --all --key "$SKERRY_RELEASE_KEY"
+    - SKERRY_TOKEN="$SKERRY_RELEASE_TOKEN" skerry release --all --key "$SKERRY_RELEASE_KEY"
 `;
 
-const PLAN_TOKEN = "  SKERRY_TOKEN: optional; a token of the hub with the role viewer, to plan the waves";
+const PACKAGE = `the address of skerry-${VERSION}.tgz, or git+https://HOST/PATH.git#COMMIT`;
+const RELEASE_TOKEN = "for `imageMirror`; a token of the hub with the role operator";
+const OPTIONAL = [
+  '  DOCKER_AUTH_CONFIG: for private registries; a login that only reads: {"auths":{"HOST":{"auth":"..."}}}',
+  "  SKERRY_TOKEN: optional; a token of the hub with the role viewer, to plan the waves",
+];
 
 const TEMPLATES: Readonly<Record<PipelineKind, { file: string; text: string; todo: readonly string[] }>> = {
   github: {
     file: ".github/workflows/skerry.yml",
     text: GITHUB,
     todo: [
+      `Set the variable SKERRY_PACKAGE to ${PACKAGE}.`,
       "Create the environment `release`, limited to the branch main. Set these secrets:",
       "  SKERRY_RELEASE_KEY: in this environment; the private key that signs bundles",
-      PLAN_TOKEN,
+      `  SKERRY_RELEASE_TOKEN: in this environment; ${RELEASE_TOKEN}`,
+      ...OPTIONAL,
     ],
   },
   gitlab: {
@@ -95,9 +114,11 @@ const TEMPLATES: Readonly<Record<PipelineKind, { file: string; text: string; tod
     text: GITLAB,
     todo: [
       "Create a pipeline schedule for main. Set these CI/CD variables:",
+      `  SKERRY_PACKAGE: ${PACKAGE}`,
       "  SKERRY_RELEASE_KEY: protected, of the type File; the private key that signs bundles",
       "  SKERRY_PUSH_TOKEN: protected; an access token with write_repository that may push to main",
-      PLAN_TOKEN,
+      `  SKERRY_RELEASE_TOKEN: protected; ${RELEASE_TOKEN}`,
+      ...OPTIONAL,
     ],
   },
 };

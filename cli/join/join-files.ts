@@ -6,14 +6,18 @@ import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readText, readTextOrEmpty, writeWhole } from "../sign/signed-files.ts";
 import { readFleetLabels, readSiteRecord } from "../sign/write-site-records.ts";
-import { type ListedSite, readSiteList } from "./site-list.ts";
+import { columnOf, countRequired } from "./list-columns.ts";
+import { type ListedSite, readSiteList, renamedColumns } from "./site-list.ts";
+import { readSheet } from "./spreadsheet.ts";
 
 /**
  * The operator needs the secrets and the list of a batch again when its machines ask. They stay in
  * `joins/` of the fleet repository, but never in Git: `<batch>.csv`, and either `<batch>.yaml` or
- * one `<batch>/<site>.yaml` for each row.
+ * one `<batch>/<site>.yaml` for each row. The meaning of a column depends on the labels of the
+ * fleet, so `<batch>.labels` keeps those that it had then.
  */
 const FOLDER = "joins";
 const SECRET_BYTES = 32;
@@ -25,6 +29,8 @@ export interface JoinBatch {
   files: readonly JoinFile[];
   /** Where the join files are, in the fleet repository. */
   path: string;
+  /** What the person should know about the columns of the list. */
+  notes: readonly string[];
 }
 
 export interface NewJoinBatch extends Omit<JoinFile, "kind" | "secret" | "site" | "bundles"> {
@@ -40,7 +46,8 @@ export async function createJoinFiles(repository: string, batch: NewJoinBatch): 
   const { csv, from, each, ...common } = batch;
   const name = common.batch;
   const list = listPath(name);
-  const sites = readSiteList(csv, from, await readFleetLabels(repository));
+  const fleetLabels = await readFleetLabels(repository);
+  const sites = readSiteList(csv, from, fleetLabels);
   for (const row of sites) {
     // A machine that replaces another one needs the rights for all that its site runs.
     const record = await readSiteRecord(join(repository, "sites", `${row.site}.json`));
@@ -55,6 +62,7 @@ export async function createJoinFiles(repository: string, batch: NewJoinBatch): 
     });
   }
   await writeWhole(join(repository, FOLDER, ".gitignore"), "*\n");
+  if (files.length === 0) await writeWhole(join(repository, labelsPath(name)), [...fleetLabels, ""].join("\n"));
   await writeWhole(join(repository, list), csv, ONLY_FOR_OWNER);
   const add = async (path: string, forSites: Pick<JoinFile, "site" | "bundles">) => {
     const file = join(repository, path);
@@ -73,12 +81,47 @@ export async function readJoinBatch(repository: string, name: string): Promise<J
   const csv = await readBytesOrNull(join(repository, list));
   const { files, path } = await existingFiles(repository, name);
   if (csv !== null && files.length > 0) {
-    return { name, sites: readSiteList(decodeText(csv, list), list, await readFleetLabels(repository)), files, path };
+    const text = decodeText(csv, list);
+    const kept = await readBytesOrNull(join(repository, labelsPath(name)));
+    const labels = kept === null ? await readFleetLabels(repository) : new Set(String(kept).match(/\S+/g));
+    const old = kept === null ? await readAsBefore(repository, text, list, labels, files) : null;
+    const read = old ?? { sites: readSiteList(text, list, labels), notes: renamedColumns(text, list, labels) };
+    return { name, files, path, ...read };
   }
   throw new AppError("not-found", `this checkout has no batch ${name}`, {
     where: csv === null ? list : path,
     fix: `run this where \`skerry join create\` ran, or copy the folder ${FOLDER}/ from there`,
   });
+}
+
+/**
+ * A list as 0.2.0 read it: each column that is not one of its own is a label, exactly as written.
+ * Null where the batch must be of 0.3.0, whose files look the same.
+ */
+async function readAsBefore(
+  repository: string,
+  text: string,
+  list: string,
+  fleetLabels: ReadonlySet<string>,
+  [first]: readonly JoinFile[],
+): Promise<Pick<JoinBatch, "sites" | "notes"> | null> {
+  const root = (await readRootChain(repository)).chain.find(({ digest }) => digest === first?.root.digest);
+  const titles = readSheet(text, list, countRequired)[0]?.cells ?? [];
+  const literal = titles.filter((title) => !fleetLabels.has(title.toLowerCase()));
+  // 0.2.0 refused a root with this key, and had no such column.
+  if (root?.document.rights !== undefined || titles.includes("displayName")) return null;
+  try {
+    const sites = readSiteList(text, list, new Set([...fleetLabels, ...literal]));
+    const changed = titles.filter((title) => {
+      const column = columnOf(title, titles, fleetLabels);
+      return typeof column === "string" || (column.label !== title && sites.some(({ labels }) => title in labels));
+    });
+    const note = `these columns are labels with exactly their names, as in 0.2.0: ${changed.join(", ")}; to change that, edit ${list}`;
+    return { sites, notes: changed.length === 0 ? [] : [note] };
+  } catch (error) {
+    if (error instanceof AppError) return null;
+    throw error;
+  }
 }
 
 /** Names of the batches in this checkout. */
@@ -103,6 +146,10 @@ function formatJoinFile(file: JoinFile): string {
 
 function listPath(name: string): string {
   return `${FOLDER}/${name}.csv`;
+}
+
+function labelsPath(name: string): string {
+  return `${FOLDER}/${name}.labels`;
 }
 
 function sharedPath(name: string): string {

@@ -33,15 +33,18 @@ export function columnOf(title: string, header: readonly string[], fleetLabels: 
   const meaning = meaningOf(title, header);
   // These never were labels, whatever labels the fleet has.
   const isReserved = ["site", "bundles", ...EASILY_MISSPELLED].includes(title.toLowerCase());
+  const ofFleet = fleetLabels.has(title.toLowerCase())
+    ? title.toLowerCase()
+    : [...fleetLabels].find((label) => label.toLowerCase() === title.toLowerCase());
   if (meaning !== undefined && (exact === undefined || isReserved)) {
-    return meaning in FIELDS ? { field: meaning as Field } : { label: meaning };
+    return meaning in FIELDS ? { field: meaning as Field } : { label: ofFleet ?? meaning };
   }
   const similar = EASILY_MISSPELLED.find((field) => editDistance(simplify(title), field) === 1);
-  if (exact === undefined && similar !== undefined) {
+  if ((exact ?? ofFleet) === undefined && similar !== undefined) {
     return `the column ${title} is ambiguous: name it ${similar}, or label:${title.toLowerCase()} if it is a label`;
   }
   // A capital inside of a name, as in `storeType`, is meant.
-  const label = exact ?? (/[a-z][A-Z]/.test(title) ? title : title.toLowerCase());
+  const label = exact ?? ofFleet ?? (/[a-z][A-Z]/.test(title) ? title : title.toLowerCase());
   if (label === "" || labelKey.safeParse(label).success) return { label };
   const example =
     label
@@ -49,6 +52,12 @@ export function columnOf(title: string, header: readonly string[], fleetLabels: 
       .match(/[a-z0-9]+/g)
       ?.join("-") ?? "region";
   return `the column ${title} cannot be a label: write a name such as ${example}, or delete the column`;
+}
+
+/** Says how a column is read; null if its title says that already. */
+export function describeColumn({ title, field, label }: Column & { title: string }): string | null {
+  if (field !== undefined) return simplify(title) === simplify(field) ? null : `${title} is read as ${field}`;
+  return title === label || /^label:/i.test(title) ? null : `${title} is read as the label ${label}`;
 }
 
 /** Another spelling counts only where the header does not have the name itself. */

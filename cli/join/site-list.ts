@@ -4,7 +4,7 @@ import { detailText } from "../../shared/documents/site-details.ts";
 import { parseJsonPointer, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { combineErrors } from "../build/error-list.ts";
-import { type Column, columnOf, countRequired, type Field, labelValueOf } from "./list-columns.ts";
+import { type Column, columnOf, countRequired, describeColumn, type Field, labelValueOf } from "./list-columns.ts";
 import { isFormula, readSheet, type SheetRow } from "./spreadsheet.ts";
 
 /** One row of the operator's list of sites. */
@@ -55,15 +55,26 @@ export function readSiteList(text: string, file: string, fleetLabels: ReadonlySe
   return readRows(text, file, fleetLabels, ["site", "bundles"]).sites;
 }
 
-/** The label columns of a list, by site; null for an empty cell. It needs no column `bundles`. */
+/** The columns that are read under another name, one sentence each. */
+export function renamedColumns(text: string, file: string, fleetLabels: ReadonlySet<string>): string[] {
+  return readRows(text, file, fleetLabels, ["site"]).columns.flatMap((column) => describeColumn(column) ?? []);
+}
+
+/**
+ * The label columns of a list, by site; null for an empty cell. It needs no column `bundles`.
+ * `unread`: the titles of all other columns.
+ */
 export function readLabelList(
   text: string,
   file: string,
   fleetLabels: ReadonlySet<string>,
-): Map<string, Record<string, string | null>> {
+): { list: Map<string, Record<string, string | null>>; unread: string[] } {
   const { sites, columns } = readRows(text, file, fleetLabels, ["site"]);
   const empty = Object.fromEntries(columns.flatMap(({ label }) => (label ? [[label, null]] : [])));
-  return new Map(sites.map(({ site, labels }) => [site, { ...empty, ...labels }]));
+  return {
+    list: new Map(sites.map(({ site, labels }) => [site, { ...empty, ...labels }])),
+    unread: columns.flatMap(({ title, field }) => (field === undefined || field === "site" ? [] : title)),
+  };
 }
 
 function readRows(
@@ -71,7 +82,7 @@ function readRows(
   file: string,
   fleetLabels: ReadonlySet<string>,
   required: readonly Field[],
-): { sites: ListedSite[]; columns: Column[] } {
+): { sites: ListedSite[]; columns: (Column & { title: string })[] } {
   const [header = { cells: [], line: 1 }, ...body] = readSheet(text, file, countRequired);
   const columns = readHeader(header, file, fleetLabels, required);
   const schema = required.includes("bundles") ? listedSite : z.extend(listedSite, { bundles: z.array(z.string()) });
@@ -88,7 +99,8 @@ function readRows(
   }
   for (const column of ["site", "serial", "hostname"] as const) errors.push(...duplicates(rows, column, file));
   if (errors.length > 0) throw combineErrors(errors);
-  if (rows.length > 0) return { sites: rows.map(({ site }) => site), columns };
+  const titled = columns.map((column, index) => ({ ...column, title: header.cells[index] ?? "" }));
+  if (rows.length > 0) return { sites: rows.map(({ site }) => site), columns: titled };
   throw new AppError("schema", "the list has no sites", { where: file, fix: "write one line for each site" });
 }
 

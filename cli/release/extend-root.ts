@@ -26,6 +26,7 @@ import type { Workplace } from "./workplace.ts";
 
 /** The key that `skerry init` makes for bundles. */
 const RELEASE_KEY = "release";
+export const AGENT_BUNDLE = "agent";
 export const ROOT_PATHS = ["root", "root.yaml"];
 
 /** The files that a next root with this delegation changes. */
@@ -55,7 +56,10 @@ export function delegationToAdd(
   if (present !== undefined && missing.length === 0) return null;
   if (missing.includes(AGENT_NAMESPACE)) {
     throw new AppError("privilege", `the namespace ${AGENT_NAMESPACE} gives power over the agent`, {
-      fix: "write this delegation into root.yaml yourself, and run `skerry root rotate`",
+      fix:
+        bundle === AGENT_BUNDLE && present === undefined
+          ? "run `skerry release agent --delegate --second-key FILE`, with the .pub file of a second person"
+          : "write this delegation into root.yaml yourself, with a threshold of 2, and run `skerry root rotate`",
     });
   }
   if (present !== undefined) return { ...present, pattern: bundle, namespaces: [...present.namespaces, ...missing] };
@@ -63,6 +67,13 @@ export function delegationToAdd(
   const isRestricted = root.bundles.length > 0 && root.bundles.every(({ podSecurity }) => podSecurity === "restricted");
   const delegation = { pattern: bundle, keys, threshold, epoch: 1, namespaces: missing, kinds: ["*"] };
   return { ...delegation, ...(isRestricted && { podSecurity: "restricted" }) };
+}
+
+/** Unlike other delegations, it does not follow from objects, which anyone may have pushed. */
+export function agentDelegation(root: RootDocument): Delegation {
+  const keys = RELEASE_KEY in root.keys ? [RELEASE_KEY] : signersFor(root, undefined).keys;
+  const rights = { namespaces: [AGENT_NAMESPACE], kinds: ["Deployment.apps"] };
+  return { pattern: AGENT_BUNDLE, keys, threshold: 2, epoch: 1, ...rights };
 }
 
 function signersFor(root: RootDocument, like: string | undefined): Pick<Delegation, "keys" | "threshold"> {

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE, type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
-import { MissingRights } from "../build/checks/missing-rights.ts";
+import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
@@ -17,7 +17,7 @@ import type { Checkout } from "./checkout.ts";
 import { chooseVersion } from "./choose-version.ts";
 import { type Draft, openDraft, withFile } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
-import { delegationToAdd, namespacesOf, withDelegation } from "./extend-root.ts";
+import { AGENT_BUNDLE, agentDelegation, delegationToAdd, namespacesOf, withDelegation } from "./extend-root.ts";
 import { firstBundleYaml } from "./first-files.ts";
 import { repairLines } from "./repair-keys.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
@@ -86,8 +86,18 @@ export async function planRelease(
     const root = newDelegation === null ? base : withDelegation(base, newDelegation, context.now);
     return { root, newDelegation, ...(await tryBuild(repository, draft, root, history)) };
   };
-  const first = await buildUnder(current, await firstDelegation(draft, name, current));
-  const wider = request.delegate ? await widerRights(context, first.faults, current, repository, request) : null;
+  const namespaces = delegationFor(current, name) === undefined ? namespacesOf((await readBundle(draft)).files) : null;
+  const isNewAgent = name === AGENT_BUNDLE && namespaces?.includes(AGENT_NAMESPACE) === true;
+  const widen = (needed: Delegation) => widerRights(context, needed, current, repository, request);
+  const ofAgent = isNewAgent && request.delegate ? await widen(agentDelegation(current)) : null;
+  // Without `--delegate`, only a new bundle gets namespaces, and none of Kubernetes itself.
+  const own = namespaces?.filter((namespace) => !namespace.startsWith("kube-"));
+  const first = await buildUnder(
+    ofAgent?.root ?? current,
+    ofAgent?.delegation ?? (own ? delegationToAdd(current, name, own) : null),
+  );
+  const missing = first.faults.find((fault) => fault instanceof MissingRights);
+  const wider = request.delegate && ofAgent === null && missing !== undefined ? await widen(missing.needed) : null;
   const { root, newDelegation, built, faults, warnings } =
     wider === null ? first : await buildUnder(wider.root, wider.delegation);
   const isLocked = errors.sorted().length === 0;
@@ -129,7 +139,7 @@ export async function planRelease(
     root,
     newDelegation,
     delegates: request.delegate === true,
-    secondKey: wider?.secondKey,
+    secondKey: (ofAgent ?? wider)?.secondKey,
     rollouts,
     outdated: behind.filter((rollout) => !wentBack.includes(rollout)),
     wentBack,
@@ -179,29 +189,16 @@ async function asRemoval(draft: Draft): Promise<Draft> {
   return withFile(await withFile(draft, file, text), `${draft.path}/lock.yaml`, null);
 }
 
-/** Without `--delegate`, only a new bundle gets namespaces, and none of Kubernetes itself. */
-async function firstDelegation(draft: Draft, name: string, root: RootDocument): Promise<Delegation | null> {
-  if (delegationFor(root, name) !== undefined) return null;
-  const namespaces = namespacesOf((await readBundle(draft)).files);
-  return delegationToAdd(
-    root,
-    name,
-    namespaces.filter((namespace) => !namespace.startsWith("kube-")),
-  );
-}
-
-/** What `--delegate` grants. Null if no right is missing, or if a second key is. */
+/** What `--delegate` grants. Null if a second key is missing. */
 async function widerRights(
   { path }: CliContext,
-  faults: readonly AppError[],
+  needed: Delegation,
   root: RootDocument,
   { folder }: Repository,
   { secondKey }: ReleaseRequest,
 ): Promise<{ root: RootDocument; delegation: Delegation; secondKey?: string } | null> {
-  const missing = faults.find((fault) => fault instanceof MissingRights);
-  if (missing === undefined) return null;
-  const { needed, lacksKey } = missing;
-  if (secondKey === undefined || needed.threshold < 2) return lacksKey ? null : { root, delegation: needed };
+  if (secondKey === undefined || needed.threshold < 2)
+    return lacksKey(needed, root) ? null : { root, delegation: needed };
   const key = await readSecondKey(path(secondKey), root, folder);
   return { ...withSecondKey(root, needed, key), secondKey: key.name };
 }

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -77,7 +77,7 @@ it("the programs of the images start, join and roll out a version", async () => 
   await play([join1, waves], programs);
 });
 
-it("the package and `npm install` from Git give the same programs, and they play the whole story", async () => {
+it("the package and `npm install --global` from Git give the same programs, and they play the whole story", async () => {
   const digest = await readFile(join(checkout, "out/skerry-agent.digest"), "utf8");
   process.env["SKERRY_AGENT_IMAGE"] = `${registry.address}/shops/skerry-agent:${VERSION}@${digest}`;
   const fromGit = await install("from-git", `git+file://${checkout}`);
@@ -87,15 +87,16 @@ it("the package and `npm install` from Git give the same programs, and they play
 
 /** Installs the package into an empty folder. Returns the folder of its programs. */
 async function install(name: string, what: string): Promise<string> {
-  const cwd = join(folder, name);
-  await mkdir(cwd);
-  await writeFile(join(cwd, "package.json"), '{ "private": true }\n');
-  await run("npm", ["install", "--no-audit", "--no-fund", what], { cwd });
+  const prefix = join(folder, name);
+  const { stderr } = await run("npm", ["install", "--global", "--prefix", prefix, "--no-audit", "--no-fund", what]);
+  if (what.endsWith(".tgz")) expect(stderr).not.toContain("prepare");
   for (const program of ["skerry", "skerry-agent", "skerry-hub"]) {
-    const { stdout } = await run(join(cwd, "node_modules/.bin", program), ["--version"]);
+    const { stdout } = await run(join(prefix, "bin", program), ["--version"]);
     expect(stdout.trim()).toBe(VERSION);
   }
-  return join(cwd, "node_modules/skerry/dist");
+  const installed = join(prefix, "lib/node_modules/skerry");
+  await run(process.execPath, ["-e", 'new (require("better-sqlite3"))(":memory:")'], { cwd: installed });
+  return join(installed, "dist");
 }
 
 async function hashes(dist: string): Promise<Record<string, string>> {

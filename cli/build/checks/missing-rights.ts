@@ -16,6 +16,10 @@ export class MissingRights extends AppError {
     this.needed = delegation;
     this.reasons = reasons;
     this.root = root;
-    this.lacksKey = new Set(delegation.keys.map((name) => root.keys[name])).size < delegation.threshold;
+    this.lacksKey = lacksKey(delegation, root);
   }
+}
+
+export function lacksKey({ keys, threshold }: Delegation, root: RootDocument): boolean {
+  return new Set(keys.map((name) => root.keys[name])).size < threshold;
 }

@@ -2,7 +2,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { inOneLine, runProcess } from "../../run-process.ts";
 
@@ -28,6 +27,10 @@ const DOCKER_HUB = "https://index.docker.io/v1/";
 
 /** Null if Docker has no login for the registry. */
 export async function findRegistryLogin(host: string, env: Env): Promise<RegistryLogin | null> {
+  // As in Docker, this variable of GitLab comes before the file.
+  const variable = env["DOCKER_AUTH_CONFIG"];
+  const given = variable ? loginFromConfig(parseConfig(variable, "$DOCKER_AUTH_CONFIG"), host) : null;
+  if (given !== null) return given;
   const home = env["HOME"];
   const folder = env["DOCKER_CONFIG"] ?? (home === undefined ? undefined : join(home, ".docker"));
   const file = folder === undefined ? undefined : join(folder, "config.json");
@@ -39,16 +42,17 @@ export async function findRegistryLogin(host: string, env: Env): Promise<Registr
 }
 
 async function readConfig(file: string): Promise<DockerConfig | null> {
-  try {
-    return validate(dockerConfig, JSON.parse(await readFile(file, "utf8")), file);
-  } catch (cause) {
-    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return null;
-    // The message of the parser may contain a password.
-    throw new AppError("config", "cannot read Docker's configuration", {
-      where: file,
-      fix: "run `docker login` again",
-    });
-  }
+  const content = await readFile(file, "utf8").catch(({ code }: NodeJS.ErrnoException) =>
+    code === "ENOENT" ? null : "",
+  );
+  return content === null ? null : parseConfig(content, file);
+}
+
+function parseConfig(content: string, where: string): DockerConfig {
+  const { data } = dockerConfig.safeParse(jsonOf(content));
+  if (data !== undefined) return data;
+  // The message of the parser may contain a password.
+  throw new AppError("config", "cannot read Docker's configuration", { where, fix: "run `docker login` again" });
 }
 
 function loginFromConfig({ auths }: DockerConfig, host: string): RegistryLogin | null {

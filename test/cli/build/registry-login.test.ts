@@ -67,6 +67,7 @@ test.each<["Bearer" | "Basic", string, (host: string) => object]>([
 ])("%s: uses the login of %s", async (challenge, _title, config) => {
   const { host } = await privateRegistry(challenge);
   expect(await resolve(host, dockerWith(config(host)))).toBe(DIGEST);
+  expect(await resolve(host, { DOCKER_AUTH_CONFIG: JSON.stringify(config(host)) })).toBe(DIGEST);
   await expect(resolve(host, {})).rejects.toMatchObject({
     code: "not-found",
     fix: expect.stringContaining(`docker login ${host}`),

@@ -28,6 +28,7 @@ const shared: JoinBatch = {
   name: "stores-7",
   sites: [site("s-1"), site("s-2"), site("s-3", ["north"])],
   files: [file],
+  notes: [],
   path: "joins/stores-7.yaml",
 };
 

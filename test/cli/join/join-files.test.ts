@@ -1,8 +1,10 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { createJoinFiles, readJoinBatch } from "../../../cli/join/join-files.ts";
+import { readRootChain } from "../../../cli/sign/root-chain.ts";
+import { fleetFixture, ROOT_YAML, SITE_YAML } from "../fleet-fixture.ts";
 
 let folder: string;
 beforeEach(() => {
@@ -56,4 +58,37 @@ test("a list that was corrected in `joins/` counts", async () => {
   writeFileSync(join(folder, "joins/stores-7.csv"), `${CSV}s-3,pos\n`);
   expect((await readJoinBatch(folder, "stores-7")).sites).toHaveLength(3);
   await expect(readJoinBatch(folder, "stores-8")).rejects.toThrow("this checkout has no batch stores-8");
+});
+
+const LIST = "site,bundles,host,Floor,tz\ns-1,pos,till-1,2,UTC\n";
+const ROW = { site: "s-1", bundles: ["pos"], groups: [] };
+const OF_TODAY = { ...ROW, hostname: "till-1", labels: { floor: "2", zone: "UTC" } };
+
+test("a batch names the columns that it renames, and keeps their meaning when the fleet gets new labels", async () => {
+  const fleet = await fleetFixture();
+  onTestFinished(() => fleet.remove());
+  expect((await createJoinFiles(fleet.folder, { ...batch, csv: LIST })).notes).toEqual([
+    "host is read as hostname",
+    "Floor is read as the label floor",
+    "tz is read as the label zone",
+  ]);
+  await fleet.write("../site.yaml", SITE_YAML.replace("ring: lab", "host: a, Floor: b"));
+  expect((await fleet.skerry("site", "sign", "../site.yaml", "--key", "../ada")).code).toBe(0);
+  expect((await readJoinBatch(fleet.folder, "stores-7")).sites).toEqual([OF_TODAY]);
+});
+
+test.each([
+  ["0.2.0", "", LIST, { ...ROW, labels: { host: "till-1", Floor: "2", tz: "UTC" } }],
+  ["0.2.0", "", "site,bundles,group\ns-1,pos,malls\n", { ...ROW, labels: { group: "malls" } }],
+  ["0.3.0", "", LIST.replace("site", "Site ID"), OF_TODAY],
+  ["0.3.0", "rights: follow\n", LIST, OF_TODAY],
+])("a batch of %s keeps its meaning: %j %j", async (release, rights, list, expected) => {
+  const fleet = await fleetFixture(ROOT_YAML + rights);
+  onTestFinished(() => fleet.remove());
+  const { digest } = (await readRootChain(fleet.folder)).newest;
+  await createJoinFiles(fleet.folder, { ...batch, root: { digest } });
+  rmSync(join(fleet.folder, "joins/stores-7.labels"));
+  await fleet.write("joins/stores-7.csv", list);
+  const { sites, notes } = await readJoinBatch(fleet.folder, "stores-7");
+  expect([sites, notes.join().includes("as in 0.2.0")]).toEqual([[expected], release === "0.2.0"]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isRealSerial, readSiteList } from "../../../cli/join/site-list.ts";
+import { isRealSerial, readLabelList, readSiteList } from "../../../cli/join/site-list.ts";
 import { allErrorsIn, formatError } from "../../../shared/errors.ts";
 
 const read = (text: string) => readSiteList(text, "stores.csv");
@@ -73,6 +73,14 @@ test("a column with the name of a label of the fleet stays that label", () => {
   const labels = { Ring: "lab", group: "stores", address: "10.0.0.1" };
   const text = `${HEADER},Ring,group,address\n${ROW},lab,stores,10.0.0.1\n`;
   expect(readSiteList(text, "stores.csv", new Set(Object.keys(labels)))).toEqual([{ ...SITE, labels }]);
+});
+
+test("a column that differs from a label of the fleet only in case is that label", () => {
+  const text = "site,region,storeType,Shop name\ns-1,east,mall,Kiel\n";
+  expect(readLabelList(text, "stores.csv", new Set(["Region", "storetype"]))).toEqual({
+    list: new Map([["s-1", { Region: "east", storetype: "mall" }]]),
+    unread: ["Shop name"],
+  });
 });
 
 test.each([

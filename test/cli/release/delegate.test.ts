@@ -151,3 +151,13 @@ test("a release that is interrupted after it signed the root goes on", async () 
   expect([fleet.newest().version, fleet.git("status", "--short")]).toEqual(["1.4.3", ""]);
   expect(fleet.pushed("main", "keys/eve.pub")).toBe(fleet.read("../eve.pub"));
 });
+
+test("a Plan of k3s under a wildcard, as 0.2.0 built it, is released after the upgrade step", async () => {
+  const fleet = await withSameOrigin(ONLY_ADA.replace('"*.apps"', '"*.apps", "*.upgrade.cattle.io"'));
+  const spec = "{ concurrency: 1, version: v1.33.1+k3s1, upgrade: { image: rancher/k3s-upgrade } }";
+  const plan = `{ apiVersion: upgrade.cattle.io/v1, kind: Plan, metadata: { name: k3s, namespace: shop }, spec: ${spec} }`;
+  await fleet.write("bundles/pos/manifests/plan.yaml", plan);
+  expect((await fleet.skerry("release", "pos", ...ADA)).err.join()).toContain("--delegate --second-key");
+  await fleet.ok("release", "pos", "--delegate", "--second-key", "../bob", ...ADA);
+  expect(fleet.pushed("main", "rollouts/pos.yaml")).toContain("version: 1.4.2");
+});

@@ -1,61 +1,106 @@
-import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { promisify } from "node:util";
+import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { TILL_YAML } from "../fleet-fixture.ts";
+import { imagePath } from "../../../shared/images/image-layout.ts";
+import { ScriptedHub } from "../../hub/http/hub.ts";
+import { serveApi } from "../../hub/http/serve.ts";
+import { imageOf, noise } from "../../support/oci-image.ts";
+import { startFakeRegistry } from "../build/fake-registry.ts";
+import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, type ReleaseFleet, releaseFleet } from "./release-fleet.ts";
 
 const SKERRY = join(import.meta.dirname, "../../../dist/skerry.js");
 
 /** Runs the lines of a job as a runner does: in a shallow clone, where Git knows no user. */
-function runJob(fleet: ReleaseFleet, name: string, lines: readonly string[]): string {
+async function runJob(fleet: ReleaseFleet, name: string, lines: readonly string[], more: object): Promise<string> {
   const clone = fleet.clone(name, "--depth=1");
   clone.git("checkout", "--quiet", "--detach");
-  const key = join(clone.base, "ada");
   const env = {
     PATH: process.env["PATH"],
     HOME: clone.base,
     GIT_CONFIG_NOSYSTEM: "1",
     RUNNER_TEMP: clone.base,
-    KEY: readFileSync(key, "utf8").trim(),
-    SKERRY_RELEASE_KEY: key,
-    SKERRY_PUSH_TOKEN: "token",
+    TMPDIR: clone.base,
     CI_SERVER_HOST: "git.example.com",
     CI_SERVER_PORT: "443",
     CI_PROJECT_PATH: "fleet",
     GIT_CONFIG_COUNT: "1",
     GIT_CONFIG_KEY_0: `url.file://${fleet.origin}.insteadOf`,
     GIT_CONFIG_VALUE_0: "https://oauth2:token@git.example.com:443/fleet.git",
+    ...more,
   };
-  const script = [`skerry() { "${process.execPath}" "${SKERRY}" "$@"; }`, "npm() { :; }", ...lines].join("\n");
-  return execFileSync("sh", ["-ec", script], { cwd: clone.folder, env, stdio: "pipe" }).toString();
+  const script = [`skerry() { "${process.execPath}" "${SKERRY}" "$@"; }`, 'npm() { echo "npm $*"; }', ...lines].join(
+    "\n",
+  );
+  return (await promisify(execFile)("sh", ["-ec", script], { cwd: clone.folder, env })).stdout;
 }
 
-const LINES = {
-  github: (fleet: ReleaseFleet, job: string): string[] => {
-    const { jobs } = parse(fleet.read(".github/workflows/skerry.yml")) as {
-      jobs: Record<string, { steps: { run?: string }[] }>;
+type Variables = Readonly<Record<string, string>>;
+
+/** The lines of a job, and the variables that the runner gives it of those that are set. */
+const JOBS = {
+  github: (fleet: ReleaseFleet, job: string, set: Variables): [string[], Variables] => {
+    const { jobs, env } = parse(fleet.read(".github/workflows/skerry.yml")) as {
+      env: Variables;
+      jobs: Record<string, { steps: { run?: string; env?: Variables }[] }>;
     };
-    return jobs[job]?.steps.flatMap(({ run }) => run ?? []) ?? [];
+    const steps = jobs[job]?.steps ?? [];
+    const named = [env, ...steps.map((step) => step.env ?? {})].flatMap((each) => Object.entries(each));
+    const values = named.map(([name, value]) => [name, set[/\.(\w+)/.exec(value)?.[1] ?? ""] ?? ""]);
+    return [steps.flatMap(({ run }) => run ?? []), Object.fromEntries(values)];
   },
-  gitlab: (fleet: ReleaseFleet, job: string): string[] => {
+  gitlab: (fleet: ReleaseFleet, job: string, set: Variables): [string[], Variables] => {
     const { include } = parse(fleet.read(".gitlab-ci.yml")) as { include: [{ local: string }] };
-    return (parse(fleet.read(include[0].local)) as Record<string, { script: string[] }>)[`skerry-${job}`]?.script ?? [];
+    const jobs = parse(fleet.read(include[0].local)) as Record<string, Record<string, string[]>>;
+    const lines = [...(jobs[".skerry"]?.["before_script"] ?? []), ...(jobs[`skerry-${job}`]?.["script"] ?? [])];
+    return [lines, { ...set, SKERRY_RELEASE_KEY: join(fleet.base, "ada"), SKERRY_PUSH_TOKEN: "token" }];
   },
 };
 
-test.each(["github", "gitlab"] as const)("the pipeline for %s checks a change, and releases it", async (kind) => {
-  const fleet = await releaseFleet();
+test.each(["github", "gitlab"] as const)("the pipeline for %s releases a private image to the hub", async (kind) => {
+  const [fleet, registry] = await Promise.all([releaseFleet(), startFakeRegistry()]);
+  onTestFinished(() => registry.stop());
+  const image = imageOf([noise("app", 100)]);
+  const auth = btoa("ci:secret");
+  registry.instead = ({ url = "", headers }, response) => {
+    const digest = /sha256:\w+$/.exec(url)?.[0] ?? image.digest;
+    if (headers.authorization !== `Basic ${auth}`)
+      response.writeHead(401, { "www-authenticate": 'Basic realm="r"' }).end();
+    else response.writeHead(200, { "docker-content-digest": digest }).end(image.blobs.get(digest));
+    return true;
+  };
+  const [mirror, token] = [join(fleet.base, "mirror"), "a-long-random-word"];
+  const hub = await serveApi(new ScriptedHub(), { mirror, token });
+  const set = {
+    SKERRY_PACKAGE: "https://example.com/skerry.tgz",
+    SKERRY_RELEASE_KEY: readFileSync(join(fleet.base, "ada"), "utf8").trim(),
+    SKERRY_RELEASE_TOKEN: token,
+    DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { [registry.host]: { auth } } }),
+  };
+  const run = (name: string, job: string, variables: Variables) => {
+    const [lines, env] = JOBS[kind](fleet, job, variables);
+    return runJob(fleet, name, lines, { ...env, SKERRY_HUB: hub.url });
+  };
   await fleet.ok("release", "pos", ...ADA);
-  expect((await fleet.ok("init", "--pipeline", kind)).join()).toContain("SKERRY_RELEASE_KEY");
-  await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML.replace("replicas: 2", "replicas: 3"));
+  const todo = (await fleet.ok("init", "--pipeline", kind)).join();
+  expect(Object.keys(set).filter((name) => !todo.includes(name))).toEqual([]);
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}imageMirror: { platforms: [linux/amd64] }\n`);
+  const till = TILL_YAML.replace("replicas: 2", "replicas: 3").replace(/image: .*/, `image: ${registry.host}/till:2`);
+  await fleet.write("bundles/pos/manifests/till.yaml", till);
   fleet.commit("more tills");
   fleet.git("push", "--quiet");
   const refs = fleet.refs();
-  expect(runJob(fleet, "check", LINES[kind](fleet, "check"))).toContain("/spec/replicas: 2 -> 3");
+  await expect(run("unset", "check", {})).rejects.toMatchObject({
+    stdout: "",
+    stderr: expect.stringContaining("SKERRY_PACKAGE"),
+  });
+  expect(await run("check", "check", set)).toMatch(/^npm install --global https:.*\/spec\/replicas: 2 -> 3/s);
   expect(fleet.refs()).toBe(refs);
-  runJob(fleet, "release", LINES[kind](fleet, "release"));
+  await run("release", "release", set);
+  expect(existsSync(join(mirror, imagePath.blob(image.layers[0]?.digest ?? "")))).toBe(true);
   fleet.git("pull", "--quiet");
   expect(fleet.git("log", "-1", "--format=%s, by %an, committed by %cn")).toBe(
     "Roll out pos 1.4.3, by Lab, committed by skerry\n",
