@@ -16,6 +16,14 @@ describe("the tree", () => {
     expect(violations).toEqual([]);
   });
 
+  it("has no test that waits with vitest, which gives up after a second", () => {
+    const paths = globSync("test/**/*.ts", { cwd: ROOT });
+    const impatient = paths.filter((path) =>
+      /\bexpect\s*\.poll\(|\bvi\.wait/.test(readFileSync(join(ROOT, path), "utf8")),
+    );
+    expect(impatient.map((path) => `${path}: use test/support/wait.ts`)).toEqual([]);
+  });
+
   it("describes each pattern of a document, so that no message shows a regular expression", () => {
     const undescribed = tree().filter(
       ({ path, text }) => path !== "shared/documents/schema-types.ts" && /\bz\.regex\(/.test(text),

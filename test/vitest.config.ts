@@ -29,7 +29,6 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 300_000,
     // The default is one second.
-    expect: { poll: { timeout: 120_000 } },
     projects: [
       project("stories", STORIES, [], true),
       project("starting", STARTING, STORIES, true),

@@ -11,6 +11,5 @@ export default defineConfig({
     fileParallelism: false,
     testTimeout: 480_000,
     hookTimeout: 480_000,
-    expect: { poll: { timeout: 120_000 } },
   },
 });
