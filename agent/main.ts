@@ -1,12 +1,13 @@
 import "../shared/process/require-node.ts";
 import { randomBytes } from "node:crypto";
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { siteAuthorization } from "../shared/crypto/site-login.ts";
 import { AppError } from "../shared/errors.ts";
 import { useClusterDns } from "../shared/http/cluster-dns.ts";
 import { DEPLOYMENT_VARIABLE } from "../shared/kubernetes/agent-deployment.ts";
+import { COPY_FOLDER, FAILOVER_VARIABLE } from "../shared/kubernetes/agent-failover.ts";
 import { type Log, noJournal } from "../shared/ports.ts";
 import { kernelSaysSynced } from "../shared/process/clock-sync.ts";
 import { runDaemon } from "../shared/process/daemon.ts";
@@ -17,6 +18,7 @@ import { parseRoot } from "../shared/verify/root.ts";
 import { VERSION } from "../shared/version.ts";
 import { commandsOf } from "./cli/commands.ts";
 import type { AgentConfig } from "./config.ts";
+import type { Failover, FailoverDeps } from "./failover/open-failover.ts";
 import { followOwnCa, hubAddress, hubWebAddresses } from "./hub-link/open-connection.ts";
 import { BACKUP_SELECTION, kubeBackup } from "./identity/kube-backup.ts";
 import { BOX_KEY, openSiteKey, REPORT_KEY } from "./identity/site-keys.ts";
@@ -38,10 +40,12 @@ import { openStore } from "./store/open-store.ts";
 import { runInTurn } from "./upgrade/run-in-turn.ts";
 
 /** `gitChild`: the script of the Git child process. */
-export type AgentDeps = Pick<Site, "journal" | "log" | "clock" | "random" | "kernelSaysSynced"> & {
+export type AgentDeps = Pick<Site, "journal" | "log" | "clock" | "random" | "kernelSaysSynced" | "place"> & {
   gitChild: string;
   /** Only where a bundle can upgrade the agent. */
   trial?: TrialState;
+  /** Only where the agent can move between nodes. */
+  failover?: Failover | null;
   /** The database got damaged. The next start of the agent replaces it. */
   onDamage?(error: unknown): void;
 };
@@ -124,7 +128,8 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
   mkdirSync(dataDir, { recursive: true });
   const ownCa = followOwnCa(config);
   const tally = newCounters();
-  const kube = withCircuitBreaker(countRequests(await connect(config.kube), tally), deps);
+  const client = countRequests(await connect(config.kube), tally);
+  const kube = withCircuitBreaker(deps.failover?.guard(client) ?? client, deps);
   const backupLive = new LiveState({
     ...deps,
     kube,
@@ -150,6 +155,25 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
   return { ...shared, ownCa, openSource: directorySource };
 }
 
+function ownNode(): string {
+  return process.env["SKERRY_NODE"] ?? "unknown";
+}
+
+/** The folder of the copy counts, too: an older template of the Deployment lacks the variable. */
+async function failoverOf(
+  config: AgentConfig | JoiningConfig,
+  log: Log,
+  onWait: FailoverDeps["onWait"],
+): Promise<Failover | null> {
+  if (process.env[FAILOVER_VARIABLE] === undefined && !existsSync(join(config.dataDir, COPY_FOLDER))) return null;
+  const { openFailover } = await import("./failover/open-failover.ts");
+  const onLost = (reason: string): void => {
+    log.error({ words: reason }, "another node may act now; this agent ends");
+    process.exit(1);
+  };
+  return await openFailover(config, { clock: systemClock, log, node: ownNode(), onWait, onLost });
+}
+
 if (import.meta.main) {
   tuneMemory();
   useClusterDns();
@@ -164,16 +188,17 @@ if (import.meta.main) {
     commands: commandsOf(start),
     start: async (config) => {
       const log = stdoutLog("skerry-agent", config.log);
-      const run = (trial?: TrialState) => startAgent(config, { ...deps, log, ...(trial && { trial }) });
       const own = process.env[DEPLOYMENT_VARIABLE];
-      if (own === undefined) return run();
+      if (own === undefined) return startAgent(config, { ...deps, log });
       return runInTurn(config, {
         own,
         clock: systemClock,
         log,
         kube: await connect(config.kube, { timeoutMs: 10_000, maxBodyBytes: 1024 * 1024 }),
         openSite: (copy) => openSite(copy, { ...deps, log }, { onBackupChange() {}, onUntrusted() {} }),
-        run,
+        openFailover: (onWait) => failoverOf(config, log, onWait),
+        run: (trial, failover) =>
+          startAgent(config, { ...deps, log, trial, failover, place: { node: ownNode(), canMove: failover !== null } }),
         exit: () => process.exit(0),
         onTerminate: (run) => {
           process.once("SIGTERM", run);

@@ -63,6 +63,14 @@ spec:
         - { key: node.kubernetes.io/disk-pressure, operator: Exists, effect: NoSchedule }
         - { key: node.kubernetes.io/memory-pressure, operator: Exists, effect: NoSchedule }
         - { key: node.kubernetes.io/pid-pressure, operator: Exists, effect: NoSchedule }
+        - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }
+        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }
+      affinity:
+        podAffinity: # two agents share the data folder of one node during an upgrade
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: skerry-agent } } }
       dnsPolicy: Default # the agent asks the DNS of the cluster itself, and works without it
       securityContext:
         seLinuxOptions: { level: "s0:c517,c843" } # two agents share the volume during an upgrade
@@ -77,6 +85,7 @@ spec:
           envFrom:
             - configMapRef: { name: skerry-proxy, optional: true } # HTTPS_PROXY and the like
             - configMapRef: { name: skerry-dns, optional: true } # SKERRY_CLUSTER_DNS (docs/sites/agent.md)
+            - configMapRef: { name: skerry-failover, optional: true } # with several nodes (docs/sites/nodes.md)
           ports: [{ name: page, containerPort: 9464 }]
           livenessProbe:
             httpGet: { path: /livez, port: page }

@@ -5,6 +5,7 @@ import { adoptCommand } from "../adopt/command.ts";
 import type { AgentConfig } from "../config.ts";
 import { holdFiles } from "../hold/hold-files.ts";
 import { readAcceptedConfig as readConfig } from "../join/read-config.ts";
+import { copyCommand } from "./copy.ts";
 import { doctorCommand } from "./doctor.ts";
 import { holdCommand, releaseCommand } from "./hold.ts";
 import { installCommand } from "./install.ts";
@@ -40,6 +41,7 @@ export function commandsOf(
         findKubeconfig,
       }),
     (program) => rbacCommand(program, readConfig),
+    copyCommand,
   ];
 }
 

@@ -18,6 +18,7 @@ import { fetchStatus, requestPull } from "../status/client.ts";
 import type { Status } from "../status/status.ts";
 import { readOnlySqliteStore } from "../store/sqlite.ts";
 import { checkApiServer, checkCredentials, checkRights, checkStatus, hasPolled } from "./doctor-checks.ts";
+import { checkFailover } from "./doctor-failover.ts";
 import { checkImages } from "./doctor-images.ts";
 import { configOption, outputOption, print } from "./options.ts";
 
@@ -51,6 +52,7 @@ async function examine(config: AgentConfig | JoiningConfig): Promise<Finding[]> 
     await checkApiServer(config),
     ...(known === null ? [] : [await checkRights(config, known.root, known.bundles)]),
     ...(isJoining(config) ? [] : await checkImages(config, status)),
+    ...(await checkFailover(config.kube, process.env)),
     ...(await checkHubs(hubs)),
     ...(status === null ? [{ check: "agent", isOk: false, message: "does not run", fix }] : checkStatus(status, since)),
   ];

@@ -13,6 +13,8 @@ export function uninstallCommand(program: Command): Command {
       const kube = await openCluster(kubeconfig);
       try {
         for (const line of await resetNode(kube, systemClock)) process.stdout.write(`${line}\n`);
+        const { eraseCopies } = await import("../install/erase-copies.ts");
+        for (const line of await eraseCopies(kube, systemClock)) process.stdout.write(`${line}\n`);
         const deleted = await uninstallAgent(kube, systemClock);
         for (const object of deleted) process.stdout.write(`deleted ${object}\n`);
         process.stdout.write(deleted.length === 0 ? "There is no agent in this cluster.\n" : NEXT_STEPS);

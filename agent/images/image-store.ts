@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, linkSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { imageDigest } from "../../shared/documents/schema-types.ts";
@@ -18,7 +18,7 @@ export interface ImageKey {
 const storedLayer = z.extend(descriptor, { diffId: imageDigest, stored: descriptor });
 export type StoredLayer = z.infer<typeof storedLayer>;
 
-const storedImage = z.object({
+export const storedImage = z.object({
   digest: imageDigest,
   platform: z.string(),
   repository: z.string(),
@@ -87,13 +87,23 @@ export class ImageStore {
   /** The partial folder must have the new blobs: verified, synced and named by `hexOf`. */
   add(image: StoredImage): void {
     const partial = this.partialFolder(image);
-    for (const folder of ["images", "blobs"]) mkdirSync(join(this.folder, folder), { recursive: true });
     // First, so that `keepOnly` never takes a blob of this image for a leftover.
-    writeDurably(join(this.folder, "images", nameOf(image)), JSON.stringify(image));
+    this.announce(image);
     for (const digest of blobsOf(image))
       if (!this.has(digest)) renameSync(join(partial, hexOf(digest)), this.blobFile(digest));
     syncFolderOf(this.blobFile(image.digest));
     rmSync(partial, { recursive: true });
+  }
+
+  /** The image counts as soon as all its blobs are there. */
+  announce(image: StoredImage): void {
+    for (const folder of ["images", "blobs"]) mkdirSync(join(this.folder, folder), { recursive: true });
+    writeDurably(join(this.folder, "images", nameOf(image)), JSON.stringify(image));
+  }
+
+  /** Takes a blob of an announced image from a file on the same disk, which stays. */
+  link(digest: string, file: string): void {
+    if (!this.has(digest)) linkSync(file, this.blobFile(digest));
   }
 
   /** Of all images and downloads, as `nameOf` makes them. */

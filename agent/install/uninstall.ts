@@ -5,6 +5,7 @@ import { HOLDER_LABEL } from "../images/holder-pod.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { removeObject } from "./apply-install.ts";
+import { SHARED_VOLUME } from "./failover-objects.ts";
 import { INSTALLER_OBJECTS } from "./k3s-manifest.ts";
 import { pause } from "./poll.ts";
 import { PODS } from "./read-present.ts";
@@ -30,7 +31,14 @@ export async function uninstallAgent(kube: Kube, clock: Clock): Promise<string[]
   const volume = { apiVersion: "v1", kind: "PersistentVolume", namespace: "", name: AGENT_NAME };
   const deleted: string[] = [];
   // The Job for k3s would install it again. The agent goes before its rights and its holder Pods.
-  for (const ref of [...INSTALLER_OBJECTS, namespace, volume, ...inNamespaces.flat().map(refOf), ...clusterWide])
+  for (const ref of [
+    ...INSTALLER_OBJECTS,
+    namespace,
+    volume,
+    SHARED_VOLUME,
+    ...inNamespaces.flat().map(refOf),
+    ...clusterWide,
+  ])
     if (await removeAndWait(kube, ref, clock)) deleted.push(formatRef(ref));
   for (const pod of (await kube.list(PODS, { labels: HOLDER_LABEL })).objects) {
     await removeObject(kube, pod, 0);

@@ -29,6 +29,8 @@ export interface Site {
   /** In the order in which they are asked. */
   sources: readonly Source[];
   trial: TrialState;
+  /** Only for an agent in a Pod. */
+  place?: { node: string; canMove: boolean };
   /** Opens a folder that is laid out as a mirror. */
   openSource(folder: string): Source;
 }

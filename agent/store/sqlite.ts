@@ -28,7 +28,7 @@ export function readOnlySqliteStore(file: string): AgentStore {
   return tablesOver({ ...openReadOnly({ file, migrations: MIGRATIONS }), diskFailure: () => null, retryDisk() {} });
 }
 
-const MIGRATIONS = [SCHEMA];
+export const MIGRATIONS: readonly string[] = [SCHEMA];
 
 function storeOver(database: Database, file: string): AgentStore {
   return tablesOver(withMemoryTables(database, file));

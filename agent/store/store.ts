@@ -113,6 +113,28 @@ export interface AgentStore {
   close(): void;
 }
 
+/** Port: the same data as a whole, for an agent on another node. Methods throw `storage`. */
+export interface Snapshots {
+  /** Changes with what the agent must know to act: states of bundles, trust, versions, objects. */
+  decisionsHash(): string;
+  /** Changes with what only records the past, such as events. */
+  recordsHash(): string;
+  isEmpty(): boolean;
+  /** Without the files of versions. */
+  read(): Tables;
+  /** In one transaction, while no agent uses the database. */
+  replace(tables: Tables): void;
+  /** The SHA-256 of each file of a stored version. */
+  files(): string[];
+  hasFile(sha256: string): boolean;
+  addFile(sha256: string, bytes: Uint8Array): void;
+  close(): void;
+}
+
+export type Cell = string | number | null | { latin1: string };
+/** Rows by table, as JSON. */
+export type Tables = Record<string, Record<string, Cell>[]>;
+
 export interface StoredVersion {
   bundle: string;
   version: string;

@@ -1,11 +1,13 @@
 import type { Clock, Log } from "../../shared/ports.ts";
 import type { AgentConfig } from "../config.ts";
+import type { Failover, FailoverDeps } from "../failover/open-failover.ts";
 import { isJoining, type JoiningConfig } from "../join/read-config.ts";
-import type { Kube } from "../kube/kube.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
 import type { Site } from "../process/site.ts";
 import type { TrialAnswer } from "../process/trial-host.ts";
 import { newTrialState, type TrialState } from "../reconcile/trial-state.ts";
 import { askActingAgent } from "../status/client.ts";
+import { readActingLease } from "./acting-lease.ts";
 import { Trial } from "./trial.ts";
 import { TrialSite } from "./trial-checks.ts";
 import { serveTrialPage } from "./trial-page.ts";
@@ -18,7 +20,9 @@ interface RunInTurnDeps {
   clock: Clock;
   log: Log;
   openSite(config: AgentConfig): Promise<Site>;
-  run(trial: TrialState): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
+  /** Resolves when no agent acts on another node; with null where the agent cannot move. */
+  openFailover(onWait: FailoverDeps["onWait"]): Promise<Failover | null>;
+  run(trial: TrialState, failover: Failover | null): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
   /** Ends the process. The kubelet starts it again, and then it is on standby. */
   exit(): void;
   /** Calls `run` when the kubelet ends the pod, unless the returned function cancels it. */
@@ -47,21 +51,39 @@ export async function runInTurn(
   const waiting = waitingRoom(config, deps);
   const cancel = deps.onTerminate(() => void waiting.leave().finally(deps.exit));
   await turn.wait((role) => waiting.enter(role === "trial"));
+  await waiting.leave();
+  const failover = await deps.openFailover(async (message) => {
+    waiting.enter(false);
+    waiting.explain(message);
+    await requireTurn(kube, own);
+  });
   cancel();
   await waiting.leave();
-  const agent = await deps.run(trial);
+  const agent = await deps.run(trial, failover);
   const stop = async (): Promise<void> => {
     await agent.stop();
+    await failover?.release();
     turn.stop();
     kube.close();
   };
   return { stop, ended: Promise.all([turn.settle(), agent.ended]).then(() => {}) };
 }
 
+/** The turn may have gone to another Deployment meanwhile, whose agent needs the lock. */
+async function requireTurn(kube: Kube, own: string): Promise<void> {
+  const lease = await readActingLease(kube).catch((error: unknown) => {
+    if (error instanceof KubeError) return null;
+    throw error;
+  });
+  if (lease !== null && lease.holder !== own)
+    throw new Error(`the Lease skerry-agent names ${lease.holder}: this agent ends`);
+}
+
 /** What an agent does that does not act. */
 function waitingRoom(config: AgentConfig | JoiningConfig, { clock, log, openSite }: RunInTurnDeps) {
   let stopPage: (() => void) | null = null;
   let current: { trial: Trial; site: TrialSite } | null = null;
+  let reason = "another agent acts";
   const endTrial = async (): Promise<void> => {
     const ending = current;
     current = null;
@@ -70,16 +92,21 @@ function waitingRoom(config: AgentConfig | JoiningConfig, { clock, log, openSite
   };
   return {
     enter(isOnTrial: boolean): void {
-      stopPage ??= serveTrialPage(config, () => (current === null ? "another agent acts" : current.trial.message));
+      stopPage ??= serveTrialPage(config, () => (current === null ? reason : current.trial.message));
       if (!isOnTrial || isJoining(config)) return void endTrial();
       const ask = (request: object) => askActingAgent(config.dataDir, request) as Promise<TrialAnswer | null>;
       const site = new TrialSite({ config, openSite, ask });
       const trial = new Trial(site.checks, { clock, log, say: (message) => ask({ ask: "say", message }) });
       current = { trial, site };
     },
+    explain(message: string): void {
+      if (message !== reason) log.info({}, message);
+      reason = message;
+    },
     async leave(): Promise<void> {
       await endTrial();
       stopPage?.();
+      stopPage = null;
     },
   };
 }

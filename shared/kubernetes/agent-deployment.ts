@@ -1,4 +1,5 @@
 import { AGENT_NAMESPACE } from "../documents/root.ts";
+import { FAILOVER } from "./agent-failover.ts";
 import type { JsonObject, KubeObject, ObjectRef } from "./kube-object.ts";
 
 /** The Deployment that `skerry-agent install` makes, and the label of the pods of all agents. */
@@ -15,6 +16,14 @@ export const PRESSURE_TOLERATIONS: JsonObject[] = ["disk", "memory", "pid"].map(
   effect: "NoSchedule",
 }));
 
+/** Kubernetes' default keeps a Pod on a dead node for 5 minutes. */
+const DEAD_NODE_TOLERATIONS: JsonObject[] = ["not-ready", "unreachable"].map((state) => ({
+  key: `node.kubernetes.io/${state}`,
+  operator: "Exists",
+  effect: "NoExecute",
+  tolerationSeconds: 20,
+}));
+
 /** For every container with the image of the agent. */
 export const AGENT_CONTAINER: JsonObject = {
   // Also an image with the tag `latest` must start without a network.
@@ -28,7 +37,7 @@ const LABELS = { app: "skerry-agent" };
  * Without a level, each Pod gets a random one and labels the volume with it: a new agent would lock
  * the old one out. Any two categories work, but all versions must have the same.
  */
-const SELINUX_LEVEL = "s0:c517,c843";
+export const SELINUX_LEVEL = "s0:c517,c843";
 
 export function agentDeploymentRef(name: string): ObjectRef {
   return { apiVersion: "apps/v1", kind: "Deployment", namespace: AGENT_NAMESPACE, name };
@@ -51,7 +60,8 @@ export function deploymentNameOf(version: string): string {
 export function agentDeployment({ name, image }: { name: string; image: string }): KubeObject {
   const isFirst = name === FIRST_DEPLOYMENT;
   const labels = isFirst ? LABELS : { ...LABELS, deployment: name };
-  // Two agents share the volume for a while, and most volumes are on one node only.
+  // Two agents share the data folder of one node for a while. This is only preferred, because the
+  // Pod on a dead node counts, too, and stays until that node returns.
   const sameNode = { topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: LABELS } };
   return {
     apiVersion: "apps/v1",
@@ -68,13 +78,15 @@ export function agentDeployment({ name, image }: { name: string; image: string }
         spec: {
           serviceAccountName: "skerry-agent",
           priorityClassName: "system-cluster-critical",
-          tolerations: PRESSURE_TOLERATIONS,
+          tolerations: [...PRESSURE_TOLERATIONS, ...DEAD_NODE_TOLERATIONS],
           // The DNS servers of the node: see `cluster-dns.ts`.
           dnsPolicy: "Default",
           securityContext: { seLinuxOptions: { level: SELINUX_LEVEL } },
-          ...(!isFirst && {
-            affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [sameNode] } },
-          }),
+          affinity: {
+            podAffinity: {
+              preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: sameNode }],
+            },
+          },
           containers: [
             {
               name: "agent",
@@ -88,6 +100,7 @@ export function agentDeployment({ name, image }: { name: string; image: string }
                 // HTTPS_PROXY and the like, where the site has a proxy.
                 { configMapRef: { name: "skerry-proxy", optional: true } },
                 { configMapRef: { name: "skerry-dns", optional: true } },
+                { configMapRef: { name: FAILOVER, optional: true } },
               ],
               ports: [{ name: "page", containerPort: 9464 }],
               livenessProbe: {

@@ -33,7 +33,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ),
   agent: (
     "kube rights secrets store adopt observe checks logs images sources plan hold identity apply target dry-run hub-link status " +
-    "join repair reconcile process upgrade install cli"
+    "join repair reconcile process failover upgrade install cli"
   ).split(" "),
   hub: (
     "common tls broker fleet joins preview rollout audit people store sending commit-status admin repository " +
@@ -55,7 +55,7 @@ const BROWSER_SAFE = /^shared\/(?:[^/]+\.ts$|documents\/|messages\/|kubernetes\/
 
 /** Files whose functions depend on their arguments only. */
 const PURE =
-  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|delivery)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
+  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/claim-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|delivery)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],

@@ -1,0 +1,32 @@
+import { bad, type Finding, ok } from "../../shared/finding.ts";
+import { DEPLOYMENT_VARIABLE } from "../../shared/kubernetes/agent-deployment.ts";
+import { COPY_NAME, FAILOVER_VARIABLE, SET_UP_FAILOVER } from "../../shared/kubernetes/agent-failover.ts";
+import { listCopies } from "../failover/copy-pods.ts";
+import { connect, type KubeSettings } from "../kube/connect.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
+
+/** Nothing outside of the agent's Pod, at a site with one node, or without an API server. */
+export async function checkFailover(settings: KubeSettings, env: NodeJS.ProcessEnv): Promise<Finding[]> {
+  if (env[DEPLOYMENT_VARIABLE] === undefined) return [];
+  const kube = await connect(settings);
+  try {
+    return await failoverFindings(kube, env["SKERRY_NODE"] ?? "", env[FAILOVER_VARIABLE] !== undefined);
+  } catch (error) {
+    if (error instanceof KubeError) return [];
+    throw error;
+  } finally {
+    kube.close();
+  }
+}
+
+export async function failoverFindings(kube: Pick<Kube, "list">, own: string, isSetUp: boolean): Promise<Finding[]> {
+  const { objects: nodes } = await kube.list({ apiVersion: "v1", kind: "Node" }, {});
+  if (nodes.length < 2) return [];
+  // No fault: the volume may be one that every node can use, and the agent may not read that.
+  if (!isSetUp) return [ok("failover", `not set up. If the volume is on node ${own} only, run: ${SET_UP_FAILOVER}`)];
+  const ready = (await listCopies(kube)).flatMap(({ node, isComplete }) => (isComplete && node !== own ? node : []));
+  if (ready.length > 0)
+    return [ok("failover", `the agent runs on ${own}, and can move to ${ready.toSorted().join(", ")}`)];
+  const fix = `see \`kubectl -n skerry-system logs -l app=${COPY_NAME}\`; if there are no such Pods, run: ${SET_UP_FAILOVER}`;
+  return [bad("failover", `no node other than ${own} has a complete copy of the versions and images`, fix)];
+}

@@ -1,0 +1,158 @@
+import { formatError } from "../../shared/errors.ts";
+import { CLAIM_LEASE } from "../../shared/kubernetes/agent-failover.ts";
+import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import type { Clock, Log } from "../../shared/ports.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
+import {
+  type ClaimRecord,
+  mayTake,
+  nodeOf,
+  RELEASED,
+  RENEW_MS,
+  type Sighting,
+  sight,
+  VALID_MS,
+  validUntil,
+} from "./claim-rules.ts";
+
+const POLL_MS = 2_000;
+const FIELD_MANAGER = "skerry-failover";
+
+type LeaseClient = Pick<Kube, "get" | "apply">;
+
+interface ClaimDeps {
+  kube: LeaseClient;
+  clock: Clock;
+  log: Log;
+  /** See `holderName`. */
+  own: string;
+  /** Must end everything that the agent does, at once. */
+  onLost(reason: string): void;
+}
+
+/** The right to act, which only one node has at a time. It is taken once, and never again. */
+export class Claim {
+  private readonly deps: ClaimDeps;
+  private version: string | null = null;
+  private until = Number.NEGATIVE_INFINITY;
+  private isOver = false;
+  private cancelRenewal = (): void => {};
+  private cancelExpiry = (): void => {};
+
+  constructor(deps: ClaimDeps) {
+    this.deps = deps;
+  }
+
+  /** Resolves when this agent has it. `onWait`: called with the reason before each pause. */
+  async take(onWait: (message: string) => Promise<void>): Promise<void> {
+    const { kube, clock, own } = this.deps;
+    let seen: Sighting | null = null;
+    for (;;) {
+      let message: string;
+      try {
+        const record = await readClaim(kube);
+        seen = sight(seen, record, clock.monotonic());
+        if (mayTake(own, seen, clock.monotonic()) && (await this.write(record.version))) return;
+        message = `waiting until the agent ${record.holder ? `on node ${nodeOf(record.holder)}` : "of another node"} has stopped`;
+      } catch (error) {
+        if (!(error instanceof KubeError)) throw error;
+        message = `cannot use the Lease ${CLAIM_LEASE.name}, so another node may act: ${formatError(error)}`;
+      }
+      await onWait(message);
+      await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+    }
+  }
+
+  /** Ask before each effect: after a pause of the process, the timer may not have run yet. */
+  isHeld(): boolean {
+    if (this.deps.clock.monotonic() >= this.until)
+      this.lose(`the Lease ${CLAIM_LEASE.name} was not renewed for ${VALID_MS / 1000} s`);
+    return !this.isOver;
+  }
+
+  lose(reason: string): void {
+    if (this.end()) this.deps.onLost(reason);
+  }
+
+  /** Lets the next agent act without a wait. Call it only after this one has stopped. */
+  async release(): Promise<void> {
+    const { kube, log, own } = this.deps;
+    if (!this.end()) return;
+    try {
+      const { holder, version } = await readClaim(kube);
+      if (holder === own) await writeClaim(kube, RELEASED, version);
+    } catch (error) {
+      log.warn({ words: formatError(error) }, "cannot release the claim; the next agent waits for its end");
+    }
+  }
+
+  /** False where it had ended before. */
+  private end(): boolean {
+    const wasHeld = !this.isOver;
+    this.isOver = true;
+    this.cancelRenewal();
+    this.cancelExpiry();
+    return wasHeld;
+  }
+
+  private async write(over: string | null): Promise<boolean> {
+    const { kube, clock, own } = this.deps;
+    const until = validUntil(clock.monotonic());
+    const version = await writeClaim(kube, own, over);
+    if (version === null || this.isOver || clock.monotonic() >= until) return false;
+    [this.version, this.until] = [version, until];
+    this.cancelExpiry();
+    // A timer may run a little early.
+    this.cancelExpiry = clock.after(until - clock.monotonic() + 10, () => this.isHeld());
+    this.renewAfter(RENEW_MS);
+    return true;
+  }
+
+  private renewAfter(ms: number): void {
+    if (!this.isOver) this.cancelRenewal = this.deps.clock.after(ms, () => void this.renew());
+  }
+
+  private async renew(): Promise<void> {
+    const { kube, log, own } = this.deps;
+    try {
+      if (!this.isHeld() || (await this.write(this.version))) return;
+      // The answer to the last write was lost, or somebody changed the Lease.
+      const { holder, version } = await readClaim(kube);
+      if (holder !== own && holder !== null) return this.lose(`the Lease ${CLAIM_LEASE.name} names another agent`);
+      if (!this.isHeld() || (await this.write(version))) return;
+    } catch (error) {
+      log.warn({ words: formatError(error) }, "cannot renew the claim; trying again");
+    }
+    this.renewAfter(POLL_MS);
+  }
+}
+
+export async function readClaim(kube: Pick<Kube, "get">): Promise<ClaimRecord> {
+  const lease = await kube.get(CLAIM_LEASE);
+  if (lease === null) return { holder: null, version: null };
+  const { holderIdentity } = objectAt(lease, "spec");
+  const holder = typeof holderIdentity === "string" ? holderIdentity : RELEASED;
+  return { holder, version: String(lease.metadata["resourceVersion"]) };
+}
+
+/** `over`: the version that was read. Returns the new one; null where another write came first. */
+export async function writeClaim(kube: LeaseClient, holder: string, over: string | null): Promise<string | null> {
+  const { apiVersion, kind, namespace, name } = CLAIM_LEASE;
+  // Others notice a renewal only by the new version, so each write must change something.
+  const renewal = over === null ? {} : { resourceVersion: over, annotations: { "skerry.dev/renews": over } };
+  const lease: KubeObject = {
+    apiVersion,
+    kind,
+    metadata: { name, namespace, ...renewal },
+    spec: { holderIdentity: holder },
+  };
+  try {
+    // Two agents that create the Lease at once have different managers, and the second is refused.
+    const manager = over === null ? `${FIELD_MANAGER}-${holder.slice(-16)}` : FIELD_MANAGER;
+    const { object } = await kube.apply(lease, { manager, force: over !== null, dryRun: false });
+    return String(object.metadata["resourceVersion"]);
+  } catch (error) {
+    if (error instanceof KubeError && error.errorClass === "conflict") return null;
+    throw error;
+  }
+}

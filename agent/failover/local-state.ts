@@ -1,0 +1,98 @@
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { writeDurably } from "../../shared/files/write-durably.ts";
+import { hexOf } from "../../shared/images/image-layout.ts";
+import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
+import { blobsOf, type ImageStore, nameOf } from "../images/image-store.ts";
+import { imageStoreIn } from "../images/site-mirror.ts";
+import type { Snapshots } from "../store/store.ts";
+import type { SiteState } from "./state-secret.ts";
+
+/** Restarts and suspensions, and the holds of people. */
+const FILES = ["repairs.json", "hold.json", "hold"];
+/** People write the file `hold`, and only its first line counts. */
+const MAX_HOLD_LENGTH = 500;
+
+/** The state of the site in the data folder of this node. */
+export class LocalState {
+  private readonly dataDir: string;
+  private readonly database: Snapshots;
+  private readonly images: ImageStore;
+  /** Content that the restored state names, and that is not in its place yet. */
+  private missing: { hash: string; isOfImage: boolean }[] = [];
+
+  constructor(dataDir: string, database: Snapshots) {
+    this.dataDir = dataDir;
+    this.database = database;
+    this.images = imageStoreIn(dataDir);
+  }
+
+  isEmpty(): boolean {
+    return this.database.isEmpty();
+  }
+
+  /** Changes with what must be in the cluster before the agent acts on it. */
+  decisionsHash(): string {
+    return sha256Hex(this.database.decisionsHash() + JSON.stringify(this.files()));
+  }
+
+  /** Changes with what may follow later. */
+  recordsHash(): string {
+    return sha256Hex(this.database.recordsHash() + JSON.stringify(this.images.images()));
+  }
+
+  read(): SiteState {
+    const images = this.images.images();
+    const content = new Set([...this.database.files(), ...images.flatMap(blobsOf).map(hexOf)]);
+    return { tables: this.database.read(), files: this.files(), images, content: [...content] };
+  }
+
+  /** After a kill, the next start does it again. */
+  replace({ tables, files, images }: SiteState): void {
+    for (const name of FILES) {
+      const [file, text] = [join(this.dataDir, name), files[name]];
+      if (text === undefined) rmSync(file, { force: true });
+      else writeDurably(file, text);
+    }
+    for (const image of images) this.images.announce(image);
+    this.images.keepOnly(images.map(nameOf));
+    // Last, because an empty database makes the next start restore everything.
+    this.database.replace(tables);
+  }
+
+  /** Notes which content is not here. */
+  findMissing(): void {
+    const files = this.database.files().filter((hash) => !this.database.hasFile(hash));
+    const blobs = [...new Set(this.images.images().flatMap(blobsOf))].filter((digest) => !this.images.has(digest));
+    this.missing = [
+      ...files.map((hash) => ({ hash, isOfImage: false })),
+      ...blobs.map((digest) => ({ hash: hexOf(digest), isOfImage: true })),
+    ];
+  }
+
+  /**
+   * Takes what has arrived of it from the copy on this node, each file once: a damaged one must be
+   * left to the sources. Returns how many files of versions are still missing.
+   */
+  takeCopies(): number {
+    this.missing = this.missing.filter(({ hash, isOfImage }) => {
+      const copy = join(this.dataDir, COPY_FOLDER, hash);
+      if (!existsSync(copy)) return true;
+      // The agent verifies both kinds each time that it uses them.
+      if (isOfImage) this.images.link(`sha256:${hash}`, copy);
+      else if (!this.database.hasFile(hash)) this.database.addFile(hash, readFileSync(copy));
+      return false;
+    });
+    return this.missing.filter(({ isOfImage }) => !isOfImage).length;
+  }
+
+  private files(): Record<string, string> {
+    const files: Record<string, string> = {};
+    for (const name of FILES) {
+      const file = join(this.dataDir, name);
+      if (existsSync(file)) files[name] = readFileSync(file, "utf8");
+    }
+    return files["hold"] === undefined ? files : { ...files, hold: files["hold"].slice(0, MAX_HOLD_LENGTH) };
+  }
+}

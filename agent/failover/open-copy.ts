@@ -1,0 +1,39 @@
+import { chmodSync } from "node:fs";
+import { join } from "node:path";
+import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
+import { COPY_PORT } from "../../shared/kubernetes/agent-failover.ts";
+import { LOW_DISK } from "../../shared/messages/facts.ts";
+import type { Clock, Log } from "../../shared/ports.ts";
+import { connect } from "../kube/connect.ts";
+import { storedFile } from "../store/snapshot.ts";
+import { ContentCopy } from "./content-copy.ts";
+import { listCopies } from "./copy-pods.ts";
+import { copyServer, type Peer } from "./copy-transfer.ts";
+import { CopyKeeper } from "./keep-copy.ts";
+
+/** The files of a version are small, and a rollback needs them most. */
+const ALWAYS_COPIED_BYTES = 1024 * 1024;
+
+/** The program of the Pods `skerry-copy`. It never ends. */
+export async function runCopy(
+  dataDir: string,
+  node: string,
+  { clock, log }: { clock: Clock; log: Log },
+): Promise<void> {
+  // The kubelet makes the folder readable for all users of the node.
+  chmodSync(dataDir, 0o700);
+  const kube = await connect({});
+  const peers = async (): Promise<Peer[]> =>
+    (await listCopies(kube))
+      .toSorted((a, b) => Number(b.isComplete) - Number(a.isComplete))
+      .flatMap((pod) => (pod.node === node || pod.address === null ? [] : [{ host: pod.address, port: COPY_PORT }]));
+  // A copy must not make the kubelet evict the Pods of applications.
+  const hasRoom = (bytes: number): boolean =>
+    bytes <= ALWAYS_COPIED_BYTES ||
+    (freeDiskPercent(dataDir) ?? 100) * (1 - bytes / (freeDiskSpace(dataDir) ?? Infinity)) >= LOW_DISK;
+  const database = join(dataDir, "agent.db");
+  const copy = new ContentCopy({ dataDir, log, peers, hasRoom, storedFile: (hash) => storedFile(database, hash) });
+  const keeper = new CopyKeeper({ kube, clock, log, copy });
+  copyServer(copy.folder, () => keeper.problem).listen(COPY_PORT);
+  await keeper.run();
+}

@@ -1,0 +1,106 @@
+import { randomBytes } from "node:crypto";
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatError } from "../../shared/errors.ts";
+import { writeDurably } from "../../shared/files/write-durably.ts";
+import { objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { type Clock, type Log, noJournal } from "../../shared/ports.ts";
+import { SECRET } from "../identity/backup-secret.ts";
+import { connect, type KubeSettings } from "../kube/connect.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
+import { openStore } from "../store/open-store.ts";
+import { openSnapshots } from "../store/snapshot.ts";
+import { Claim } from "./claim.ts";
+import { holderName, nodeOf } from "./claim-rules.ts";
+import { LocalState } from "./local-state.ts";
+import { StateKeeper } from "./state-keeper.ts";
+
+/** Short, so that several attempts fit into a claim while one of the API servers is dead. */
+const CLAIM_LIMITS = { timeoutMs: 5_000, maxBodyBytes: 1024 * 1024 };
+const STATE_LIMITS = { timeoutMs: 20_000, maxBodyBytes: 4 * 1024 * 1024 };
+/** How many seconds a new node gets for the files of versions. Later ones are taken, too. */
+const COPY_SECONDS = 15;
+
+export interface FailoverDeps {
+  clock: Clock;
+  log: Log;
+  node: string;
+  /** Called again and again while the agent waits. It may throw to give up. */
+  onWait(message: string): Promise<void>;
+  /** Must end the process at once. */
+  onLost(reason: string): void;
+}
+
+export interface Failover {
+  /** Every client that changes the cluster must pass through it. */
+  guard<K extends Kube>(kube: K): K;
+  /** Call it after the agent has stopped. */
+  release(): Promise<void>;
+}
+
+/**
+ * Resolves when no agent acts on another node, and the data folder has the state of the site. The
+ * caller has the lock of that folder. Throws `storage`.
+ */
+export async function openFailover(
+  { dataDir, kube: settings }: { dataDir: string; kube: KubeSettings },
+  deps: FailoverDeps,
+): Promise<Failover> {
+  const { clock, log, node, onWait } = deps;
+  const own = holderName(node, folderId(dataDir));
+  const [claimKube, kube] = [await connect(settings, CLAIM_LIMITS), await connect(settings, STATE_LIMITS)];
+  const claim = new Claim({ ...deps, kube: claimKube, own });
+  await claim.take(onWait);
+
+  const file = join(dataDir, "agent.db");
+  // It replaces a damaged database.
+  const store = openStore(file, noJournal, log, clock);
+  const database = openSnapshots(file);
+  const local = new LocalState(dataDir, database);
+  const keeper = new StateKeeper({ kube, clock, log, own, claim, local });
+  const pause = (): Promise<void> => new Promise((resolve) => clock.after(1_000, resolve));
+  let predecessor: string | null = null;
+  const beforeReplace = async (writer: string): Promise<void> => {
+    predecessor = writer;
+    await removeOldKeys(kube, dataDir);
+  };
+  for (let isDone = false; !isDone; ) {
+    try {
+      await keeper.takeOver(beforeReplace);
+      isDone = true;
+    } catch (error) {
+      if (!(error instanceof KubeError) || !claim.isHeld()) throw error;
+      await onWait(`cannot use the state of the site in the cluster: ${formatError(error)}`);
+      await pause();
+    }
+  }
+  for (let seconds = 0; local.takeCopies() > 0 && seconds < COPY_SECONDS; seconds += 1) await pause();
+  if (predecessor !== null && predecessor !== own) {
+    const words = `the agent moved from node ${nodeOf(predecessor)} to node ${node}`;
+    log.info({}, words);
+    store.addEvents([{ at: formatTimestamp(clock.now()), kind: "started", words }]);
+  }
+  store.close();
+  return {
+    guard: (client) => keeper.guard(client),
+    release: async () => {
+      await keeper.stop();
+      await claim.release();
+      for (const part of [claimKube, kube, database]) part.close();
+    },
+  };
+}
+
+/** A new disk in a node of the same name is another folder. */
+function folderId(dataDir: string): string {
+  const file = join(dataDir, "folder-id");
+  if (!existsSync(file)) writeDurably(file, randomBytes(8).toString("hex"));
+  return readFileSync(file, "utf8");
+}
+
+/** This folder may have keys from before the site was accepted. The backup has the right ones. */
+async function removeOldKeys(kube: Kube, dataDir: string): Promise<void> {
+  const backup = objectAt((await kube.get(SECRET)) ?? {}, "data");
+  for (const name of ["report.key", "box.key"]) if (name in backup) rmSync(join(dataDir, name), { force: true });
+}

@@ -1,0 +1,174 @@
+import { formatError } from "../../shared/errors.ts";
+import { STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
+import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import type { Clock, Log } from "../../shared/ports.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
+import type { Claim } from "./claim.ts";
+import type { LocalState } from "./local-state.ts";
+import { type SiteState, stateOf, stateSecret, writerOf } from "./state-secret.ts";
+
+const TICK_MS = 2_000;
+/** Records change with each object of an update, and small disks wear. */
+const RECORDS_EVERY_MS = 6_000;
+/** Somebody may have deleted the Secret. */
+const CHECK_EVERY_MS = 300_000;
+const APPLY = { manager: "skerry-failover", force: true, dryRun: false };
+
+interface StateKeeperDeps {
+  kube: Pick<Kube, "get" | "apply">;
+  clock: Clock;
+  log: Log;
+  own: string;
+  claim: Pick<Claim, "isHeld" | "lose">;
+  local: LocalState;
+}
+
+/** Keeps the state of the site in the cluster, ahead of everything that the agent changes there. */
+export class StateKeeper {
+  private readonly deps: StateKeeperDeps;
+  /** Of the Secret; null where there is none. */
+  private version: string | null = null;
+  private stored = { decisions: "", records: "", at: 0 };
+  private checkedAt = 0;
+  private leftOut = "";
+  private writing: Promise<void> | null = null;
+  private cancelTick = (): void => {};
+  private isStopped = false;
+
+  constructor(deps: StateKeeperDeps) {
+    this.deps = deps;
+  }
+
+  /**
+   * Replaces the local state, unless this folder wrote that of the cluster: then it is at least as
+   * new. The write that follows makes a late one of the last agent fail. `beforeReplace` gets the
+   * name of that agent. Throws `KubeError`, and can then be called again.
+   */
+  async takeOver(beforeReplace: (writer: string) => Promise<void>): Promise<void> {
+    const { kube, own, local, clock } = this.deps;
+    do {
+      const secret = await kube.get(STATE_SECRET);
+      this.version = versionOf(secret);
+      const state = secret !== null && (writerOf(secret) !== own || local.isEmpty()) ? this.parse(secret) : null;
+      if (secret !== null && state !== null) {
+        await beforeReplace(writerOf(secret));
+        local.replace(state);
+      }
+    } while (!(await this.write()));
+    local.findMissing();
+    this.cancelTick = clock.after(TICK_MS, () => void this.tick());
+  }
+
+  /** `kube`, whose changes wait for the state, and need the claim. */
+  guard<K extends Kube>(kube: K): K {
+    const guarded = async <T>(send: () => Promise<T>): Promise<T> => {
+      await this.storeDecisions().catch((cause: unknown) => {
+        throw notNow(`cannot store the state in the Secret ${STATE_SECRET.name} first: ${formatError(cause)}`, cause);
+      });
+      this.requireClaim();
+      return await send();
+    };
+    const methods: Pick<Kube, "apply" | "remove" | "setManagedFields"> = {
+      apply: (object, options) =>
+        options.dryRun ? kube.apply(object, options) : guarded(() => kube.apply(object, options)),
+      remove: (ref, options) => guarded(() => kube.remove(ref, options)),
+      setManagedFields: (of, ownership) => guarded(() => kube.setManagedFields(of, ownership)),
+    };
+    return Object.assign(Object.create(kube) as K, methods);
+  }
+
+  /** Writes the state a last time. */
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    this.cancelTick();
+    await this.writing?.catch(() => {});
+    await this.store().catch((error: unknown) => this.warn(error));
+  }
+
+  /** A write that is on its way may have an older state, so this asks again after it. */
+  private async storeDecisions(): Promise<void> {
+    while (this.stored.decisions !== this.deps.local.decisionsHash()) await this.store();
+  }
+
+  private async tick(): Promise<void> {
+    const { kube, clock, local } = this.deps;
+    try {
+      local.takeCopies();
+      await this.storeDecisions();
+      const now = clock.monotonic();
+      if (now - this.stored.at >= RECORDS_EVERY_MS && this.stored.records !== local.recordsHash()) await this.store();
+      if (now - this.checkedAt >= CHECK_EVERY_MS) {
+        if (versionOf(await kube.get(STATE_SECRET)) !== this.version) await this.store();
+        this.checkedAt = now;
+      }
+    } catch (error) {
+      if (!this.isStopped) this.warn(error);
+    }
+    if (!this.isStopped) this.cancelTick = clock.after(TICK_MS, () => void this.tick());
+  }
+
+  private store(): Promise<void> {
+    this.writing ??= this.writeOverOwn().finally(() => {
+      this.writing = null;
+    });
+    return this.writing;
+  }
+
+  private async writeOverOwn(): Promise<void> {
+    const { kube, own, claim } = this.deps;
+    while (!(await this.write())) {
+      const secret = await kube.get(STATE_SECRET);
+      if (secret !== null && ![own, ""].includes(writerOf(secret)))
+        claim.lose(`another agent has written the Secret ${STATE_SECRET.name}`);
+      this.version = versionOf(secret);
+    }
+  }
+
+  /** False where the Secret has changed since it was read. */
+  private async write(): Promise<boolean> {
+    const { kube, clock, log, own, local } = this.deps;
+    const hashes = { decisions: local.decisionsHash(), records: local.recordsHash() };
+    const { secret, leftOut } = stateSecret(local.read(), own, this.version);
+    if (leftOut.length > 0 && leftOut.join() !== this.leftOut)
+      log.warn({ leftOut }, "the state is too large for a Secret; an agent on another node would lack a part");
+    this.leftOut = leftOut.join();
+    this.requireClaim();
+    try {
+      this.version = versionOf((await kube.apply(secret, APPLY)).object);
+    } catch (error) {
+      if (error instanceof KubeError && error.errorClass === "conflict") return false;
+      // It may have arrived all the same.
+      this.stored.decisions = "";
+      throw error;
+    }
+    this.stored = { ...hashes, at: clock.monotonic() };
+    return true;
+  }
+
+  private parse(secret: KubeObject): SiteState | null {
+    try {
+      return stateOf(secret);
+    } catch (error) {
+      const words = formatError(error);
+      this.deps.log.error({ words }, `the Secret ${STATE_SECRET.name} is damaged; using the data of this node`);
+      return null;
+    }
+  }
+
+  private requireClaim(): void {
+    if (!this.deps.claim.isHeld()) throw notNow("another node may act now");
+  }
+
+  private warn(error: unknown): void {
+    this.deps.log.warn({ words: formatError(error) }, "cannot store the state of the site in the cluster");
+  }
+}
+
+function versionOf(secret: KubeObject | null): string | null {
+  return secret === null ? null : String(secret.metadata["resourceVersion"]);
+}
+
+/** The object that was to be sent is not at fault. */
+function notNow(message: string, cause?: unknown): KubeError {
+  return new KubeError("unreachable", message, { status: 0, reason: "", cause });
+}

@@ -1,0 +1,74 @@
+import { gunzipSync, gzipSync } from "node:zlib";
+import * as z from "zod/mini";
+import { sha256 } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
+import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { storedImage } from "../images/image-store.ts";
+
+/** Agents of other versions read it, too, so unknown keys are ignored. */
+const siteState = z.object({
+  tables: z.record(
+    z.string(),
+    z.array(z.record(z.string(), z.union([z.string(), z.number(), z.null(), z.object({ latin1: z.string() })]))),
+  ),
+  /** Small files of the data folder, by name. */
+  files: z.record(z.string(), z.string()),
+  images: z.array(storedImage),
+});
+
+/** All that a successor needs but keys and content. `content`: the SHA-256 of each file of that. */
+export type SiteState = z.infer<typeof siteState> & { content: string[] };
+
+/** A Secret has room for 1 MiB. */
+const MAX_BYTES = 1_000_000;
+const MAX_UNPACKED_BYTES = 64 * MAX_BYTES;
+/** Left out one after the other, until the rest fits. A site that lost its disk lacks them, too. */
+const DISPENSABLE = ["outbox", "versions", "inventory"];
+
+/** `writer`: the holder of the claim. `over`: the version that was read. Throws `storage`. */
+export function stateSecret(
+  { content, ...state }: SiteState,
+  writer: string,
+  over: string | null,
+): { secret: KubeObject; leftOut: string[] } {
+  const { apiVersion, kind, namespace, name } = STATE_SECRET;
+  const packedContent = gzipSync(JSON.stringify(content));
+  for (let count = 0; count <= DISPENSABLE.length; count += 1) {
+    const leftOut = DISPENSABLE.slice(0, count);
+    const tables = Object.fromEntries(Object.entries(state.tables).filter(([table]) => !leftOut.includes(table)));
+    const packed = gzipSync(JSON.stringify({ ...state, tables }));
+    const listed = leftOut.includes("versions") ? gzipSync("[]") : packedContent;
+    if (packed.length + listed.length > MAX_BYTES) continue;
+    const data = {
+      writer: Buffer.from(writer).toString("base64"),
+      "state.json.gz": packed.toString("base64"),
+      "content.json.gz": listed.toString("base64"),
+    };
+    const metadata = { name, namespace, ...(over !== null && { resourceVersion: over }) };
+    return { secret: { apiVersion, kind, metadata, type: "Opaque", data }, leftOut };
+  }
+  throw new AppError("storage", `the state of the site does not fit into the Secret ${name}`);
+}
+
+export function writerOf(secret: KubeObject): string {
+  return bytesAt(secret, "writer").toString();
+}
+
+/** Throws where the Secret is damaged. */
+export function stateOf(secret: KubeObject): SiteState {
+  return { ...siteState.parse(unpack(secret, "state.json.gz")), content: contentOf(secret) };
+}
+
+/** Throws where the Secret is damaged. */
+export function contentOf(secret: KubeObject): string[] {
+  return z.array(sha256).parse(unpack(secret, "content.json.gz"));
+}
+
+function unpack(secret: KubeObject, key: string): unknown {
+  return JSON.parse(gunzipSync(bytesAt(secret, key), { maxOutputLength: MAX_UNPACKED_BYTES }).toString());
+}
+
+function bytesAt(secret: KubeObject, key: string): Buffer {
+  return Buffer.from(String(objectAt(secret, "data")[key] ?? ""), "base64");
+}

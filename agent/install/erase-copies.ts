@@ -1,0 +1,48 @@
+import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
+import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
+import { type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import type { Clock } from "../../shared/ports.ts";
+import type { Kube } from "../kube/kube.ts";
+import { applyObjects, removeObject } from "./apply-install.ts";
+import { COPY_DAEMON_SET, erasePod, podSpecOf } from "./failover-objects.ts";
+import { pollUntil } from "./poll.ts";
+import { PODS } from "./read-present.ts";
+import { listNodes, readFolder, removePodsOfDeadNodes } from "./set-up-failover.ts";
+
+const STEP_MS = 120_000;
+
+/**
+ * Stops the agent, and empties its folder on each node: Kubernetes never deletes such a folder, and
+ * it may have the keys of the site. Returns a line for each node. Throws `KubeError`.
+ */
+export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
+  const folder = await readFolder(kube);
+  if (folder === null) return [];
+  const inNamespace = async (kind: typeof PODS): Promise<KubeObject[]> =>
+    (await kube.list(kind, { namespace: AGENT_NAMESPACE })).objects;
+  const agents = (await inNamespace({ apiVersion: "apps/v1", kind: "Deployment" })).filter((deployment) =>
+    isAgentDeployment(refOf(deployment)),
+  );
+  const workloads = [(await kube.get(COPY_DAEMON_SET)) ?? [], agents].flat();
+  for (const workload of workloads) await removeObject(kube, workload);
+  await pollUntil(clock, STEP_MS, async () => {
+    const pods = await inNamespace(PODS);
+    await removePodsOfDeadNodes(kube, pods);
+    return !pods.some(({ metadata }) => /^skerry-(?:agent|copy)-/.test(metadata.name));
+  });
+  const [like] = workloads.map(podSpecOf);
+  const erase = async (node: string, number: number): Promise<boolean> => {
+    if (like === undefined) return false;
+    const pod = erasePod(folder, like, node, number);
+    const phase = async (): Promise<unknown> => objectAt((await kube.get(refOf(pod))) ?? {}, "status")["phase"];
+    await applyObjects(kube, [pod], clock);
+    await pollUntil(clock, STEP_MS, async () => ["Succeeded", "Failed"].includes(String(await phase())));
+    return (await phase()) === "Succeeded";
+  };
+  const lines = (await listNodes(kube)).map(async ({ name, isReady }, number) =>
+    isReady && (await erase(name, number))
+      ? `emptied ${folder} on node ${name}`
+      : `node ${name} may still have the keys of the site: delete ${folder} there`,
+  );
+  return await Promise.all(lines);
+}

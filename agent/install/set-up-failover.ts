@@ -1,0 +1,171 @@
+import { AppError } from "../../shared/errors.ts";
+import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts";
+import { FAILOVER, FAILOVER_VARIABLE, NO_AGENT_LABEL, STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
+import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import type { Clock } from "../../shared/ports.ts";
+import { readClaim, writeClaim } from "../failover/claim.ts";
+import { RELEASED } from "../failover/claim-rules.ts";
+import { type ClusterNode, clusterNode, mayRunOn } from "../images/nodes.ts";
+import type { Kube } from "../kube/kube.ts";
+import { readActingLease } from "../upgrade/acting-lease.ts";
+import { AGENT_NAME, claimObject } from "./agent-objects.ts";
+import { applyObjects, removeObject } from "./apply-install.ts";
+import {
+  copyDaemonSet,
+  FAILOVER_CONFIG,
+  failoverObjects,
+  folderOf,
+  podSpecOf,
+  SHARED_VOLUME,
+  sharedVolume,
+} from "./failover-objects.ts";
+import { isUp } from "./plan-install.ts";
+import { pollUntil } from "./poll.ts";
+import { agentPods } from "./read-present.ts";
+
+const CLAIM = refOf(claimObject(null));
+/** Another one than that of the installer, which would drop its own fields of the same objects. */
+const APPLY = { manager: "skerry-failover", force: true, dryRun: false };
+/** Keeps the agent at its data until the cluster has its state. */
+const UNTIL_SET_UP = "installing";
+const DELETION_MS = 300_000;
+
+/**
+ * Lets the agent move between the nodes of a site that has several. Each step can be repeated.
+ * Returns lines for a person. Throws `kube`.
+ */
+export async function setUpFailover(kube: Kube, clock: Clock, withinMs: number): Promise<string[]> {
+  const acting = agentDeploymentRef((await readActingLease(kube))?.holder ?? AGENT_NAME);
+  const agent = await kube.get(acting);
+  if (agent === null) return [];
+  const lines: string[] = [];
+  if ((await readFolder(kube)) === null) {
+    const folder = folderOf(await volumeOf(kube, await kube.get(CLAIM)));
+    const nodes = (await listNodes(kube)).filter(({ isReady }) => isReady);
+    if (folder === null || nodes.length < 2) return [];
+    const obstacle = await obstacleOf(kube, agent);
+    if (obstacle !== null) return [`The agent cannot move to another node yet: ${obstacle}`];
+    // No agent has a claim yet, so the first one need not wait for the end of one.
+    if ((await readClaim(kube)).version === null) await writeClaim(kube, RELEASED, null);
+    lines.push(...(await applyObjects(kube, failoverObjects(folder), clock)));
+  }
+  lines.push(...(await repairFailover(kube, clock)));
+  const kept = (await listNodes(kube)).filter(({ labels }) => labels[NO_AGENT_LABEL] === UNTIL_SET_UP);
+  if (kept.length > 0) await untilStateIsStored(kube, clock, withinMs);
+  for (const { name } of kept) await kube.apply({ apiVersion: "v1", kind: "Node", metadata: { name } }, APPLY);
+  lines.push(...(await applyObjects(kube, [copyDaemonSet(String(await readFolder(kube)), agent)], clock)));
+  if (kept.length === 0) return lines;
+  await pollUntil(clock, withinMs, async () => isUp((await kube.get(acting)) ?? agent));
+  return [...lines, "If its node dies or is drained, the agent now moves to another one."];
+}
+
+/**
+ * Restores what an agent needs to start at a site that is set up, or partly so. Returns a line for
+ * each change. Throws `kube`.
+ */
+export async function repairFailover(kube: Kube, clock: Clock): Promise<string[]> {
+  const folder = await readFolder(kube);
+  if (folder === null) return [];
+  const lines = await applyObjects(kube, failoverObjects(folder), clock);
+  // A Deployment starts no new version while the Pod of an old one exists.
+  await removePodsOfDeadNodes(
+    kube,
+    (await agentPods(kube)).filter((pod) => !isStaying(pod)),
+  );
+  const claim = await kube.get(CLAIM);
+  const volume = await volumeOf(kube, claim);
+  const isShared = volume?.metadata.name === SHARED_VOLUME.name;
+  if (claim !== null && isStaying(claim) && isShared && isStaying(volume)) return lines;
+  if (volume !== null && !isShared) await releaseOwnVolume(kube, volume);
+  await removeClaim(kube, claim, clock);
+  // A volume that had another claim is never bound again.
+  for (const old of [volume, await kube.get(SHARED_VOLUME)]) await removeObject(kube, old);
+  await untilGone(clock, "volume", async () => (await kube.get(SHARED_VOLUME)) === null);
+  const changes = await applyObjects(kube, [sharedVolume(folder), claimObject(SHARED_VOLUME.name)], clock);
+  return [...lines, ...(claim === null ? [] : [`deleted ${formatRef(CLAIM)}`]), ...changes];
+}
+
+/** The agent's folder on each node; null where the site is not set up. */
+export async function readFolder(kube: Kube): Promise<string | null> {
+  const folder = objectAt((await kube.get(FAILOVER_CONFIG)) ?? {}, "data")[FAILOVER_VARIABLE];
+  if (typeof folder === "string") return folder;
+  const volume = await volumeOf(kube, await kube.get(CLAIM));
+  return volume?.metadata.name === SHARED_VOLUME.name ? folderOf(volume) : null;
+}
+
+/** Such a node never confirms that its Pods have ended. The claim stops an agent that still runs. */
+export async function removePodsOfDeadNodes(kube: Kube, pods: readonly KubeObject[]): Promise<void> {
+  const dead = (await listNodes(kube)).flatMap(({ name, isReady }) => (isReady ? [] : name));
+  for (const pod of pods)
+    if (dead.includes(String(objectAt(pod, "spec")["nodeName"]))) await removeObject(kube, pod, 0);
+}
+
+export async function listNodes(kube: Kube): Promise<ClusterNode[]> {
+  return (await kube.list({ apiVersion: "v1", kind: "Node" }, {})).objects.map(clusterNode);
+}
+
+/** The agent must start once more, on the same node. */
+async function obstacleOf(kube: Kube, agent: KubeObject): Promise<string | null> {
+  const sources = objectsAt(objectsAt(podSpecOf(agent), "containers")[0] ?? {}, "envFrom");
+  if (!sources.some((source) => objectAt(source, "configMapRef")["name"] === FAILOVER))
+    return "its Deployment is older than 0.4.0. Upgrade the agent, and run this command again.";
+  const [pod, other] = (await agentPods(kube)).filter(isStaying);
+  if (!isUp(agent) || pod === undefined || other !== undefined)
+    return "it is not ready, or an upgrade runs. Run this command again later.";
+  const name = String(objectAt(pod, "spec")["nodeName"]);
+  const node = await kube.get({ apiVersion: "v1", kind: "Node", namespace: "", name });
+  const isCordoned = objectAt(node ?? {}, "spec")["unschedulable"] === true;
+  return isCordoned ? `its node is cordoned. Run \`kubectl uncordon ${name}\`, and this command again.` : null;
+}
+
+/** Afterwards, the folder outlives the volume, and the agent can start only on its node. */
+async function releaseOwnVolume(kube: Kube, volume: KubeObject): Promise<void> {
+  const { required = {} } = objectAt(objectAt(volume, "spec"), "nodeAffinity");
+  const pod = { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } } };
+  const nodes = await listNodes(kube);
+  const others = nodes.filter((node) => !mayRunOn(pod, { ...node, taints: [] }));
+  // Where the node with the data was deleted, any other one will do.
+  for (const node of others.length < nodes.length ? others : []) {
+    if (NO_AGENT_LABEL in node.labels) continue;
+    const metadata = { name: node.name, labels: { [NO_AGENT_LABEL]: UNTIL_SET_UP } };
+    await kube.apply({ apiVersion: "v1", kind: "Node", metadata }, APPLY);
+  }
+  const { apiVersion, kind, metadata } = volume;
+  const spec = { persistentVolumeReclaimPolicy: "Retain" };
+  await kube.apply({ apiVersion, kind, metadata: { name: metadata.name }, spec }, APPLY);
+}
+
+/** A claim stays as long as a Pod on a node has it. New Pods get no node meanwhile. */
+async function removeClaim(kube: Kube, claim: KubeObject | null, clock: Clock): Promise<void> {
+  await removeObject(kube, claim);
+  await untilGone(clock, "claim", async () => {
+    if ((await kube.get(CLAIM)) === null) return true;
+    const placed = (await agentPods(kube)).filter((pod) => objectAt(pod, "spec")["nodeName"] !== undefined);
+    for (const pod of placed.filter(isStaying)) await removeObject(kube, pod);
+    await removePodsOfDeadNodes(kube, placed);
+    return false;
+  });
+}
+
+async function untilGone(clock: Clock, what: string, isGone: () => Promise<boolean>): Promise<void> {
+  if (await pollUntil(clock, DELETION_MS, isGone)) return;
+  throw new AppError("kube", `the old ${what} of the agent is still in use`, {
+    fix: "see `kubectl -n skerry-system get pods,pvc,pv`, and run this command again",
+  });
+}
+
+async function untilStateIsStored(kube: Kube, clock: Clock, withinMs: number): Promise<void> {
+  if (await pollUntil(clock, withinMs, async () => (await kube.get(STATE_SECRET)) !== null)) return;
+  throw new AppError("kube", "the agent has not stored its state in the cluster, so it stays on its node", {
+    fix: "see `kubectl -n skerry-system describe pods`: its node must not be cordoned, and its image must be of 0.4.0 or newer. Then run this command again",
+  });
+}
+
+async function volumeOf(kube: Kube, claim: KubeObject | null): Promise<KubeObject | null> {
+  const { volumeName: name } = objectAt(claim ?? {}, "spec");
+  return typeof name === "string" ? await kube.get({ ...SHARED_VOLUME, name }) : null;
+}
+
+function isStaying({ metadata }: KubeObject): boolean {
+  return metadata["deletionTimestamp"] === undefined;
+}
