@@ -28,7 +28,8 @@ export class StateKeeper {
   private readonly deps: StateKeeperDeps;
   /** Of the Secret; null where there is none. */
   private version: string | null = null;
-  private stored = { decisions: "", records: "", at: 0 };
+  private stored = { decisions: "", records: "" };
+  private comparedAt = 0;
   private checkedAt = 0;
   private leftOut = "";
   private writing: Promise<void> | null = null;
@@ -96,7 +97,10 @@ export class StateKeeper {
       local.takeCopies();
       await this.storeDecisions();
       const now = clock.monotonic();
-      if (now - this.stored.at >= RECORDS_EVERY_MS && this.stored.records !== local.recordsHash()) await this.store();
+      if (now - this.comparedAt >= RECORDS_EVERY_MS) {
+        this.comparedAt = now;
+        if (this.stored.records !== local.recordsHash()) await this.store();
+      }
       if (now - this.checkedAt >= CHECK_EVERY_MS) {
         if (versionOf(await kube.get(STATE_SECRET)) !== this.version) await this.store();
         this.checkedAt = now;
@@ -126,7 +130,7 @@ export class StateKeeper {
 
   /** False where the Secret has changed since it was read. */
   private async write(): Promise<boolean> {
-    const { kube, clock, log, own, local } = this.deps;
+    const { kube, log, own, local } = this.deps;
     const hashes = { decisions: local.decisionsHash(), records: local.recordsHash() };
     const { secret, leftOut } = stateSecret(local.read(), own, this.version);
     if (leftOut.length > 0 && leftOut.join() !== this.leftOut)
@@ -141,7 +145,7 @@ export class StateKeeper {
       this.stored.decisions = "";
       throw error;
     }
-    this.stored = { ...hashes, at: clock.monotonic() };
+    this.stored = hashes;
     return true;
   }
 

@@ -4,6 +4,7 @@ import { openDatabase } from "../../shared/database/open-database.ts";
 import { type Database, openFile, type Value } from "../../shared/database/sqlite.ts";
 import { noJournal } from "../../shared/ports.ts";
 import { MIGRATIONS } from "./sqlite.ts";
+import { siteStateStore } from "./sqlite-site-state.ts";
 import type { Cell, Snapshots, Tables } from "./store.ts";
 
 /** What a successor must know before anything is done because of it. */
@@ -43,8 +44,12 @@ export function openSnapshots(file: string): Snapshots {
     read: () => Object.fromEntries(COPIED.map((table) => [table, rowsOf(database, select(table))])),
     replace: (tables) => {
       transaction("store.replace", () => {
+        const { versionMarks, raiseVersionMarks } = siteStateStore(database);
+        const marks = versionMarks();
         for (const table of CACHES) run(`DELETE FROM ${table}`);
         for (const table of COPIED) replaceTable(database, table, tables[table] ?? []);
+        // The cluster may come from a backup.
+        for (const [bundle, ofBundle] of marks) raiseVersionMarks(bundle, ofBundle);
         run(`DELETE FROM blobs WHERE sha256 NOT IN (${FILES})`);
       });
       cached = null;

@@ -191,6 +191,28 @@ it("a node that returns forgets its old state, its old hold and keys that the si
   expect(["hold", "report.key"].filter((name) => existsSync(join(here, name)))).toEqual([]);
 });
 
+it("an older state in the cluster lowers no version mark", async () => {
+  const here = newFolder();
+  const first = await start("box1", here);
+  first.freeze();
+  install(first.store);
+  first.store.raiseVersionMarks("till", { pair: [1, 7], floor: [1, 5] });
+  const old = stateSecret({ tables: {}, files: {}, images: [], content: [] }, "box2/a", null);
+  await admin.apply(old.secret, APPLY);
+  expect((await start("box1", here)).store.versionMarks().get("till")).toEqual({ pair: [1, 7], floor: [1, 5] });
+});
+
+it("events follow without a decision, and a deleted Secret is written again", async () => {
+  const agent = await start("box1", newFolder());
+  agent.store.addEvents([{ at: "2026-01-01T00:00:00Z", kind: "started" }]);
+  agent.skip(6_000);
+  await waitFor(async () => expect(stateOf(await secret()).tables["outbox"]).toHaveLength(1));
+  await admin.remove(STATE_SECRET, { uid: String((await secret()).metadata["uid"]), propagation: "Background" });
+  install(agent.store);
+  await agent.kube.apply(MARKER, APPLY);
+  expect(stateOf(await secret()).tables["holds"]).toHaveLength(1);
+});
+
 it("after a crash, the disk counts: it may be ahead of the cluster", async () => {
   const here = newFolder();
   const first = await start("box1", here);
