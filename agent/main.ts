@@ -1,3 +1,4 @@
+import { messageOf } from "../shared/errors.ts";
 import "../shared/process/require-node.ts";
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
@@ -75,7 +76,7 @@ export async function startAgent(
   const untilDamaged = async (): Promise<void> => {
     await running.ended;
     const cause = await damaged;
-    throw new AppError("storage", cause instanceof Error ? cause.message : String(cause), {
+    throw new AppError("storage", messageOf(cause), {
       where: config.dataDir,
       fix: "check the disk; at its next start, the agent builds a new database",
     });

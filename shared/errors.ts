@@ -93,9 +93,14 @@ export function allErrorsIn(error: unknown): unknown[] {
   return error instanceof AppError && error.errors.length > 0 ? [...error.errors] : [error];
 }
 
+/** Of anything that was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** One line: `code: message (where); fix`. */
 export function formatError(error: unknown): string {
-  if (!(error instanceof AppError)) return `internal: ${error instanceof Error ? error.message : String(error)}`;
+  if (!(error instanceof AppError)) return `internal: ${messageOf(error)}`;
   const where = error.where === undefined ? "" : ` (${error.where})`;
   const fix = error.fix === undefined ? "" : `; ${error.fix}`;
   return `${error.code}: ${error.message}${where}${fix}`;

@@ -1,4 +1,5 @@
 import { equalJson, stringifySorted } from "../../shared/documents/canonical-json.ts";
+import { jsonPointer } from "../../shared/documents/validate.ts";
 import { FIELD_MANAGER, isJsonObject, type Json, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import {
   appliedFields,
@@ -92,7 +93,7 @@ export function declaredFields({ shown: object }: Pick<DisplayedObject, "shown">
   const walk = (value: Json, path: string): void => {
     const members = typeof value === "object" && value !== null ? Object.entries(value) : [];
     if (members.length > 0) {
-      for (const [key, member] of members) walk(member, `${path}/${escapeKey(key)}`);
+      for (const [key, member] of members) walk(member, `${path}${jsonPointer([key])}`);
     } else if (!OMITTED.has(path)) {
       fields.push({ path, to: secret ? redactValue(path, "bundle", value) : formatValue(value) });
     }
@@ -107,7 +108,7 @@ const OMITTED = new Set([
   "/kind",
   "/metadata/name",
   "/metadata/namespace",
-  `/metadata/labels/${escapeKey(BUNDLE_LABEL)}`,
+  `/metadata/labels${jsonPointer([BUNDLE_LABEL])}`,
 ]);
 
 function isSame(a: Json | undefined, b: Json | undefined): boolean {
@@ -128,14 +129,10 @@ function withManagedFields(object: KubeObject, { managedFields }: Pick<Ownership
 
 function formatKey(key: string): string {
   const rest = key.slice(2);
-  if (key.startsWith("f:")) return `/${escapeKey(rest)}`;
+  if (key.startsWith("f:")) return jsonPointer([rest]);
   if (key.startsWith("v:")) return `[=${rest}]`;
   if (!key.startsWith("k:")) return `[${rest}]`;
   const keys: unknown = JSON.parse(rest);
   const pairs = isJsonObject(keys) ? Object.entries(keys).toSorted(([a], [b]) => (a < b ? -1 : 1)) : [];
   return `[${pairs.map(([name, value]) => `${name}=${typeof value === "string" ? value : stringifySorted(value)}`).join()}]`;
-}
-
-function escapeKey(key: string): string {
-  return key.replaceAll("~", "~0").replaceAll("/", "~1");
 }

@@ -1,5 +1,5 @@
 import { MqttClient, type Packet } from "mqtt";
-import { AppError } from "../../shared/errors.ts";
+import { AppError, messageOf } from "../../shared/errors.ts";
 import "../../shared/messages/packet-numbers.ts";
 import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
 import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
@@ -69,7 +69,7 @@ export class MqttConnection implements Connection {
       (transport) => this.start(transport),
       (error: unknown) => {
         if (error instanceof AppError && error.code === "signature") on.onUntrusted(error.message);
-        this.end(error instanceof Error ? error.message : String(error));
+        this.end(messageOf(error));
       },
     );
   }

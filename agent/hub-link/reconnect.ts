@@ -1,4 +1,4 @@
-import { AppError } from "../../shared/errors.ts";
+import { AppError, messageOf } from "../../shared/errors.ts";
 import { PACKET_MAX_BYTES, parseTopic, type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Random } from "../../shared/ports.ts";
 import { nextDelay, type ReconnectDelays } from "./backoff.ts";
@@ -76,7 +76,7 @@ export function keepConnected(
     } catch (error) {
       // The process must not end here: after a restart, the broker would send the same retained
       // frame.
-      current?.drop(`cannot process the message on ${topic}: ${error instanceof Error ? error.message : error}`);
+      current?.drop(`cannot process the message on ${topic}: ${messageOf(error)}`);
     }
   }
 

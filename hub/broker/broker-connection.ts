@@ -1,7 +1,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type IPublishPacket, MqttClient } from "mqtt";
-import { AppError } from "../../shared/errors.ts";
+import { AppError, messageOf } from "../../shared/errors.ts";
 import { connectVerified } from "../../shared/http/verified-connection.ts";
 import "../../shared/messages/packet-numbers.ts";
 import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
@@ -146,7 +146,7 @@ export class BrokerConnection {
         if (messageId !== undefined) this.acknowledge(messageId);
         if (this.waitingBytes <= WAITING_MAX_BYTES) this.readNext();
       },
-      (error: unknown) => this.end(error instanceof Error ? error.message : String(error)),
+      (error: unknown) => this.end(messageOf(error)),
     );
     this.readNext = () => {
       this.readNext = () => {};

@@ -1,6 +1,7 @@
 import { assertNever } from "../../shared/errors.ts";
 import type { PauseReason } from "../common/contract/run-status.ts";
 import type { ResumePoint, Rollback, Run } from "./run.ts";
+import { type Phase } from "./run.ts";
 
 /** Index of the wave that is open, also while the run is paused; null if no wave is. */
 export function openWave({ phase }: Pick<Run, "phase">): number | null {
@@ -57,4 +58,9 @@ export function phaseSince({ phase, startedAt }: Pick<Run, "phase" | "startedAt"
     default:
       return assertNever(phase);
   }
+}
+
+/** A restored hub pauses also the runs that had ended. They keep their place and their result. */
+export function phaseBeforeRestore({ phase }: Pick<Run, "phase">): Phase {
+  return phase.kind === "paused" ? (phase.resume.to ?? phase) : phase;
 }

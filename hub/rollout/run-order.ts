@@ -2,7 +2,8 @@ import { ownValue } from "../../shared/own-value.ts";
 import type { BlockingRun } from "../common/contract/run-status.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { precedingRollout } from "./gates/start-gate.ts";
-import type { Effect, Phase, Run, RunInput } from "./run.ts";
+import { phaseBeforeRestore } from "./phase.ts";
+import type { Effect, Run, RunInput } from "./run.ts";
 import type { ProgressMap } from "./sites/progress-map.ts";
 
 /** Two rollouts never update a site for the same bundle at the same time: one of them waits. */
@@ -64,11 +65,6 @@ export function hasStarted(run: Run): boolean {
   const phase = phaseBeforeRestore(run);
   if (phase.kind === "paused") return phase.resume.before !== "planned";
   return phase.kind === "preparing" || phase.kind === "rolling" || phase.kind === "reverting";
-}
-
-/** A run that a restored hub suspended keeps its place. */
-function phaseBeforeRestore({ phase }: Run): Phase {
-  return phase.kind === "paused" ? (phase.resume.to ?? phase) : phase;
 }
 
 /** A run that was paused before it started, or waits for another rollout, lets others go first. */

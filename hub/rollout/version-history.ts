@@ -1,7 +1,8 @@
 import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "./archived-run.ts";
-import type { Phase, Target } from "./run.ts";
+import { phaseBeforeRestore } from "./phase.ts";
+import type { Target } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 
 /** What a rollout has done with the versions of a bundle. Keys are those of `versionKey`. */
@@ -50,17 +51,12 @@ export function completionOf({ completed }: VersionHistory, digest: string): num
 
 /** Runs of 0.1.0 have no milestones. */
 function completedAt(run: AnyRun): number | undefined {
-  const phase = ownPhase(run);
+  const phase = phaseBeforeRestore(run);
   return run.milestones?.completed ?? (phase.kind === "completed" ? phase.at : undefined);
 }
 
 /** For runs from before 0.4.0, which have no `takesBack`. */
 function wasReverted(run: AnyRun): boolean {
-  const { kind } = ownPhase(run);
+  const { kind } = phaseBeforeRestore(run);
   return kind === "reverting" || kind === "reverted" || run.milestones?.reverted !== undefined;
-}
-
-/** A restored hub pauses runs that had ended. */
-function ownPhase({ phase }: AnyRun): Phase {
-  return phase.kind === "paused" ? (phase.resume.to ?? phase) : phase;
 }

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { AppError } from "../../shared/errors.ts";
+import { AppError, messageOf } from "../../shared/errors.ts";
 import { TurnQueue } from "../../shared/process/turn-queue.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
 import { fencedError, readLease, SERVER_TIME } from "./postgres-lease.ts";
@@ -16,7 +16,7 @@ const IS_STORED = new Error("this commit is stored");
 
 /** The answer to a commit can get lost with the connection, so the hub does not know its result. */
 function mayBeStored(cause: unknown): AppError {
-  return new AppError("unreachable", cause instanceof Error ? cause.message : String(cause), {
+  return new AppError("unreachable", messageOf(cause), {
     cause,
     fix: "the change may be stored: when the database is back, see `skerry fleet events` before you repeat it",
   });

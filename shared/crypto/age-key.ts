@@ -1,7 +1,8 @@
 /** X25519 keys of age (https://age-encryption.org/v1). */
+
 import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject, randomBytes } from "node:crypto";
+import { bech32 } from "@scure/base";
 import { AppError } from "../errors.ts";
-import { decodeBech32, encodeBech32 } from "./bech32.ts";
 
 const SECRET_PREFIX = "age-secret-key-";
 const PUBLIC_PREFIX = "age";
@@ -16,7 +17,7 @@ export interface AgeIdentity {
 }
 
 export function ageIdentityFrom(secret: Uint8Array): AgeIdentity {
-  return { secret, recipient: encodeBech32(PUBLIC_PREFIX, x25519PublicKey(secret)) };
+  return { secret, recipient: bech32.encodeFromBytes(PUBLIC_PREFIX, x25519PublicKey(secret)) };
 }
 
 export function generateAgeIdentity(): AgeIdentity {
@@ -25,7 +26,7 @@ export function generateAgeIdentity(): AgeIdentity {
 
 /** A key file as `age-keygen` writes it, without the date. */
 export function formatAgeIdentity({ recipient, secret }: AgeIdentity): string {
-  return `# public key: ${recipient}\n${encodeBech32(SECRET_PREFIX, secret).toUpperCase()}\n`;
+  return `# public key: ${recipient}\n${bech32.encodeFromBytes(SECRET_PREFIX, secret).toUpperCase()}\n`;
 }
 
 /** Reads a key file with one key. Throws `malformed` or `key`, without showing the text. */
@@ -42,12 +43,12 @@ export function parseAgeIdentity(text: string): AgeIdentity {
       fix: "make one with `age-keygen -o FILE`; keys with a passphrase, post-quantum and plugin keys are not supported",
     });
   }
-  return ageIdentityFrom(requireKeyLength(decodeBech32(SECRET_PREFIX, line.toLowerCase(), "the age key")));
+  return ageIdentityFrom(decodeKey(SECRET_PREFIX, line.toLowerCase(), "the age key"));
 }
 
 /** Throws `malformed` or `key`. */
 export function recipientKey(recipient: string): Uint8Array {
-  return requireKeyLength(decodeBech32(PUBLIC_PREFIX, recipient, "the age recipient"));
+  return decodeKey(PUBLIC_PREFIX, recipient, "the age recipient");
 }
 
 export function x25519PublicKey(secret: Uint8Array): Uint8Array {
@@ -69,7 +70,12 @@ function privateKey(secret: Uint8Array): KeyObject {
   return createPrivateKey({ key: Buffer.concat([PKCS8_X25519, secret]), format: "der", type: "pkcs8" });
 }
 
-function requireKeyLength(bytes: Buffer): Buffer {
-  if (bytes.length === 32) return bytes;
+/** Bech32 in lower case. The errors of the library would show the text, which may be secret. */
+function decodeKey(prefix: string, text: string, name: string): Buffer {
+  if (!text.startsWith(`${prefix}1`)) throw new AppError("malformed", `${name} does not begin with ${prefix}1`);
+  const decoded = bech32.decodeUnsafe(text, false);
+  const bytes = decoded && decoded.prefix === prefix && bech32.fromWordsUnsafe(decoded.words);
+  if (!bytes) throw new AppError("malformed", `${name} has a typing error: its checksum is wrong`);
+  if (bytes.length === 32) return Buffer.from(bytes);
   throw new AppError("key", `an X25519 key of age has 32 bytes, not ${bytes.length}`);
 }

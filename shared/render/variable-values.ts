@@ -4,6 +4,7 @@ import type { SiteRecord } from "../documents/site-record.ts";
 import { validationIssues } from "../documents/validate.ts";
 import { type VariableDeclaration, valueProblem, variableDeclaration } from "../documents/variable.ts";
 import { AppError } from "../errors.ts";
+import { ownValue } from "../own-value.ts";
 
 export type Value = VariableValues[string];
 
@@ -122,11 +123,6 @@ export function requireValidDeclaration(declaration: VariableDeclaration, name: 
 
 function siteValuesOf(record: Pick<SiteRecord, "values">, bundle: string): VariableValues {
   return ownValue(record.values, bundle) ?? {};
-}
-
-/** Ignores what every object inherits: a variable may be called `constructor`. */
-function ownValue<T>(values: Readonly<Record<string, T>>, name: string): T | undefined {
-  return Object.hasOwn(values, name) ? values[name] : undefined;
 }
 
 function variableError(message: string, where: string, fix?: string): AppError {

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
-import { AppError } from "../errors.ts";
+import { AppError, messageOf } from "../errors.ts";
 import { openRegularFile } from "../files/regular-file.ts";
 import { readAll } from "./mirror-files.ts";
 import { INDEX_MAX_BYTES, mirrorPath, readIndex } from "./mirror-layout.ts";
@@ -65,6 +65,6 @@ async function* readChunks(file: FileHandle, folder: string, maxBytes: number, s
 }
 
 function unreachable(folder: string, cause: unknown): AppError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   return new AppError("unreachable", `the mirror cannot be read: ${reason}`, { where: folder, cause });
 }

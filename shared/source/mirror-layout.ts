@@ -11,7 +11,7 @@ import {
   versionOrder,
 } from "../documents/schema-types.ts";
 import { validate } from "../documents/validate.ts";
-import { AppError } from "../errors.ts";
+import { AppError, messageOf } from "../errors.ts";
 import { compressZstd, decompressZstd } from "../files/zstd.ts";
 import type { SignedDocument } from "../ports.ts";
 import { PACKED_DOCUMENT_MAX_BYTES, packDocument, unpackDocument } from "./packed-document.ts";
@@ -82,7 +82,7 @@ function read<T>(kind: z.ZodMiniType<T>, bytes: Uint8Array, where: string): T {
   try {
     return validate(kind, parseCanonicalJson(decompressZstd(bytes, INDEX_MAX_BYTES), where, INDEX_MAX_BYTES), where);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new AppError("malformed", `the mirror's ${where} is malformed: ${reason}`, { where, cause });
   }
 }

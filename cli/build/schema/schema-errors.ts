@@ -1,5 +1,6 @@
 import type { ErrorObject } from "ajv";
 import { closestMatch } from "../../../shared/closest-match.ts";
+import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { isJsonObject, type Json } from "../../../shared/kubernetes/kube-object.ts";
 import { TEXT_RULES } from "./formats.ts";
 
@@ -41,7 +42,7 @@ function translateError(error: ErrorObject, releases: readonly string[]): Schema
       const name = String(params["additionalProperty"]);
       const nearest = closestMatch(name, Object.keys((parentSchema?.["properties"] as object | undefined) ?? {}));
       const fix = nearest === undefined ? {} : { fix: didYouMean(nearest) };
-      return [{ path: `${path}/${escapeToken(name)}`, what: `unknown field \`${name}\``, ...fix }];
+      return [{ path: `${path}${jsonPointer([name])}`, what: `unknown field \`${name}\``, ...fix }];
     }
     case "required":
       return [{ path, what: `\`${String(params["missingProperty"])}\` is missing` }];
@@ -51,7 +52,7 @@ function translateError(error: ErrorObject, releases: readonly string[]): Schema
       const rule = TEXT_RULES[String(schema)]?.words ?? "a whole number of 32 bits";
       const { propertyName: key } = error;
       if (key !== undefined)
-        return [{ path: `${path}/${escapeToken(key)}`, what: `the key \`${key}\` must be ${rule}` }];
+        return [{ path: `${path}${jsonPointer([key])}`, what: `the key \`${key}\` must be ${rule}` }];
       return [{ path, what: `\`${shorten(data)}\` must be ${rule}`, ofValue: true }];
     }
     case "listKeys":
@@ -150,8 +151,4 @@ function didYouMean(name: string): string {
 
 function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/"));
-}
-
-function escapeToken(key: string): string {
-  return key.replaceAll("~", "~0").replaceAll("/", "~1");
 }

@@ -1,5 +1,5 @@
 import { createTransport } from "nodemailer";
-import { AppError } from "../../../shared/errors.ts";
+import { AppError, messageOf } from "../../../shared/errors.ts";
 import { readCredentials } from "../../../shared/http/credential-files.ts";
 import { isPrivateHost } from "../../tls/private-host.ts";
 import type { AlertsConfig } from "../config.ts";
@@ -51,7 +51,7 @@ export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Recei
         deferred.delete(messageId);
         return rejected.length === 0 ? response : `${response}; refused for ${rejected.map(String).join(", ")}`;
       } catch (cause) {
-        const words = cause instanceof Error ? cause.message : String(cause);
+        const words = messageOf(cause);
         if (isPermanent(cause) && deferred.delete(messageId)) return words;
         const fix = "check `alerts.email` of the hub's configuration with `skerry-hub alerts test`";
         throw new AppError("unreachable", `the mail server did not accept the message: ${words}`, {

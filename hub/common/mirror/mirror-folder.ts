@@ -3,7 +3,7 @@ import { mkdir, open, realpath, rename, rm, stat, writeFile } from "node:fs/prom
 import { hostname } from "node:os";
 import { dirname, join, sep } from "node:path";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import { AppError } from "../../../shared/errors.ts";
+import { AppError, messageOf } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import { openRegularFile } from "../../../shared/files/regular-file.ts";
 import { unfinishedPath } from "../../../shared/files/unfinished-path.ts";
@@ -260,7 +260,7 @@ function rethrowAsStorageError(where: string): (cause: unknown) => never {
 
 function storageError(where: string, cause: unknown): AppError {
   if (cause instanceof AppError) return cause;
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   return new AppError("storage", `cannot write to the mirror: ${reason}`, {
     where,
     cause,
