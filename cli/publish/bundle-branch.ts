@@ -46,7 +46,7 @@ export function verifyStaged({ manifest, document, files }: StagedBundle, root: 
   return verified.digest;
 }
 
-/** The commit to push for a version; null if it is already published. A restart needs a force push. */
+/** The commit to push for a version; null if it is published. A restart needs a force push. */
 export async function prepareBundleBranch(
   repository: Repository,
   staged: StagedBundle,
