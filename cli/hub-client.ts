@@ -81,6 +81,8 @@ export class HubClient {
   readonly #context: CliContext;
   readonly #options: HubOptions;
   #connection: Promise<Connection> | undefined;
+  /** After the first answer: the end of the certificate of the hub or its proxy, ms. */
+  certificateEndsAt: number | null = null;
 
   constructor(context: CliContext, options: HubOptions) {
     this.#context = context;
@@ -274,6 +276,7 @@ export class HubClient {
     const options = { ...request, headers, url: where + path, maxBytes: ANSWER_MAX_BYTES, expects: UNAUTHORIZED };
     const ask = async () => {
       const response = await http.request(options);
+      this.certificateEndsAt ??= response.certificateEndsAt?.() ?? null;
       return { status: response.status, text: Buffer.from(await readBody(response)).toString() };
     };
     const answer = await this.#context.progress.during("waiting for the hub", ask).catch(unreachable(where));
@@ -301,7 +304,7 @@ export class HubClient {
     const url = address.replace(/\/+$/, "");
     const pinned = hubs.find((hub) => webAddressOf(hub) === new URL(url).origin);
     const pins = pinned?.ca ?? "";
-    const login = await readCredentials(url, this.#options.tokenFile, this.#context);
+    const login = await readCredentials(url, this.#options.tokenFile, this.#context, pinned && root?.chain[0]);
     const http = new HttpClient({
       url,
       ...(login.kind !== "none" && { authorization: `Bearer ${login.secret}` }),

@@ -72,6 +72,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The newest backup of the hub is {{ $value | humanizeDuration }} old"
+      - alert: SkerryBackupMissing
+        expr: skerry_hub_backup_missing == 1
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: "The hub has no backup"
       - alert: SkerryCertificateEnds
         expr: skerry_hub_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: critical }

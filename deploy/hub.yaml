@@ -61,8 +61,8 @@ spec:
             periodSeconds: 30
             timeoutSeconds: 10
             failureThreshold: 5
-          readinessProbe:
-            httpGet: { path: /readyz, port: https, scheme: HTTPS }
+          readinessProbe: # not /readyz: with a full disk, the only hub must still show its page and metrics
+            httpGet: { path: /livez, port: https, scheme: HTTPS }
             periodSeconds: 5
             timeoutSeconds: 10
           resources:

@@ -13,6 +13,7 @@ import { applyInstall, applyObjects } from "../install/apply-install.ts";
 import { checkImage } from "../install/check-image.ts";
 import { DEFAULT_IMAGE } from "../install/default-image.ts";
 import { followRights, removeFollowRights } from "../install/follow-rights.ts";
+import { hubAddressObjects } from "../install/hub-address.ts";
 import {
   type InstallSource,
   openInstallSource,
@@ -119,6 +120,8 @@ async function install(kube: Kube, image: string, options: Options): Promise<num
   if (follows(source, chosen)) say(FOLLOWS);
   if (chosen === "fixed") for (const line of await removeFollowRights(kube)) say(line);
   for (const line of await applyObjects(kube, plan.prepare, systemClock)) say(line);
+  const moved = await applyObjects(kube, await hubAddressObjects(kube, source.hub), systemClock);
+  if (moved.length > 0) say(`If its hub does not answer, the agent now asks ${source.hub} for a newer root.`);
   for (const line of await setUpImages(kube, options)) say(line);
   if (!(await isImageUsable(kube, plan, image, options))) return 3;
   for (const line of await applyInstall(kube, plan, systemClock)) say(line);

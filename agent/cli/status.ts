@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
@@ -10,7 +10,7 @@ import { holdStatus } from "../hold/hold-tracker.ts";
 import { updateHold } from "../hold/maintenance-hold.ts";
 import { isJoining, type JoiningConfig, readSiteConfig } from "../join/read-config.ts";
 import { buildStatus } from "../status/build-status.ts";
-import { fetchStatus } from "../status/client.ts";
+import { fetchPageStatus, fetchStatus } from "../status/client.ts";
 import type { Status } from "../status/status.ts";
 import { causeText, statusText } from "../status/text.ts";
 import { readOnlySqliteStore } from "../store/sqlite.ts";
@@ -28,11 +28,28 @@ export function statusCommand(program: Command): Command {
     .addOption(outputOption())
     .action(async (options: { config: string; output?: "json" }) => {
       const config = readSiteConfig(options.config);
-      const status = (await fetchStatus(config.dataDir)) ?? statusOnDisk(config, Date.now());
+      const status =
+        (await fetchStatus(config.dataDir)) ?? (await statusOfPage(config)) ?? statusOnDisk(config, Date.now());
       const causes = status.bundles.some(({ failed }) => failed.length > 0) ? causesOnDisk(config.dataDir) : [];
       print(options.output, { ...status, causes }, () => statusText(status) + causes.map(causeText).join(""));
       process.exitCode = status.running === null ? 3 : 0;
     });
+}
+
+/** On a disk that takes no writes, the agent runs without its socket. */
+async function statusOfPage(config: AgentConfig | JoiningConfig): Promise<Status | null> {
+  if (config.page === "none" || isJoining(config) || !isReadOnly(config.dataDir)) return null;
+  const status = await fetchPageStatus(config.page.listen);
+  return status?.fleet === config.fleet && status.site === config.site ? status : null;
+}
+
+function isReadOnly(folder: string): boolean {
+  try {
+    accessSync(folder, constants.W_OK);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EROFS";
+  }
 }
 
 /** They can have secrets, so they are not part of the status that the site page serves. */

@@ -12,6 +12,8 @@ import type { BackupReading, SiteBackup } from "./site-backup.ts";
 
 export const SECRET = { apiVersion: "v1", kind: "Secret", namespace: "skerry-system", name: "skerry-site" };
 export const BACKUP_LABEL = "skerry.dev/keep";
+/** A web address that the installer leaves for a site whose hub has moved. */
+export const HUB_ANNOTATION = "skerry.dev/hub";
 const BACKUP_LABEL_VALUE = "site";
 const KEY = "report.key";
 const BOX = "box.key";

@@ -49,6 +49,8 @@ export class Joining {
   private readonly deps: JoiningDeps;
   private readonly access: JoinAccess;
   private state: ExplainedFailure | { message: string; fix: null } = { message: "starting", fix: null };
+  /** It has asked the hub, or knows why it cannot. */
+  hasTried = false;
   private words: string | null = null;
   private isStopped = false;
   private endWait = () => {};
@@ -187,6 +189,7 @@ export class Joining {
       else this.deps.log.warn({ hub: this.access.url, fix: state.fix }, state.message);
     }
     this.state = state;
+    this.hasTried = true;
   }
 
   private wait(ms: number): Promise<void> {

@@ -22,6 +22,8 @@ export function serveJoining(config: JoiningConfig, joining: Joining, deps: { cl
     {
       ...deps,
       status,
+      // The installer waits for this, and then tells the operator to accept the machine.
+      isReady: () => joining.hasTried,
       metrics: () => metricsText(status(), newCounters(), { up: 0, down: 0 }),
       hold: (request) => writeHoldRequest(files, { by: "page", ...request }),
       release: () => releaseHold(files),

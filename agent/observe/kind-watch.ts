@@ -58,6 +58,7 @@ export class KindWatch {
   /** When the watch broke (monotonic); null while it runs. */
   private brokenAt: number | null;
   private reason = "not listed yet";
+  private hasWarned = false;
   private attempts = 0;
   private forbiddenCount = 0;
   private abort = new AbortController();
@@ -102,6 +103,7 @@ export class KindWatch {
         this.brokenAt ??= clock.monotonic();
         retryAfter = error instanceof KubeError ? error.retryAfter : undefined;
         log.debug({ kind: this.kind, because: this.reason }, "watch ended");
+        this.warnOfServer(error);
         if (this.isReplaced(error instanceof KubeError ? error.errorClass : undefined)) return;
         this.handlers.onVisibilityChange();
       }
@@ -110,6 +112,15 @@ export class KindWatch {
       const delay = isRelisting ? 0 : watchDelayMs(this.attempts, retryAfter, random());
       await new Promise<void>((resolve) => clock.after(delay, resolve));
     }
+  }
+
+  /** Once for each failure that lasts. Errors about one kind are reported with its objects. */
+  private warnOfServer(error: unknown): void {
+    const isServer =
+      error instanceof KubeError && (/^(?:unreachable|server)$/.test(error.errorClass) || error.status === 401);
+    if (!isServer || this.hasWarned || this.deps.clock.monotonic() - (this.brokenAt ?? 0) <= STALE_AFTER_MS) return;
+    this.hasWarned = true;
+    this.deps.log.warn({ kind: this.kind.kind }, `the API server cannot be watched: ${this.reason}`);
   }
 
   /** True where other watches replace this one. */
@@ -198,6 +209,8 @@ export class KindWatch {
     this.forbiddenCount = 0;
     if (this.brokenAt === null) return;
     this.brokenAt = null;
+    if (this.hasWarned) this.deps.log.info({ kind: this.kind.kind }, "the API server can be watched again");
+    this.hasWarned = false;
     this.handlers.onVisibilityChange();
   }
 }

@@ -1,9 +1,13 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { hubWebAddress } from "../../shared/documents/join-file.ts";
+import { webAddressOf } from "../../shared/documents/root.ts";
+import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { AgentConfig } from "../config.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
 import type { Link } from "../hub-link/link.ts";
 import { type HubAddress, hubAddress, openHubConnection, type PasswordCounter } from "../hub-link/open-connection.ts";
+import { HUB_ANNOTATION, SECRET } from "../identity/backup-secret.ts";
 import { RootFetcher } from "../sources/fetch-roots.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { Status } from "../status/status.ts";
@@ -35,6 +39,8 @@ export class HubAccess {
   /** Why there is no connection; null while there is one, or no attempt has ended. */
   private problem: string | null = null;
   private readonly rootFetcher: RootFetcher;
+  /** The address that the installer has left, and the version of the Secret that has it. */
+  private installed: { version: string; url: string | undefined } | null = null;
   /** Ends the loan; null where the connection is not lent. */
   private cancelLoan: (() => void) | null = null;
 
@@ -101,6 +107,19 @@ export class HubAccess {
     await this.link?.close();
   }
 
+  /** The hub may have moved while the site was offline. A newer root must name the address. */
+  private async askInstalledAddress(): Promise<void> {
+    const { kube, storage } = this.deps.site;
+    const version = storage.watchedVersion();
+    if (version !== this.installed?.version) {
+      const secret = await kube.get(SECRET).catch(() => undefined);
+      const url = hubWebAddress.safeParse(objectAt(secret?.metadata ?? {}, "annotations")[HUB_ANNOTATION]).data;
+      if (secret !== undefined) this.installed = { version, url };
+    }
+    const url = this.installed?.url;
+    if (url !== undefined && !this.address?.hubs.some((hub) => webAddressOf(hub) === url)) this.fetchRoots(url);
+  }
+
   private open(config: AgentConfig): void {
     const { site, session, onUp } = this.deps;
     if (this.address === null) return;
@@ -115,7 +134,10 @@ export class HubAccess {
         setProblem(null);
         onUp();
       },
-      onDown: setProblem,
+      onDown: (problem) => {
+        setProblem(problem);
+        void this.askInstalledAddress();
+      },
       onUntrusted: (webAddress) => this.fetchRoots(webAddress),
     });
     this.link = link;

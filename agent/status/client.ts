@@ -12,6 +12,13 @@ export async function fetchStatus(dataDir: string): Promise<Status | null> {
   return body === null ? null : (JSON.parse(body) as Status);
 }
 
+/** From the site page at `host:port`, for an agent that cannot make its socket. */
+export async function fetchPageStatus(listen: string): Promise<Status | null> {
+  const url = `http://${listen.replace(/^(?:0\.0\.0\.0|\[::\]):/, "127.0.0.1:")}/status.json`;
+  const response = await fetch(url, { signal: AbortSignal.timeout(10_000) }).catch(() => null);
+  return response?.ok === true ? ((await response.json().catch(() => null)) as Status | null) : null;
+}
+
 /** Lets the agent check its sources now. False where none runs. */
 export async function requestPull(dataDir: string): Promise<boolean> {
   return (await send(dataDir, "POST", "/pull")) !== null;

@@ -12,6 +12,8 @@ import type { Status } from "./status.ts";
 
 export interface StatusServerDeps {
   status(): Status;
+  /** Default: always. */
+  isReady?(): boolean;
   metrics(): string;
   hold(request: { reason: string; forMs: number | null }): void;
   release(): void;
@@ -133,7 +135,8 @@ async function answerTo(request: IncomingMessage, deps: StatusServerDeps, token:
   return { status: 204, body: "", headers: {} };
 }
 
-function read(path: string, { status, metrics }: StatusServerDeps, token: string | null): Answer {
+function read(path: string, { status, metrics, isReady }: StatusServerDeps, token: string | null): Answer {
+  if (path === "/readyz" && isReady?.() === false) return text(503, "starting");
   if (path === "/livez" || path === "/readyz") return text(200, "ok");
   if (path === "/metrics") {
     const headers = { "content-type": PROMETHEUS_TYPE };

@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import * as z from "zod/mini";
 import { meView } from "../../hub/common/contract/verb.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, findingLines, ok } from "../../shared/finding.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
@@ -8,6 +9,7 @@ import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { CliContext } from "../context.ts";
 import { fetchOrigin, openRepository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
+import { RENEW, SOON_MS } from "../inspect/ends-soon.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
 import { runProcess } from "../run-process.ts";
 import { readRootChain } from "../sign/root-chain.ts";
@@ -95,7 +97,11 @@ async function checkHubAccess(context: CliContext, options: PersonOptions): Prom
     const address = await client.address();
     const findings = await checkHub({ ...address, path: "/livez", answer: "ok" }, context.env);
     if (findings.some(({ isOk }) => !isOk)) return findings;
-    return [...findings, await checkToken(client)];
+    const token = await checkToken(client);
+    const until = client.certificateEndsAt;
+    if (until === null || until - context.now >= SOON_MS) return [...findings, token];
+    const end = `the certificate at this address ${until > context.now ? "ends" : "ended"} ${formatTimestamp(until)}`;
+    return [...findings.map((finding) => (finding.check === "TLS" ? bad("TLS", end, RENEW) : finding)), token];
   } catch (error) {
     const fix = "set --hub or SKERRY_HUB to the address of the hub";
     return [bad("hub", formatError(error), error instanceof AppError ? (error.fix ?? fix) : fix)];

@@ -35,7 +35,7 @@ export function fleetStatusCommand(context: CliContext): Command {
       title,
       reason: sitesIn(key, fleet) ?? reason,
     }));
-    const ending = endingSoon(Date.parse(status.now), joins.batches, metrics);
+    const ending = endingSoon(Date.parse(status.now), joins.batches, metrics, hub.certificateEndsAt);
     if (options.output === "json") return context.printJson({ ...status, attention, ending });
     context.printDetails(headRows(status));
     if (status.rollouts.length > 0) {
@@ -45,7 +45,9 @@ export function fleetStatusCommand(context: CliContext): Command {
     context.print("", attention.length === 0 ? "nothing needs you" : "needs you:");
     context.printDetails(attention.map(({ title, reason }) => [`  ${title}`, reason]));
     context.print("", ending.length === 0 ? "nothing ends soon" : "ends soon:");
-    context.printDetails(ending.map(({ what, until, fix }) => [`  ${what}`, `${until}: ${fix}`]));
+    context.printDetails(
+      ending.map(({ what, until, fix }) => [`  ${what}`, until === status.now ? fix : `${until}: ${fix}`]),
+    );
   });
 }
 

@@ -18,10 +18,13 @@ import {
   rootYaml,
   type SetupOptions,
 } from "../init/fleet-setup.ts";
+import { makeNewHub } from "../init/new-hub.ts";
 import { PIPELINES, type PipelineKind, writePipeline } from "../init/pipeline.ts";
 import { FLEET_FILES, type FleetFolders, writeFleet } from "../init/write-fleet.ts";
 import { fleetFolder } from "../private-folder.ts";
 import { pinRoot } from "../release/pinned-root.ts";
+import { openWorkplace } from "../release/workplace.ts";
+import { localKeys } from "../sign/local-keys.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";
 import { publishAndPrint } from "./publish.ts";
@@ -29,12 +32,15 @@ import { publishAndPrint } from "./publish.ts";
 interface InitOptions extends SetupOptions {
   gitTokenFile?: string;
   pipeline?: PipelineKind;
+  newHub?: true;
+  key?: string;
   dryRun?: true;
 }
 
 export function initCommand(context: CliContext): Command {
   const rights =
     "follow (default): agents grant themselves what a new root asks for, so they are as powerful as cluster-admin; fixed: new rights need a command at each site";
+  const newHub = "for a hub that is lost without a backup: make its files again, and publish a root that names them";
   return new Command("init")
     .description(
       "start a fleet in a clone of a Git repository: make keys, certificate, root and the hub's configuration",
@@ -45,8 +51,12 @@ export function initCommand(context: CliContext): Command {
     .option("--git <url>", "HTTPS address at which the hub reads the repository (default: from origin)")
     .option("--git-token-file <file>", "token with which the hub reads a private repository")
     .addOption(new Option("--pipeline <kind>", "write a pipeline that checks and releases bundles").choices(PIPELINES))
+    .addOption(new Option("--new-hub", newHub).conflicts(["fleet", "rights", "pipeline"]))
+    .option("--key <file>", "with --new-hub: a key of the role root (default: that of `skerry init`)")
     .option("--dry-run", "show what would be signed, and change nothing")
     .action(async (options: InitOptions) => {
+      if (options.newHub) return replaceHub(context, options);
+      if (options.key !== undefined) throw new AppError("usage", "--key is only for --new-hub");
       const tree = await openWorkTree(context.repo());
       await context.progress.during("asking origin", () => fetchOrigin(tree), { mayPrompt: true });
       if (await isSetUp(tree.folder)) await confirmSetUp(context, tree.folder, options);
@@ -61,10 +71,7 @@ async function startFleet(
   setup: FleetSetup,
   options: InitOptions,
 ): Promise<void> {
-  const secrets = fleetFolder(context.env, setup.fleet);
-  if (secrets === null) {
-    throw new AppError("usage", "there is no folder for the keys", { fix: "set HOME or XDG_CONFIG_HOME" });
-  }
+  const secrets = privateFolder(context, setup.fleet);
   const folders: FleetFolders = { repository, secrets };
   const gitToken = readGitToken(context, options);
   await requireFreshStart(folders, setup);
@@ -101,6 +108,27 @@ async function startFleet(
   );
 }
 
+async function replaceHub(context: CliContext, options: InitOptions): Promise<void> {
+  const { key, dryRun } = options;
+  const place = await openWorkplace(context, { key: key === undefined ? [] : [key], dryRun });
+  const secrets = privateFolder(context, (await readRootChain(context.repo())).newest.document.fleet);
+  if (!(await makeNewHub(place, secrets, options, readGitToken(context, options))))
+    return context.print("dry run: nothing was written, committed or pushed");
+  context.print(
+    "",
+    "Start the hub, here or with a copy of its folder. It starts no rollout until you resume:",
+    `  skerry-hub run --config ${join(secrets, "hub/hub.yaml")}`,
+    "  skerry rollout ls",
+    '  skerry fleet resume --reason "..."',
+  );
+}
+
+function privateFolder({ env }: CliContext, fleet: string): string {
+  const folder = fleetFolder(env, fleet);
+  if (folder !== null) return folder;
+  throw new AppError("usage", "there is no folder for the keys", { fix: "set HOME or XDG_CONFIG_HOME" });
+}
+
 function readGitToken({ path }: CliContext, { gitTokenFile }: InitOptions): string | null {
   return gitTokenFile === undefined ? null : readTextFile(path(gitTokenFile), "the token cannot be read");
 }
@@ -123,7 +151,7 @@ async function confirmSetUp(context: CliContext, repository: string, options: In
       fix: "run `git pull origin main`",
     });
   }
-  const { fleet, hubs, rights = "fixed" } = (await readRootChain(repository)).newest.document;
+  const { fleet, keys, hubs, rights = "fixed" } = (await readRootChain(repository)).newest.document;
   const folder = fleetFolder(context.env, fleet);
   const hubConfig = join(folder ?? "", "hub/hub.yaml");
   const config = folder === null ? "" : await readTextOrEmpty(hubConfig);
@@ -140,10 +168,25 @@ async function confirmSetUp(context: CliContext, repository: string, options: In
   const others = Object.entries(isSame).flatMap(([option, same]) => (same ? [] : [option]));
   if (others.length > 0) {
     throw new AppError("usage", `the fleet ${fleet} is set up already, with another ${others.join(" and ")}`, {
-      fix: "edit root.yaml and run `skerry root rotate --from root.yaml`, or edit hub.yaml",
+      fix: "edit root.yaml and run `skerry root rotate --from root.yaml`, or edit hub.yaml; for a hub that is lost, add --new-hub",
     });
   }
-  context.print(`the fleet ${fleet} is set up already`, config === "" ? [] : nextSteps(hubConfig));
+  const hasKeys = (await localKeys(context.env, fleet, keys)).length > 0;
+  context.print(
+    `the fleet ${fleet} is set up already`,
+    hasKeys ? [] : stepsWithoutKeys(join(folder ?? "", "keys")),
+    config === "" ? [] : nextSteps(hubConfig),
+    "If the hub is lost without a backup: skerry init --new-hub",
+  );
+}
+
+function stepsWithoutKeys(folder: string): string[] {
+  return [
+    "This machine has none of its keys, so it cannot sign.",
+    `  With a backup of the keys: copy them to ${folder}`,
+    "  Without one: make a key with `ssh-keygen -t ed25519`, and ask a person with the root key to add it",
+    "  To use the hub: skerry login",
+  ];
 }
 
 function nextSteps(hubConfig: string): string[] {

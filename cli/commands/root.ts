@@ -7,7 +7,9 @@ import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { plainJson } from "../../shared/plain-text.ts";
+import { parseRoot } from "../../shared/verify/root.ts";
 import type { CliContext } from "../context.ts";
+import { rootWarnings } from "../inspect/root-effects.ts";
 import { rootView } from "../inspect/root-view.ts";
 import { rightsNotes } from "../sign/new-rights.ts";
 import { readRootChain } from "../sign/root-chain.ts";
@@ -21,13 +23,13 @@ export function rootCommand(context: CliContext): Command {
   const command = new Command("root").description("create, sign and show the root of trust: who may sign what");
   const write = (first: boolean) => async (options: { from: string }) => {
     const draft = { from: context.path(options.from), first, createdAt: formatTimestamp(context.now) };
-    context.print(await writeRoot(context.repo(), draft, context.journal));
+    const file = await writeRoot(context.repo(), draft, context.journal);
+    context.print(file);
     if (first) return;
-    const { chain } = await readRootChain(context.repo());
-    context.printNotes(
-      "rights",
-      await rightsNotes(context.repo(), chain, (await readHighestRoot(context.repo())).document),
-    );
+    const roots = await readRootChain(context.repo());
+    const next = parseRoot({ body: await readBytes(file), signatures: new Map() });
+    context.printNotes("rights", await rightsNotes(context.repo(), roots.chain, next.document));
+    context.printNotes("warning", await rootWarnings(context, roots, next));
   };
   command
     .command("init")
@@ -37,7 +39,7 @@ export function rootCommand(context: CliContext): Command {
   command
     .command("rotate")
     .description(
-      "create the next root from a draft; the thresholds of the current and the new root must sign it. Names the sites that would lack rights",
+      "create the next root from a draft; the thresholds of the current and the new root must sign it. Names the sites and versions that it would break",
     )
     .requiredOption("--from <root.yaml>", "draft, as for init")
     .action(write(false));

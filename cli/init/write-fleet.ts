@@ -16,15 +16,15 @@ import { readBytesOrNull, readText, readTextOrEmpty, writeJournaled, writeWhole 
 import { writeRoot } from "../sign/write-root.ts";
 import { type FleetSetup, hubYaml, rootYaml } from "./fleet-setup.ts";
 
-/** By their names in the root: the files in the fleet's private folder. */
-const KEYS = { root: "keys/root", site: "keys/site", release: "keys/release", hub: "hub/assign" };
+/** The keys of people, by their names in the root and in `keys/` of the fleet's private folder. */
+const KEYS = ["root", "site", "release"];
 const SECRET_BYTES = 32;
 
 /** What `writeFleet` puts into the fleet repository. */
 export const FLEET_FILES: readonly string[] = [
   ".gitattributes",
   "root.yaml",
-  ...Object.keys(KEYS).map((name) => `keys/${name}.pub`),
+  ...[...KEYS, "hub"].map((name) => `keys/${name}.pub`),
   "keys/hub.crt",
   "root/1.json",
   "root/1.json.root.sig",
@@ -41,43 +41,79 @@ export interface FleetFolders {
  * exists is never replaced, so an interrupted call can be repeated.
  */
 export async function writeFleet(
-  { env, journal, now }: CliContext,
+  context: CliContext,
   { repository, secrets }: FleetFolders,
   setup: FleetSetup,
   gitToken: string | null,
 ): Promise<void> {
-  const keep = async (path: string, create: () => string) => {
-    const file = join(secrets, path);
-    if ((await readBytesOrNull(file)) === null) await writeSecret(file, create(), journal);
-    return readText(file);
-  };
+  const { journal, now } = context;
   const from = join(repository, "root.yaml");
   await writeJournaled(from, rootYaml(setup), journal);
-  for (const [name, path] of Object.entries(KEYS)) {
-    const key = parsePrivateKey(await keep(path, () => formatEd25519(generateEd25519(), name)));
-    await writeJournaled(join(repository, `keys/${name}.pub`), `${formatPublicKey(key.public)} ${name}\n`, journal);
-  }
-  const tls = await keep("hub/tls.pem", () => {
-    const { key, cert } = selfSigned([setup.hub.host], now);
-    return key + cert;
-  });
-  await writeJournaled(join(repository, "keys/hub.crt"), certificatesIn(tls).join(""), journal);
+  const writePublic = (name: string, key: string) =>
+    writeJournaled(join(repository, `keys/${name}.pub`), `${key} ${name}\n`, journal);
+  for (const name of KEYS) await writePublic(name, await keepKey(join(secrets, "keys", name), name, journal));
+  const { assignKey, certificate } = await keepHubIdentity(context, join(secrets, "hub"), setup);
+  await writePublic("hub", assignKey);
+  await writeJournaled(join(repository, "keys/hub.crt"), certificate, journal);
 
   const root = join(repository, "root/1.json");
   if ((await readBytesOrNull(root)) === null) {
     await writeRoot(repository, { from, first: true, createdAt: formatTimestamp(now) }, journal);
   }
-  const keyFile = join(secrets, KEYS.root);
+  const keyFile = join(secrets, "keys/root");
   await signFiles({ files: [root], namespace: ROOT_NAMESPACE, keyFile, as: "root", keys: {} }, journal);
   const { digest } = (await readRootChain(repository)).newest;
+  await writeHubConfig(context, join(secrets, "hub"), setup, digest, gitToken);
+}
 
-  const token = await keep("hub/token", () => `${randomBytes(SECRET_BYTES).toString("hex")}\n`);
+/** What a root says of a hub. */
+export interface HubIdentity {
+  assignKey: string;
+  /** PEM. */
+  certificate: string;
+}
+
+/** Makes the key and the certificate that the folder of the hub does not have yet. */
+export async function keepHubIdentity(
+  { journal, now }: CliContext,
+  folder: string,
+  setup: FleetSetup,
+): Promise<HubIdentity> {
+  const assignKey = await keepKey(join(folder, "assign"), "hub", journal);
+  const tls = await keep(join(folder, "tls.pem"), journal, () => {
+    const { key, cert } = selfSigned([setup.hub.host], now);
+    return key + cert;
+  });
+  return { assignKey, certificate: certificatesIn(tls).join("") };
+}
+
+/** The other files in the folder of the hub. `digest`: of the first root. */
+export async function writeHubConfig(
+  { env, journal }: CliContext,
+  folder: string,
+  setup: FleetSetup,
+  digest: string,
+  gitToken: string | null,
+): Promise<void> {
+  const token = await keep(join(folder, "token"), journal, () => `${randomBytes(SECRET_BYTES).toString("hex")}\n`);
   const ownCopy = sharedTokenFile(`https://${setup.hub.host}:${setup.hub.port}`, env);
   if (ownCopy !== null) await writeSecret(ownCopy, token, journal);
-  const gitTokenFile = join(secrets, "hub/git-token");
+  const gitTokenFile = join(folder, "git-token");
   if (gitToken !== null) await writeSecret(gitTokenFile, gitToken, journal);
   const hasGitToken = (await readTextOrEmpty(gitTokenFile)) !== "";
-  await writeSecret(join(secrets, "hub/hub.yaml"), hubYaml(setup, digest, hasGitToken), journal);
+  await writeSecret(join(folder, "hub.yaml"), hubYaml(setup, digest, hasGitToken), journal);
+}
+
+/** Returns the public key. */
+async function keepKey(file: string, name: string, journal: Journal): Promise<string> {
+  return formatPublicKey(
+    parsePrivateKey(await keep(file, journal, () => formatEd25519(generateEd25519(), name))).public,
+  );
+}
+
+async function keep(file: string, journal: Journal, create: () => string): Promise<string> {
+  if ((await readBytesOrNull(file)) === null) await writeSecret(file, create(), journal);
+  return readText(file);
 }
 
 async function writeSecret(file: string, content: string, journal: Journal): Promise<void> {

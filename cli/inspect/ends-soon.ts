@@ -3,8 +3,10 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 
 const DAY_MS = 86_400_000;
 /** Long enough to publish a root with a new certificate, and for most sites to fetch it. */
-const SOON_MS = 21 * DAY_MS;
+export const SOON_MS = 21 * DAY_MS;
 const BACKUP_MS = 2 * DAY_MS;
+export const RENEW = "renew it; a pinned one needs a new root first";
+const BACK_UP = "run `skerry-hub backup`, best each day";
 
 export interface EndingSoon {
   what: string;
@@ -15,20 +17,32 @@ export interface EndingSoon {
 
 /**
  * What an operator has to renew soon. `metrics`: the hub's text for Prometheus; empty where it has
- * none.
+ * none. `shown`: the end of the certificate at the hub's address.
  */
-export function endingSoon(now: number, batches: readonly JoinBatchView[], metrics: string): EndingSoon[] {
+export function endingSoon(
+  now: number,
+  batches: readonly JoinBatchView[],
+  metrics: string,
+  shown: number | null = null,
+): EndingSoon[] {
   const certificate = valueOf(metrics, "skerry_hub_certificate_expiry_timestamp_seconds");
+  const certificates = Object.entries({
+    "the hub": certificate,
+    "the hub's proxy": shown === certificate ? null : shown,
+  });
   const backup = valueOf(metrics, 'skerry_hub_last_success_timestamp_seconds{of="backup"}');
   const open = batches.filter(
     ({ until, revoked, asked, limit, sites = limit }) => revoked === null && Date.parse(until) > now && asked < sites,
   );
   return [
-    ...(certificate !== null && certificate - now < SOON_MS
-      ? [{ what: "certificate of the hub", until: certificate, fix: "renew it; a pinned one needs a new root first" }]
+    ...certificates.flatMap(([owner, until]) =>
+      until !== null && until - now < SOON_MS ? [{ what: `certificate of ${owner}`, until, fix: RENEW }] : [],
+    ),
+    ...(metrics.includes("\nskerry_hub_backup_missing 1")
+      ? [{ what: "the hub has no backup", until: now, fix: BACK_UP }]
       : []),
     ...(backup !== null && now - backup > BACKUP_MS
-      ? [{ what: "newest backup of the hub", until: backup, fix: "run `skerry-hub backup`, best each day" }]
+      ? [{ what: "newest backup of the hub", until: backup, fix: BACK_UP }]
       : []),
     ...open
       .filter(({ until }) => Date.parse(until) - now < SOON_MS)

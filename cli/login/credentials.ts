@@ -1,5 +1,7 @@
+import { join } from "node:path";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
 import type { CliContext } from "../context.ts";
-import { privatePath } from "../private-folder.ts";
+import { fleetFolder, privatePath } from "../private-folder.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 
 /**
@@ -8,10 +10,12 @@ import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
  */
 export type Credentials = { kind: "token" | "session" | "shared"; secret: string } | { kind: "none" };
 
+/** `namedBy`: the first root of the fleet whose newest root names this address. */
 export async function readCredentials(
   url: string,
   tokenFile: string | undefined,
   { env, path }: CliContext,
+  namedBy?: TrustedRoot,
 ): Promise<Credentials> {
   const file = tokenFile ?? env["SKERRY_TOKEN_FILE"];
   const token = file === undefined ? env["SKERRY_TOKEN"] : (await readText(path(file))).trim();
@@ -19,12 +23,20 @@ export async function readCredentials(
   const stored = [
     ["session", sessionFile(url, env)],
     ["shared", sharedTokenFile(url, env)],
+    ["shared", namedBy === undefined ? null : await tokenOfInit(namedBy, env)],
   ] as const;
   for (const [kind, where] of stored) {
     const secret = where === null ? "" : (await readTextOrEmpty(where)).trim();
     if (secret !== "") return { kind, secret };
   }
   return { kind: "none" };
+}
+
+/** Null unless `skerry init` on this machine has set up the fleet with this first root. */
+async function tokenOfInit({ document, digest }: TrustedRoot, env: CliContext["env"]): Promise<string | null> {
+  const folder = fleetFolder(env, document.fleet);
+  const isOwn = folder !== null && (await readTextOrEmpty(join(folder, "hub/hub.yaml"))).includes(digest);
+  return isOwn ? join(folder, "hub/token") : null;
 }
 
 /** By the address of the hub, so that no other server gets the token. */

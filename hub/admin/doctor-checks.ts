@@ -11,6 +11,7 @@ import { certificatesIn, pinProblem } from "../../shared/http/pinned-certificate
 import type { Source } from "../../shared/source/source.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
+import { allParts, findDamage, isLayer } from "../common/mirror/find-damage.ts";
 import { databaseFile, type HubConfig, plainPorts, readAssignKey, readToken } from "../config.ts";
 import { OWN_CERTIFICATE } from "../tls/server-certificate.ts";
 import { checkDatabase } from "./check-database.ts";
@@ -43,6 +44,22 @@ export async function checkStore(config: HubConfig, server: ServerStore, folder:
   } catch (error) {
     return badBy("database", error, "check `store`, the network and the server");
   }
+}
+
+/** Reads all versions and layers. */
+export async function checkMirror({ dataDir }: HubConfig): Promise<Finding[]> {
+  const mirror = join(dataDir, "mirror");
+  const findings: Finding[] = [];
+  try {
+    for (const part of await allParts(mirror)) {
+      if ((await findDamage(mirror, part)).length === 0) continue;
+      const cure = isLayer(part) ? "run `skerry release --all`" : "the hub writes it again when a site asks for it";
+      findings.push(bad("mirror", `${part} is damaged`, `check the disk; ${cure}`));
+    }
+  } catch (error) {
+    findings.push(badBy("mirror", error, "run this command as the user of the hub"));
+  }
+  return findings.length > 0 ? findings : [ok("mirror", "no file is damaged")];
 }
 
 /** The newest root of the fleet repository, if it follows from the pinned one. */
@@ -103,7 +120,7 @@ export function checkCertificate(config: HubConfig, root: TrustedRoot | null, no
     const message = `the certificate ends ${formatTimestamp(until)}`;
     // On loopback, sites see the certificate of a proxy. With `broker`, the root need not name it.
     const isSeenBySites = !isLoopback(tls.https.host) || tls.names.some(isLoopback);
-    const problems = root !== null && isSeenBySites ? pinProblems(chain, tls.names, root, broker === undefined) : [];
+    const problems = root !== null && isSeenBySites ? pinProblems(chain, tls, root, broker === undefined) : [];
     const fix = `write it to a file with \`openssl x509 -in ${file} -out hub.crt\`, and publish a root with \`hubs: [{ url: "mqtts://${tls.names[0]}:${tls.https.port}", ca: hub.crt }]\``;
     const findings = problems.map((problem) => bad("TLS", problem, fix));
     if (until - now <= ENDS_SOON_MS) {
@@ -123,7 +140,7 @@ export function certificateFile({ tls, dataDir }: HubConfig): string {
 /** Why sites refuse this certificate, or do not come to these names. */
 function pinProblems(
   chain: readonly X509Certificate[],
-  names: readonly string[],
+  { names, https }: NonNullable<HubConfig["tls"]>,
   { document: { hubs, number } }: TrustedRoot,
   mustBeNamed: boolean,
 ): string[] {
@@ -133,11 +150,14 @@ function pinProblems(
   const isSelfMade = chain[0]?.verify(chain[0].publicKey) === true;
   const unpinned = `root ${number} does not pin the certificate, and no public authority has issued it`;
   if (named.length === 0) return mustBeNamed && isSelfMade ? [unpinned] : [];
-  return named.flatMap(({ ca, url }) => {
+  // The root may also name a standby, or the address before a move, each with its own certificate.
+  const atOwnPort = named.filter(({ url }) => Number(new URL(url).port) === https.port);
+  const problems = (atOwnPort.length > 0 ? atOwnPort : named).map(({ ca, url }) => {
     if (ca === "") return isSelfMade ? [unpinned] : [];
     const problem = pinProblem(chain, certificatesIn(ca), new URL(url).hostname);
     return problem === null ? [] : [`sites refuse the certificate: ${problem}`];
   });
+  return problems.some((each) => each.length === 0) ? [] : problems.flat();
 }
 
 function isLoopback(host: string): boolean {

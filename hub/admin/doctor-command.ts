@@ -13,6 +13,7 @@ import {
   checkAssignKey,
   checkCertificate,
   checkCredentials,
+  checkMirror,
   checkPorts,
   checkRepository,
   checkStore,
@@ -53,6 +54,7 @@ async function examine(
     checkDisk(config.dataDir, "start the hub, which makes the folder, or correct `dataDir`"),
     checkCredentials(config),
     await checkStore(config, server, folder),
+    ...(await checkMirror(config)),
   ];
   const source = openSource(config, join(folder, "git"));
   const { findings, root } = await checkRepository(source, config).finally(() => source.close());

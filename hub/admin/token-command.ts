@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { Command } from "commander";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
-import { bundlePattern, dnsLabel, formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { bundlePattern, dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { USER_ROLES, type UserRole } from "../../shared/user-roles.ts";
 import { describeLimits } from "../common/grants/grant.ts";
@@ -17,6 +17,7 @@ interface CreateOptions {
   email: readonly string[];
   bundles?: string;
   sites?: string;
+  for?: string;
 }
 
 /** The hub may be running. */
@@ -40,6 +41,7 @@ export function tokenCommand(program: Command, open: OpenStore): Command {
     )
     .option("--bundles <patterns>", "only for these bundles, as in pos*; separate several with commas")
     .option("--sites <selector>", "only at sites with these labels, as in team=north")
+    .option("--for <duration>", "the token ends after this time, such as 90d (default: never)")
     .action(async (options: CreateOptions) => {
       const token = `skerry_${randomBytes(32).toString("base64url")}`;
       const now = Date.now();
@@ -54,9 +56,11 @@ export function tokenCommand(program: Command, open: OpenStore): Command {
         ...limits,
         emails: options.email.map((address) => address.trim().toLowerCase()),
         createdAt: now,
+        ...(options.for !== undefined && { until: now + parseDuration(options.for) }),
       };
       const words = `token created for ${person.name}, ${[person.roles.join(" and "), ...describeLimits(limits)].join(", ")}`;
-      const after = { roles: person.roles, limits: describeLimits(limits) };
+      const end = person.until === undefined ? {} : { until: formatTimestamp(person.until) };
+      const after = { roles: person.roles, limits: describeLimits(limits), ...end };
       const entry = commandEntry(now, { action: "create-token", target: `token ${person.name}`, before: null, after });
       await withStore(open(options.config), (store) => store.createToken(person, notice(now, "run", words), [entry]));
       process.stdout.write(`${token}\n`);
@@ -64,14 +68,18 @@ export function tokenCommand(program: Command, open: OpenStore): Command {
     });
   command
     .command("ls")
-    .description("list people who have a token")
+    .description("list people who have a token, with its last use and its end")
     .requiredOption(...config)
     .action(async (options: { config: string }) => {
       const people = await withStore(open(options.config), (store) => store.listPeople());
-      for (const { name, roles, bundles, sites, emails, createdAt } of people) {
+      for (const { name, roles, bundles, sites, emails, createdAt, until, usedAt } of people) {
         const limits = describeLimits({ bundles, sites });
+        const times = [
+          ...(usedAt === undefined ? [] : [`last used ${formatTimestamp(usedAt)}`]),
+          ...(until === undefined ? [] : [`${until > Date.now() ? "ends" : "ended"} ${formatTimestamp(until)}`]),
+        ];
         process.stdout.write(
-          `${[name, roles.join(","), formatTimestamp(createdAt), ...limits, ...emails].join("  ")}\n`,
+          `${[name, roles.join(","), formatTimestamp(createdAt), ...limits, ...emails, ...times].join("  ")}\n`,
         );
       }
     });
@@ -100,6 +108,12 @@ async function withStore<T>(opening: Store | Promise<Store>, work: (store: Store
   } finally {
     await store.close();
   }
+}
+
+function parseDuration(text: string): number {
+  const ms = duration.safeParse(text).success ? durationMs(text) : 0;
+  if (ms > 0) return ms;
+  throw new AppError("usage", `--for ${text} is not valid`, { fix: "use a duration such as 12h or 90d" });
 }
 
 function parseName(text: string): string {

@@ -5,6 +5,7 @@ import { BUILT_AT } from "../../shared/process/built-at.ts";
 import { TurnQueue } from "../../shared/process/turn-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
+import type { Site } from "../fleet/site.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
@@ -17,6 +18,7 @@ import type { Run } from "../rollout/run.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, Notice, SiteAssignment, Store, Writer } from "../store/store.ts";
 import { forbidden } from "../views/limited/limited-commands.ts";
+import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import type {
   FleetCommand,
   FleetCommandResult,
@@ -151,18 +153,28 @@ export class Engine implements HubPort, BusEvents {
   readonly findPerson: HubPort["findPerson"] = (hash) => this.options.store.findPerson(hash);
   readonly connectionChanges: HubPort["connectionChanges"] = (site) =>
     this.options.store.connections({ site, limit: MAX_CONNECTION_CHANGES });
-  readonly objects: HubPort["objects"] = (site) => this.publisher.questions.objects(this.state.site(site));
+  readonly objects: HubPort["objects"] = (site) => this.publisher.questions.objects(this.siteAsShown(site));
 
   readonly logs: HubPort["logs"] = async (command) => {
     await this.turns.run(() => this.commit("logs", { audit: [logAuditEntry(command, this.options.clock.now())] }));
-    return this.publisher.questions.logs(this.state.site(command.site), command.query);
+    return this.publisher.questions.logs(this.siteAsShown(command.site), command.query);
   };
 
   readonly repair: HubPort["repair"] = async (command) => {
     const audit = [repairAuditEntry(command, this.options.clock.now())];
     await this.turns.run(() => this.commit("repair", { audit }));
-    return this.publisher.questions.repair(this.state.site(command.site), command.request);
+    return this.publisher.questions.repair(this.siteAsShown(command.site), command.request);
   };
+
+  /** The stored presence may be from before the start of this hub. */
+  private siteAsShown(id: string): Site {
+    const snapshot = this.read();
+    const member = snapshot.members.find((each) => each.id === id);
+    const site = this.state.site(id);
+    if (member === undefined) return site;
+    const isOffline = member.retired || siteCondition(member, conditionContext(snapshot)).connection === "offline";
+    return isOffline ? { ...site, presence: "offline" } : site;
+  }
 
   previewRollback(run: string): RollbackPreview | null {
     return this.state.previewRollback(run);

@@ -2,6 +2,7 @@ import type { Duplex } from "node:stream";
 import { type Credential } from "../../shared/files/follow-files.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import type { BrokerQuestions } from "../broker/bus.ts";
+import type { AuditEntry } from "../common/audit/entry.ts";
 import type { Grant } from "../common/grants/grant.ts";
 import type { IdentityProvider } from "../people/identity-provider.ts";
 import type { Sessions } from "../people/sessions.ts";
@@ -42,6 +43,10 @@ export interface ApiOptions extends ViewSources {
   names?: readonly string[];
   /** Folder of the mirror. */
   mirror: string;
+  /** A file of the mirror is sent when this resolves. */
+  onMirrorRequest?(path: string): Promise<void>;
+  /** Adds a row to the audit log, for a change of the images in the mirror. */
+  audit?(entry: AuditEntry): Promise<void>;
   /** Folder of the built web page. */
   assets: string;
   /** The shared token of the configuration; without it only people with their own token may act. */

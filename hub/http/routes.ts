@@ -90,7 +90,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     const { mirror } = seenBy(context);
     return mirror === null
       ? problemResponse("forbidden", "the mirror has all bundles and sites, and your role is limited to some")
-      : mirrorFile(context, mirror);
+      : mirrorFile(context, options);
   });
   app.get("/api/v1/fleet", (context) => json(context, currentFleet(seenBy(context))));
   app.get("/api/v1/fleet/export", (context) =>
@@ -146,6 +146,9 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     problemResponse("not-found", `there is nothing at ${context.req.method} ${context.req.path}`),
   );
   app.onError((error, context) => {
+    // Node's error for a request whose sender went away, as with an upload on a bad link.
+    if (error.message === "aborted" && "code" in error && error.code === "ECONNRESET")
+      return problemResponse("bad-request", "the connection ended before the body was complete");
     const problem = problemFromError(error);
     // A stranger could fill the log with invalid requests.
     if (problem.status >= 500) log.error({ path: context.req.path, error: error.stack }, formatError(error));

@@ -25,6 +25,7 @@ export async function hubMetrics(sources: MetricsSources): Promise<string> {
   const { read, connections, counters, databaseSize, backupAt, certificateEndsAt } = sources;
   const endsAt = certificateEndsAt();
   const size = await databaseSize();
+  const backup = await backupAt();
   const snapshot = read();
   return [
     metric("build_info", "gauge", "Version of the hub.", [[{ version: VERSION }, 1]]),
@@ -33,7 +34,8 @@ export async function hubMetrics(sources: MetricsSources): Promise<string> {
     deliveryMetrics(snapshot),
     metric("connected_sites", "gauge", "Sites that are connected to this hub.", [[{}, connections().size]]),
     counterMetrics(counters),
-    lastSuccess({ repository: counters.repositoryReadAt, backup: (await backupAt()) ?? null }),
+    lastSuccess({ repository: counters.repositoryReadAt, backup: backup ?? null }),
+    metric("backup_missing", "gauge", "1 until the first backup of the hub.", [[{}, backup === null ? 1 : 0]]),
     metric("database_size_bytes", "gauge", "Size of the hub's database.", size === null ? [] : [[{}, size]]),
     endsAt === null
       ? ""

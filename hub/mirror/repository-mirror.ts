@@ -17,6 +17,7 @@ import { listVersions, writeVersion } from "../common/mirror/mirror-version.ts";
 import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import type { BundleVersion, RepositoryState } from "../repository/repository-state.ts";
+import type { MirrorGuard } from "./mirror-guard.ts";
 
 type AcceptedVersion = Extract<BundleVersion, { kind: "accepted" }>;
 
@@ -42,6 +43,7 @@ export class RepositoryMirror {
   private groups: MirrorIndex["sites"] | null = null;
   /** Not completely written yet. */
   private pending: RepositoryState | null = null;
+  private newest: RepositoryState | null = null;
   private recordsToWrite: RepositoryState["records"] | null = null;
   private versionsWritten: Promise<void> = Promise.resolve();
   private recordsWritten: Promise<void> | null = null;
@@ -62,6 +64,7 @@ export class RepositoryMirror {
    * which is logged, the next call continues.
    */
   update(polled: RepositoryState | null): Promise<void> {
+    this.newest = polled ?? this.newest;
     this.pending = polled ?? this.pending;
     this.recordsToWrite = polled?.records ?? this.recordsToWrite;
     const { pending } = this;
@@ -78,6 +81,14 @@ export class RepositoryMirror {
         this.recordsWritten = null;
       });
     return this.versionsWritten;
+  }
+
+  /** The next update compares all files, and writes those that are missing. */
+  forget(): void {
+    this.written.clear();
+    this.pending = this.newest;
+    // A copy, because a write that is under way ends when it has done its own records.
+    this.recordsToWrite = this.newest && new Map(this.newest.records);
   }
 
   async stop(): Promise<void> {
@@ -187,11 +198,16 @@ export class RepositoryMirror {
 }
 
 /** The hub assigns a version only when sites can download it. */
-export function withMirror(repository: Pick<RepositoryReader, "poll">, mirror: RepositoryMirror): PolledRepository {
+export function withMirror(
+  repository: Pick<RepositoryReader, "poll">,
+  mirror: RepositoryMirror,
+  guard?: MirrorGuard,
+): PolledRepository {
   return {
     poll: async (onRead) => {
       const state = await repository.poll();
       if (state !== null) await onRead(state);
+      if ((await guard?.removeDamaged()) === true) mirror.forget();
       await mirror.update(state);
       return state;
     },

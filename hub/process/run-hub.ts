@@ -14,11 +14,13 @@ import { apiServer } from "../http/server.ts";
 import { SiteProofs } from "../messages/site-proofs.ts";
 import { HubCounters } from "../metrics/counters.ts";
 import { hubMetrics } from "../metrics/hub-metrics.ts";
+import { MirrorGuard } from "../mirror/mirror-guard.ts";
 import { RepositoryMirror, withMirror } from "../mirror/repository-mirror.ts";
 import { RecordProofs } from "../repository/record-proof.ts";
 import { RepositoryReader } from "../repository/repository-reader.ts";
 import { verifyStoredDocuments } from "../repository/verify-stored-documents.ts";
 import { acquireLease, openStore } from "../store/leader-lease.ts";
+import { notice } from "../store/notice.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
 import { hubProblems } from "../views/hub-problems.ts";
 import type { HubEnvironment } from "./environment.ts";
@@ -29,6 +31,7 @@ import { openPeople } from "./open-people.ts";
 import { openHubStore } from "./open-store.ts";
 import { startAlerts } from "./start-alerts.ts";
 import { startStatusSender } from "./start-status-sender.ts";
+import { trackTokens } from "./track-tokens.ts";
 
 export interface RunningHub {
   /** Of the API and the web page. Without a port in `http`, the one with TLS. */
@@ -58,8 +61,9 @@ export async function runHub(
     for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
   };
   try {
-    const store = await openStore(() => openHubStore(config, journal, log), { clock, log }, signal);
-    if (store === null) return null;
+    const opened = await openStore(() => openHubStore(config, journal, log), { clock, log }, signal);
+    if (opened === null) return null;
+    const store = trackTokens(opened, { clock, log });
     cleanups.push(() => store.close());
     const leaderLease = await acquireLease(
       { store, holder: processIdentity.self, ms: durationMs(config.lease), clock, log },
@@ -85,6 +89,8 @@ export async function runHub(
     );
     const repository = new RepositoryReader({ source, journal, digest: config.root.digest, roots, records });
     const mirror = new RepositoryMirror({ folder: mirrorFolder, source, log });
+    const report = (words: string) => leaderLease.commit("mirror", { notices: [notice(clock.now(), "source", words)] });
+    const guard = new MirrorGuard({ folder: mirrorFolder, clock, log, report });
     // After the source, whose end stops a download.
     cleanups.push(() => mirror.stop());
     cleanups.push(() => source.close());
@@ -102,7 +108,7 @@ export async function runHub(
       store,
       writer,
       state,
-      repository: counters.countPolls(withMirror(repository, mirror)),
+      repository: counters.countPolls(withMirror(repository, mirror, guard)),
       observe: () => ({
         connected: bus.connections(),
         problems: hubProblems({
@@ -177,6 +183,8 @@ export async function runHub(
       ...(questions && { brokerQuestions: questions }),
       assets,
       mirror: mirrorFolder,
+      onMirrorRequest: (path) => guard.onRequest(path),
+      audit: (entry) => leaderLease.commit("images", { audit: [entry] }),
       metrics: () => hubMetrics(sources),
       ...(tls &&
         certificate && { https: { ...tls.https, names: tls.names, certificate, siteLogin, onSite: bus.accept } }),

@@ -59,6 +59,12 @@ export async function postgresStore(
         await writeUpdate(query, { revokedPeople: [name], notices: [notice], audit });
         return true;
       }),
+    markTokenUsed: (hash, at) =>
+      postgres.transaction("store.token-used", async (query) => {
+        await readUsableLease(query, "FOR UPDATE");
+        const used = JSON.stringify({ usedAt: at });
+        await query("UPDATE people SET body = (body::jsonb || ?::jsonb)::text WHERE hash = ?", used, hash);
+      }),
     newestBackupAt: () => newestPostgresBackup(postgres.query),
     close: () => {
       witness?.save();

@@ -51,6 +51,11 @@ export function sqliteStore(options: { file: string; journal: Journal; machine?:
         write(database, { revokedPeople: [name], notices: [notice], audit });
         return true;
       }),
+    markTokenUsed: async (hash, at) =>
+      database.transaction("store.token-used", () => {
+        readUsableLease(database);
+        database.run("UPDATE people SET body = json_set(body, '$.usedAt', ?) WHERE hash = ?", at, hash);
+      }),
     newestBackupAt: () => newestBackupAt(dirname(options.file)),
     close: async () => database.close(),
   };

@@ -36,6 +36,8 @@ export interface Store {
   createToken(person: Person, notice: Notice, audit?: readonly AuditEntry[]): Promise<void>;
   /** False where no person has that name. */
   revokeToken(name: string, notice: Notice, audit?: readonly AuditEntry[]): Promise<boolean>;
+  /** Sets `usedAt`. A token that is revoked meanwhile stays revoked. */
+  markTokenUsed(hash: string, at: number): Promise<void>;
   /** Newest first. `before`: a number of a row, for paging. */
   audit(query: { before?: number; limit: number }): Promise<AuditRow[]>;
   /** What a run would change at the sites that reported this hash; null where it is not stored. */
@@ -77,6 +79,10 @@ export interface Person {
   /** In lower case. Commits with these author addresses count as theirs. */
   emails: readonly string[];
   createdAt: number;
+  /** When the token ends; left out: never. */
+  until?: number;
+  /** Its last use, to within an hour. */
+  usedAt?: number;
 }
 
 export function tokenExists(name: string): AppError {

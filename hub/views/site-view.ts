@@ -44,6 +44,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     held: holdReason(site),
     heldSince: heldAt === undefined ? null : formatTimestamp(heldAt),
     barred: member.retired ? null : (member.barred ?? null),
+    ...(body && { root: body.root }),
     head: body?.head ?? null,
     withheld: body?.withheld ?? null,
     synced: body?.synced ?? false,

@@ -3,6 +3,7 @@
 import * as http from "node:http";
 import * as https from "node:https";
 import { pipeline, type Readable } from "node:stream";
+import { TLSSocket } from "node:tls";
 import { createGunzip } from "node:zlib";
 import { AppError } from "../errors.ts";
 import { plainAnswerError } from "./explain-failure.ts";
@@ -61,6 +62,8 @@ export interface HttpResponse {
    * `too-large` or `malformed`.
    */
   body: AsyncIterable<Uint8Array>;
+  /** Of the server's certificate, ms. Null without TLS, and where TLS resumed a session. */
+  certificateEndsAt?(): number | null;
 }
 
 export class HttpClient {
@@ -216,7 +219,13 @@ function refusalFor(
 
 function toResponse(response: http.IncomingMessage, { maxBytes }: HttpRequest): HttpResponse {
   const { statusCode: status = 0, headers } = response;
-  return { status, headers, body: readDecoded(response, headers["content-encoding"] ?? "identity", maxBytes) };
+  const { socket } = response;
+  return {
+    status,
+    headers,
+    body: readDecoded(response, headers["content-encoding"] ?? "identity", maxBytes),
+    certificateEndsAt: () => (socket instanceof TLSSocket && Date.parse(socket.getPeerCertificate()?.valid_to)) || null,
+  };
 }
 
 /** Node drops what a slow reader has not taken yet when the connection breaks. It is paid for. */

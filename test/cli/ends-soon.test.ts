@@ -38,6 +38,12 @@ test("a certificate, a backup and join files that somebody has to renew", () => 
   ]);
 });
 
+test("a hub without any backup, behind a proxy whose certificate has ended", () => {
+  const found = endingSoon(NOW, [], "# HELP x\nskerry_hub_backup_missing 1\n", NOW - 30 * DAY);
+  expect(found.map(({ what }) => what)).toEqual(["certificate of the hub's proxy", "the hub has no backup"]);
+  expect(endingSoon(NOW, [], metrics(5, 1), NOW + 5 * DAY)).toHaveLength(1);
+});
+
 test("join files that all sites of their batch have used need no renewal", () => {
   expect(endingSoon(NOW, [{ ...batch("autumn", "2026-11-05T00:00:00Z"), sites: 3 }], "")).toEqual([]);
 });

@@ -91,6 +91,48 @@ test("one command makes a fleet with TLS only, keeps its secrets out of Git, and
   expect((await readRootChain(clone)).newest.document).toMatchObject({ number: 2, rights: "follow" });
 });
 
+test("--new-hub goes on after stops all along its way, and signs one root", async () => {
+  writeFileSync(join(home, "read-token"), "a token of the Git server\n");
+  await skerry([...INIT, "--git-token-file", "../read-token"]);
+  const [oldKey, refs] = [readFileSync(join(secrets, "hub/assign"), "utf8"), git(origin, "for-each-ref")];
+  const args = ["init", "--new-hub", "--hub", "new.example.com"];
+  expect((await skerry([...args, "--dry-run"])).text).toContain("no site knows this address");
+  expect([git(origin, "for-each-ref"), existsSync(join(secrets, "hub.new"))]).toEqual([refs, false]);
+  for (let stops = 0, code = 1; code !== 0; stops += 1) {
+    let effects = 0;
+    const result = await skerry(args, clone, (_effect, place) => {
+      if (place === "before" && effects++ === stops) throw new Error("stopped");
+    });
+    ({ code } = result);
+    if (code !== 0) expect(result.text).toContain("stopped");
+  }
+  const { newest } = await readRootChain(clone);
+  const config = readConfig(join(secrets, "hub/hub.yaml"));
+  const findings = [checkCredentials(config), checkAssignKey(config, newest), ...checkCertificate(config, newest, NOW)];
+  expect([newest.document.number, findings.filter(({ isOk }) => !isOk)]).toEqual([2, []]);
+  expect(config.repository).toMatchObject({ git: INIT.at(-1), tokenFile: join(secrets, "hub/git-token") });
+  expect(readFileSync(join(secrets, "hub.before-root-2/assign"), "utf8")).toBe(oldKey);
+  expect(git(origin, "show", "trust:root/2.json")).toBe(git(origin, "show", "main:root/2.json"));
+
+  await skerry(["root", "rotate", "--from", "root.yaml"]);
+  expect(JSON.parse(readFileSync(join(clone, "root/3.json"), "utf8"))).toEqual({ ...newest.document, number: 3 });
+});
+
+test("--new-hub waits for the second root key", async () => {
+  await skerry([...INIT]);
+  const draft = readFileSync(join(clone, "root.yaml"), "utf8");
+  writeFileSync(join(clone, "root.yaml"), draft.replace("[root], threshold: 1", "[root, site], threshold: 2"));
+  for (const args of ["root rotate --from root.yaml", "root sign"]) await skerry(args.split(" "));
+  const args = ["init", "--new-hub", "--key", join(secrets, "keys/root")];
+  expect(await skerry(args)).toEqual({ code: 1, text: expect.stringMatching(/1 of 2.*site runs.*root sign/s) });
+  expect(existsSync(join(secrets, "hub.before-root-3"))).toBe(false);
+  await skerry(["root", "sign", "--key", join(secrets, "keys/site")]);
+  expect((await skerry(args)).code).toBe(0);
+  const { newest } = await readRootChain(clone);
+  const { isOk } = checkAssignKey(readConfig(join(secrets, "hub/hub.yaml")), newest);
+  expect([newest.document.number, isOk, git(clone, "status", "--porcelain")]).toEqual([3, true, ""]);
+});
+
 test("a dry run shows the root, and writes nothing", async () => {
   const { code, text } = await skerry([...INIT, "--rights", "fixed", "--dry-run"]);
   expect(code).toBe(0);

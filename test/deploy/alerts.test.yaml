@@ -101,6 +101,19 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations: { summary: "The hub's certificate ends in 13d 23h 0m 0s" }
 
+  - name: no backup
+    interval: 1m
+    input_series:
+      - series: skerry_hub_backup_missing
+        values: 1x1500
+    alert_rule_test:
+      - { eval_time: 23h, alertname: SkerryBackupMissing, exp_alerts: [] }
+      - eval_time: 25h
+        alertname: SkerryBackupMissing
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: "The hub has no backup" }
+
   - name: a repository that cannot be read, also since the start of the hub
     interval: 1m
     input_series:

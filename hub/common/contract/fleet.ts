@@ -150,6 +150,8 @@ export const siteView = z.object({
   heldSince: z.optional(z.nullable(timestamp)),
   /** Why it gets no new assignments, unless it is retired. */
   barred: z.nullable(z.string()),
+  /** Number of its newest root. Left out before its first report, and by hubs before 0.4.0. */
+  root: z.optional(positiveInteger),
   /** Number of the newest signed head that it has. */
   head: z.nullable(positiveInteger),
   /** Since when its sources may withhold news from it. */

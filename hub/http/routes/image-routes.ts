@@ -1,6 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Context, Hono } from "hono";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { imageFileQuery, UPLOAD_PART_BYTES, uploadQuery } from "../../common/contract/images.ts";
@@ -8,13 +9,21 @@ import { grantsFor, isLimited } from "../../common/grants/grant.ts";
 import { listImageFiles, receivePart } from "../../common/mirror/image-files.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
+import { originOf } from "../origin.ts";
 import { problemResponse } from "../problem-response.ts";
 import { limitBody } from "../request-body.ts";
 
 const IMAGES_PATH = "/api/v1/images";
 
 /** Sites verify each file against the digests that owners signed, so an upload authors nothing. */
-export function addImageRoutes(app: Hono, { mirror, log }: Pick<ApiOptions, "mirror" | "log">): void {
+export function addImageRoutes(
+  app: Hono,
+  { mirror, audit, clock }: Pick<ApiOptions, "mirror" | "audit" | "clock">,
+): void {
+  const record = (context: Context, who: string, action: string, path: string) => {
+    const change = { action, target: `file ${path}`, reason: null, before: null, after: null };
+    return audit?.({ at: formatTimestamp(clock.now()), who, ...originOf(context), ...change });
+  };
   app.get(IMAGES_PATH, async (context) =>
     seenBy(context).mirror === null ? limited() : context.json({ files: await listImageFiles(mirror) }),
   );
@@ -26,7 +35,7 @@ export function addImageRoutes(app: Hono, { mirror, log }: Pick<ApiOptions, "mir
     const bytes = new Uint8Array(await context.req.arrayBuffer());
     try {
       const received = await receivePart(mirror, { path, sha256, size, offset, bytes });
-      if (received === size) log.info({ who, path, size }, "a file of an image was uploaded");
+      if (received === size) await record(context, who, "upload-image", path);
       return context.json({ received });
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
@@ -40,7 +49,8 @@ export function addImageRoutes(app: Hono, { mirror, log }: Pick<ApiOptions, "mir
     if (who instanceof Response) return who;
     const { path } = validate(imageFileQuery, context.req.query(), "query");
     await rm(join(mirror, path), { force: true });
-    log.info({ who, path }, "a file of an image was deleted");
+    // Afterwards: on a full disk, the deletion makes the room for this row.
+    await record(context, who, "delete-image", path);
     return context.json({ path });
   });
 }

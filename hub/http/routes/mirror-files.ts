@@ -2,6 +2,7 @@ import { close, open, read } from "node:fs";
 import type { HttpBindings } from "@hono/node-server";
 import type { Context } from "hono";
 import send from "send";
+import type { ApiOptions } from "../options.ts";
 import { problemResponse } from "../problem-response.ts";
 import { SECURITY_HEADERS } from "../request-guard.ts";
 
@@ -31,7 +32,11 @@ const FS = {
  * Sends a file of the mirror from the disk, with ranges, `ETag` and conditional requests. Resolves
  * only where the file cannot be sent: Hono loses its mark for a sent response in HEAD requests.
  */
-export function mirrorFile(context: Context, folder: string): Promise<Response> {
+export async function mirrorFile(
+  context: Context,
+  { mirror: folder, onMirrorRequest }: Pick<ApiOptions, "mirror" | "onMirrorRequest">,
+): Promise<Response> {
+  await onMirrorRequest?.(context.req.path.slice(MIRROR_PATH.length));
   const { incoming, outgoing } = context.env as HttpBindings;
   const { promise, resolve } = Promise.withResolvers<Response>();
   const path = context.req.path.slice(MIRROR_PATH.length - 1);

@@ -68,6 +68,9 @@ test("a machine asks until it is accepted, and is that site after the next start
   const file = machineAt(hub);
   const joining = joiningAt(file);
   const end = joining.run();
+  expect(joining.hasTried).toBe(false);
+  await waitUntil(() => joining.hasTried);
+  expect(hub.asked).not.toEqual([]);
   await waitUntil(() => hub.asked.length > 2);
   expect(joining.status()).toEqual({
     hub: hub.url,

@@ -65,6 +65,23 @@ async function pass(ms: number): Promise<void> {
 }
 
 describe("the live state", () => {
+  it.each([
+    ["unreachable", 0],
+    ["forbidden", 401],
+  ] as const)("warns once while the API server is %s, and logs its return", async (errorClass, status) => {
+    const lines: string[] = [];
+    const write = (_fields: object, message: string) => void lines.push(message);
+    live.close();
+    made({ log: { ...quiet, warn: write, info: write } }).watchKinds([KIND]);
+    synced("1");
+    for (let attempt = 0; attempt < 5; attempt += 1) {
+      watch().fail(new KubeError(errorClass, "no", { status, reason: "" }));
+      await pass(60_000);
+    }
+    synced("2");
+    expect(lines).toEqual([expect.stringContaining("cannot be watched"), expect.stringContaining("watched again")]);
+  });
+
   it("has one watch for each kind, and is unknown until the first list is complete", () => {
     expect(watches).toHaveLength(1);
     event("added", "a", "1");

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, utimesSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { downloadImage } from "../../../agent/images/download-image.ts";
@@ -9,13 +9,17 @@ import { runSkerry } from "../../../cli/program.ts";
 import { UPLOAD_PART_BYTES } from "../../../hub/common/contract/images.ts";
 import { receivePart } from "../../../hub/common/mirror/image-files.ts";
 import { withMirrorLock } from "../../../hub/common/mirror/mirror-folder.ts";
+import type { ApiOptions } from "../../../hub/http/options.ts";
+import { MirrorGuard } from "../../../hub/mirror/mirror-guard.ts";
 import { hexOf, imagePath } from "../../../shared/images/image-layout.ts";
 import { noJournal } from "../../../shared/ports.ts";
+import { systemClock } from "../../../shared/process/system-clock.ts";
 import { directorySource } from "../../../shared/source/directory.ts";
 import type { OpenFile } from "../../../shared/source/source.ts";
 import { ScriptedHub } from "../../hub/http/hub.ts";
 import { serveApi } from "../../hub/http/serve.ts";
 import { digestOf, imageOf, noise, type TestImage } from "../../support/oci-image.ts";
+import { quiet } from "../../support/quiet-log.ts";
 import { type FakeRegistry, startFakeRegistry } from "../build/fake-registry.ts";
 import { BUNDLE_YAML, buildAndSign, type FleetFixture, fleetFixture, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, releaseFleet } from "../release/release-fleet.ts";
@@ -164,8 +168,8 @@ describe("to a folder", () => {
 });
 
 describe("to the hub", () => {
-  async function operator() {
-    const { url } = await serveApi(new ScriptedHub(), { mirror, token: "a-long-random-word" });
+  async function operator(more: Partial<ApiOptions> = {}) {
+    const { url } = await serveApi(new ScriptedHub(), { mirror, token: "a-long-random-word", ...more });
     return async (...args: string[]) => {
       const lines: string[] = [];
       const print = (line: string) => void lines.push(line);
@@ -188,6 +192,24 @@ describe("to the hub", () => {
     expect(digestOf(readFileSync(join(mirror, file.path)))).toBe(layerOf(V1));
     expect(fleet.git("ls-tree", "-r", "--name-only", "origin/bundles/pos")).not.toContain("images");
     expect(await skerry("bundle", "publish", "pos@1.0.0")).toBe("already up to date");
+  });
+
+  test("a layer that the disk has changed is uploaded again, with a row in the audit log", async () => {
+    const [rows, events]: [string[], string[]] = [[], []];
+    const report = async (words: string) => void events.push(words);
+    const guard = new MirrorGuard({ folder: mirror, clock: systemClock, log: quiet, report });
+    const skerry = await operator({
+      onMirrorRequest: (path) => guard.onRequest(path),
+      audit: async ({ action, target }) => void rows.push(`${action} ${target}`),
+    });
+    await build("1.0.0", OTHER);
+    await skerry("bundle", "publish", "pos@1.0.0");
+    const path = imagePath.blob(layerOf(OTHER));
+    writeFileSync(join(mirror, path), "x", { flag: "r+" });
+    rows.length = 0;
+    await skerry("bundle", "publish", "pos@1.0.0");
+    expect(digestOf(readFileSync(join(mirror, path)))).toBe(layerOf(OTHER));
+    expect([events, rows]).toEqual([[expect.stringContaining(`${path} is damaged`)], [`upload-image file ${path}`]]);
   });
 
   test("the hub keeps no file that is not what its name says", async () => {

@@ -343,6 +343,15 @@ export function storeContract(
         expect(words).toEqual(["ada came again", "ada went", "ada came", "bob came"]);
       });
 
+      it("have a last use, which brings no revoked token back", async () => {
+        await store.createToken(ada, notice("ada came"));
+        await store.markTokenUsed("h1", 1_800_000_000_000);
+        expect(await store.listPeople()).toEqual([{ ...ada, usedAt: 1_800_000_000_000 }]);
+        await store.revokeToken("ada", notice("ada went"));
+        await store.markTokenUsed("h1", 1_800_000_000_001);
+        expect(await store.listPeople()).toEqual([]);
+      });
+
       it("have one token each", async () => {
         await store.createToken(ada, notice("ada came"));
         await expect(store.createToken({ ...ada, hash: "h9" }, notice("again"))).rejects.toMatchObject({

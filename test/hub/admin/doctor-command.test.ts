@@ -84,6 +84,7 @@ test("a hub that has all it needs", async () => {
     "disk",
     "credentials",
     "database",
+    "mirror",
     "source",
     "root",
     "assign key",
@@ -108,9 +109,9 @@ test("TLS is ok only when the root pins a certificate that no public authority h
   writeFileSync(join(dir, "data/tls.pem"), key + cert);
   const config = readConfig(join(dir, "hub.yaml"));
   const url = "mqtts://hub.example.com:443";
-  const check = (hub: { url: string; ca: string }, host = "0.0.0.0") => {
+  const check = (hub: { url: string; ca: string }, host = "0.0.0.0", others: (typeof hub)[] = []) => {
     const listening = { ...config, tls: { names: ["hub.example.com"] as [string], https: { host, port: 443 } } };
-    return checkCertificate(listening, trustedRoot({ hubs: [hub] }), Date.now());
+    return checkCertificate(listening, trustedRoot({ hubs: [...others, hub] }), Date.now());
   };
   const refused = (text: string) => [
     { check: "TLS", isOk: false, message: expect.stringContaining(text), fix: expect.stringContaining(url) },
@@ -119,6 +120,9 @@ test("TLS is ok only when the root pins a certificate that no public authority h
   expect(check({ url, ca: "" })).toEqual(refused("root 1 does not pin"));
   expect(check({ url, ca: selfSigned(["hub.example.com"], 0).cert })).toEqual(refused("sites refuse"));
   expect(check({ url, ca: cert })).toMatchObject([{ check: "TLS", isOk: true }]);
+  const other = { url: "mqtts://hub.example.com:8443", ca: selfSigned(["hub.example.com"], 0).cert };
+  expect(check({ url, ca: cert }, "0.0.0.0", [other])).toMatchObject([{ check: "TLS", isOk: true }]);
+  expect(check({ url, ca: other.ca }, "0.0.0.0", [{ ...other, ca: cert }])).toEqual(refused("sites refuse"));
   // Behind a proxy, which has a certificate of its own.
   expect(check({ url, ca: "" }, "127.0.0.1")).toMatchObject([{ check: "TLS", isOk: true }]);
 });

@@ -4,8 +4,12 @@ import { writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { trackTokens } from "../../../hub/process/track-tokens.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { noJournal } from "../../../shared/ports.ts";
+import { FakeClock } from "../../support/clock.ts";
+import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 
 const MAIN = join(import.meta.dirname, "../../../hub/main.ts");
@@ -22,6 +26,22 @@ function hubOf() {
   const store = () => sqliteStore({ file: join(dirname(config), "data/hub.db"), journal: noJournal });
   return { run, store };
 }
+
+test("a token ends after --for, and its last use is listed", async () => {
+  const { run, store } = hubOf();
+  expect(run("create", "--name", "ada", "--role", "viewer", "--for", "soon").status).toBe(2);
+  const token = run("create", "--name", "ada", "--role", "viewer", "--for", "2d").out.trim();
+  const hash = createHash("sha256").update(token).digest("hex");
+  const clock = new FakeClock(Date.now());
+  const ofHub = trackTokens(store(), { clock, log: quiet });
+  clock.advance(47 * 3_600_000);
+  expect(await ofHub.findPerson(hash)).toMatchObject({ name: "ada" });
+  const lastUse = formatTimestamp(clock.now());
+  clock.advance(2 * 3_600_000);
+  expect(await ofHub.findPerson(hash)).toBeNull();
+  await ofHub.close();
+  expect(run("ls").out).toContain(`  last used ${lastUse}  ends `);
+});
 
 test("a token is shown once, stored as a hash, listed, and revoked; the events record it", async () => {
   const { run, store } = hubOf();

@@ -244,6 +244,11 @@ export function memoryStore({
         if (known) record(audit);
         return known;
       }),
+    markTokenUsed: async (hash, usedAt) =>
+      transaction("store.token-used", () => {
+        for (const [name, person] of state.people)
+          if (person.hash === hash) state.people.set(name, { ...person, usedAt });
+      }),
     audit: async ({ before = Number.MAX_SAFE_INTEGER, limit }) =>
       structuredClone(
         state.audit

@@ -1,0 +1,137 @@
+/** What stops working with the next root, and the cure. People read it before they sign. */
+import { join } from "node:path";
+import { parseDocument } from "yaml";
+import type { RootDocument } from "../../shared/documents/root.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { verifyManifest } from "../../shared/verify/bundle.ts";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { verifySiteRecord } from "../../shared/verify/site-record.ts";
+import type { CliContext } from "../context.ts";
+import { readHistory, readSignedManifest } from "../git/bundle-history.ts";
+import { openRepository } from "../git/repository.ts";
+import { HubClient } from "../hub-client.ts";
+import type { RootChain } from "../sign/root-chain.ts";
+import { readSignedDocument, readText } from "../sign/signed-files.ts";
+import { readSiteRecords } from "../sign/write-site-records.ts";
+import { querySites } from "./site-query.ts";
+
+/** `next`: not signed yet. */
+export async function rootWarnings(context: CliContext, roots: RootChain, next: TrustedRoot): Promise<string[]> {
+  const folder = context.repo();
+  const sites = (await readSiteRecords(folder)).flatMap(({ id, retired }) => (retired === true ? [] : id));
+  return [
+    ...(await lostAddresses(context, roots, next.document, sites)),
+    ...(await endedVersions(folder, roots.newest, next)),
+    ...(await endedRecords(folder, roots.newest, next, sites)),
+  ];
+}
+
+/** Whether a site with the root `known` finds a hub of `next`. */
+export function sharesHub(known: RootDocument, next: RootDocument): boolean {
+  return known.hubs.some(({ url }) => hasHub(next, url));
+}
+
+function hasHub({ hubs }: RootDocument, url: string): boolean {
+  return hubs.some((hub) => hub.url.toLowerCase() === url.toLowerCase());
+}
+
+async function lostAddresses(
+  context: CliContext,
+  { chain, newest }: RootChain,
+  next: RootDocument,
+  sites: readonly string[],
+): Promise<string[]> {
+  const gone = newest.document.hubs.flatMap(({ url }) => (hasHub(next, url) ? [] : url)).join(", ");
+  const blind = chain.flatMap(({ document }) => (sharesHub(document, next) ? [] : document.number));
+  if (gone === "" || blind.length === 0 || sites.length === 0) return [];
+  const reported = await reportedRoots(context);
+  // A site that has not reported may have any root.
+  const stranded = sites.filter((site) => {
+    const number = reported.get(site);
+    return number === undefined || blind.includes(number);
+  });
+  if (stranded.length === 0) return [];
+  const know = stranded.every((site) => reported.has(site)) ? "know" : "may know";
+  const cure = blind.includes(newest.document.number)
+    ? "first publish a root with the old and the new address"
+    : `keep the old address open until they have root ${newest.document.number}`;
+  return [
+    `root ${next.number} drops ${gone}, and these sites ${know} no other address: ${stranded.join(" ")}`,
+    `${cure}; a site that misses it needs \`skerry-agent install --join\` with a new join file`,
+  ];
+}
+
+/** The number of the root by site. Empty where the hub cannot be asked. */
+async function reportedRoots(context: CliContext): Promise<ReadonlyMap<string, number>> {
+  const hub = new HubClient(context, {});
+  try {
+    const sites = (await hub.isInUse()) ? await querySites(hub, {}) : [];
+    return new Map(sites.flatMap(({ id, root }) => (root === undefined ? [] : [[id, root]])));
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    context.printNotes("warning", [`the hub does not say which root each site has: ${error.message}`]);
+    return new Map();
+  } finally {
+    await hub.close();
+  }
+}
+
+/** The versions that rollout files name, as they were published at the last fetch. */
+async function endedVersions(folder: string, current: TrustedRoot, next: TrustedRoot): Promise<string[]> {
+  const files = (await listFolder(join(folder, "rollouts"))).filter((name) => name.endsWith(".yaml"));
+  const repository = files.length === 0 ? null : await openRepository(folder).catch(() => null);
+  if (repository === null) return [];
+  const ended = new Set<string>();
+  for (const file of files) {
+    const rollout = parseDocument(await readText(join(folder, "rollouts", file)), { schema: "failsafe" });
+    const [name, version] = [String(rollout.get("bundle")), String(rollout.get("version"))];
+    const { versions } = await readHistory(repository, name);
+    const published = versions.find(({ manifest }) => manifest.version === version);
+    if (published === undefined) continue;
+    const document = await readSignedManifest(folder, published.commit);
+    if (ends((root) => verifyManifest(document, name, root), current, next)) ended.add(`${name} ${version}`);
+  }
+  if (ended.size === 0) return [];
+  return [
+    `root ${next.document.number} ends the deployed versions ${[...ended].join(", ")}: sites keep them, but no site can get them or return to them`,
+    "publish the root, then run `skerry release --all` before any other release: it signs the same content again",
+  ];
+}
+
+async function endedRecords(
+  folder: string,
+  current: TrustedRoot,
+  next: TrustedRoot,
+  sites: readonly string[],
+): Promise<string[]> {
+  const { keys, threshold } = current.document.roles.site;
+  const after = next.document.roles.site;
+  const stays = (name: string) =>
+    after.keys.some((other) => next.keys.get(other)?.spki === current.keys.get(name)?.spki);
+  if (keys.every(stays) && after.threshold <= threshold) return [];
+  const names = await listFolder(join(folder, "sites"));
+  const ended: string[] = [];
+  for (const site of sites) {
+    const document = await readSignedDocument(join(folder, "sites", `${site}.json`), names);
+    if (document !== null && ends((root) => verifySiteRecord(document, site, root), current, next)) ended.push(site);
+  }
+  if (ended.length === 0) return [];
+  return [
+    `root ${next.document.number} does not accept the records of these sites, so they get no new versions: ${ended.join(" ")}`,
+    "first publish a root with the old and the new key, and sign the records with `skerry site sign`",
+  ];
+}
+
+function ends(verify: (root: TrustedRoot) => unknown, current: TrustedRoot, next: TrustedRoot): boolean {
+  const isValid = (root: TrustedRoot): boolean => {
+    try {
+      verify(root);
+      return true;
+    } catch (error) {
+      if (error instanceof AppError) return false;
+      throw error;
+    }
+  };
+  return isValid(current) && !isValid(next);
+}

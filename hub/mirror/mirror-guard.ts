@@ -1,0 +1,107 @@
+import { stat } from "node:fs/promises";
+import { join } from "node:path";
+import { formatError } from "../../shared/errors.ts";
+import { type Clock, type Log, noJournal } from "../../shared/ports.ts";
+import { withTimeout } from "../../shared/process/with-timeout.ts";
+import { mirrorPath } from "../../shared/source/mirror-layout.ts";
+import { findDamage, isLayer, partOf, versionOf } from "../common/mirror/find-damage.ts";
+import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
+import { listVersions } from "../common/mirror/mirror-version.ts";
+
+/** A part that sites keep asking for is checked so often. */
+const RECHECK_MS = 60_000;
+const LAYER_RECHECK_MS = 600_000;
+/** The check of a large layer goes on while it is sent. */
+const LAYER_WAIT_MS = 10_000;
+/** Thousands of sites may ask for their records at once, and a poll must not wait for that. */
+const PARTS_PER_POLL = 100;
+const MAX_REQUESTED = 50_000;
+
+interface GuardOptions {
+  folder: string;
+  clock: Clock;
+  log: Log;
+  /** Stores an event of the hub. */
+  report(words: string): Promise<void>;
+}
+
+/**
+ * Checks the parts of the hub's mirror that are requested, and removes damaged ones. So the work
+ * does not grow with the mirror, and a site that fails on a part causes its repair.
+ */
+export class MirrorGuard {
+  private readonly options: GuardOptions;
+  private readonly mirror: MirrorFolder;
+  private readonly requested = new Set<string>();
+  /** By part: monotonic ms. */
+  private readonly checkedUntil = new Map<string, number>();
+  private readonly layers = new Map<string, { changedAt: number; until: number; check: Promise<void> }>();
+
+  constructor(options: GuardOptions) {
+    this.options = options;
+    this.mirror = new MirrorFolder(options.folder, noJournal);
+  }
+
+  /** Call it before a file is sent. A damaged layer is then gone, for a publisher to send again. */
+  async onRequest(path: string): Promise<void> {
+    const part = partOf(path);
+    if (part === null) return;
+    if (isLayer(part)) return this.checkLayer(part);
+    if (this.requested.size < MAX_REQUESTED) this.requested.add(part);
+  }
+
+  /** Call it while no version is written. True where the mirror must be written again. */
+  async removeDamaged(): Promise<boolean> {
+    const now = this.options.clock.monotonic();
+    for (const [part, until] of this.checkedUntil) if (until <= now) this.checkedUntil.delete(part);
+    for (const [part, { until }] of this.layers) if (until <= now) this.layers.delete(part);
+    // Versions come first in this order, and site records last.
+    const parts = [...this.requested].filter((part) => !this.checkedUntil.has(part)).toSorted();
+    this.requested.clear();
+    let isDamaged = false;
+    for (const part of parts.slice(0, PARTS_PER_POLL)) {
+      this.checkedUntil.set(part, now + RECHECK_MS);
+      if (await this.remove(part, "the hub writes it again")) isDamaged = true;
+    }
+    return isDamaged;
+  }
+
+  private async checkLayer(part: string): Promise<void> {
+    const { folder, clock } = this.options;
+    const changedAt = (await stat(join(folder, part)).catch(() => null))?.ctimeMs;
+    if (changedAt === undefined) return;
+    let known = this.layers.get(part);
+    if (known?.changedAt !== changedAt) {
+      const check = this.remove(part, "it is deleted: run `skerry release --all` to upload it again").then(() => {});
+      known = { changedAt, until: clock.monotonic() + LAYER_RECHECK_MS, check };
+      this.layers.set(part, known);
+    }
+    await withTimeout(known.check, { clock, ms: LAYER_WAIT_MS, whenLate: () => {} });
+  }
+
+  /** True where the part was damaged. Never throws. */
+  private async remove(part: string, next: string): Promise<boolean> {
+    const { folder, log, report } = this.options;
+    let damaged: readonly string[] = [];
+    try {
+      damaged = await findDamage(folder, part);
+      if (damaged.length === 0) return false;
+      const words = `${part} is damaged in the hub's mirror; ${next}. Check the disk of the hub`;
+      log.warn({ files: damaged.length }, words);
+      await this.unlist(part);
+      for (const path of damaged) await this.mirror.remove(path);
+      await report(words);
+    } catch (error) {
+      log.warn({ part }, `the check of the hub's mirror failed: ${formatError(error)}`);
+    }
+    return damaged.length > 0;
+  }
+
+  /** The mirror writes the versions that its list lacks. */
+  private async unlist(part: string): Promise<void> {
+    const of = versionOf(part);
+    if (of === null) return;
+    const others = (await listVersions(this.mirror, of.name)).filter(({ version }) => version !== of.version);
+    await this.mirror.writeList(mirrorPath.versions(of.name), others);
+  }
+}
