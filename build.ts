@@ -36,14 +36,14 @@ const lean: Plugin = {
   },
 };
 
-const commands = {
-  ...(only !== "hub" && { "skerry-agent": "agent/main.ts" }),
+const entries = {
+  ...(only !== "hub" && { "agent-main": "agent/main.ts" }),
   ...(only !== "agent" && { "skerry-hub": "hub/main.ts" }),
   ...(only === undefined && { skerry: "cli/main.ts" }),
 };
 
 const programs: BuildOptions = {
-  entryPoints: { ...commands, "skerry-git": "shared/source/git-child.ts" },
+  entryPoints: { ...entries, "skerry-git": "shared/source/git-child.ts" },
   outdir: "dist",
   bundle: true,
   platform: "node",
@@ -71,6 +71,22 @@ const programs: BuildOptions = {
   logLevel: "warning",
 };
 
+/** One file that imports none: finding even two makes V8 load a compiler, which takes 2 MB. */
+const agentStart: BuildOptions = {
+  ...programs,
+  entryPoints: { "skerry-agent": "agent/start.ts" },
+  splitting: false,
+  banner: { js: "#!/usr/bin/env node" },
+  plugins: [
+    {
+      name: "main-apart",
+      setup: (building) =>
+        building.onResolve({ filter: /^\.\/main\.ts$/ }, () => ({ path: "./agent-main.js", external: true })),
+    },
+    lean,
+  ],
+};
+
 const page: BuildOptions = {
   entryPoints: ["hub/ui/app.tsx", "hub/ui/app.css"],
   outdir: "dist/ui",
@@ -87,9 +103,11 @@ const page: BuildOptions = {
   logLevel: "warning",
 };
 
-const builds = await Promise.all([build(programs), ...(only === "agent" ? [] : [build(page)])]);
+const parts = [programs, ...(only === "hub" ? [] : [agentStart]), ...(only === "agent" ? [] : [page])];
+const builds = await Promise.all(parts.map((part) => build(part)));
+const commands = only === undefined ? ["skerry-agent", "skerry-hub", "skerry"] : [`skerry-${only}`];
 // npm does this only once, when it installs the commands from this checkout.
-for (const name of Object.keys(commands)) chmodSync(`dist/${name}.js`, 0o755);
+for (const name of commands) chmodSync(`dist/${name}.js`, 0o755);
 const files = builds.flatMap(({ metafile }) => Object.keys(metafile?.inputs ?? {}));
 writeFileSync("dist/licenses.txt", licensesOf(packagesOf(files)));
 // At the end, because a program may start while this runs.

@@ -1,11 +1,9 @@
-import { messageOf } from "../shared/errors.ts";
-import "../shared/process/require-node.ts";
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { siteAuthorization } from "../shared/crypto/site-login.ts";
-import { AppError } from "../shared/errors.ts";
+import { AppError, messageOf } from "../shared/errors.ts";
 import { useClusterDns } from "../shared/http/cluster-dns.ts";
 import { DEPLOYMENT_VARIABLE } from "../shared/kubernetes/agent-deployment.ts";
 import { COPY_FOLDER, FAILOVER_VARIABLE } from "../shared/kubernetes/agent-failover.ts";
@@ -32,7 +30,6 @@ import { connect } from "./kube/connect.ts";
 import { newFingerprinter } from "./observe/fingerprint.ts";
 import { LiveState } from "./observe/live-state.ts";
 import { Agent } from "./process/agent.ts";
-import { tuneMemory } from "./process/memory-tuning.ts";
 import { type Site } from "./process/site.ts";
 import { newTrialState, type TrialState } from "./reconcile/trial-state.ts";
 import { openSources } from "./sources/open-sources.ts";
@@ -175,8 +172,8 @@ async function failoverOf(
   return await openFailover(config, { clock: systemClock, log, node: ownNode(), onWait, onLost });
 }
 
-if (import.meta.main) {
-  tuneMemory();
+/** Runs the command line. */
+export async function main(): Promise<void> {
   useClusterDns();
   const gitChild = fileURLToPath(new URL("skerry-git.js", import.meta.url));
   const deps = { journal: noJournal, clock: systemClock, random: Math.random, gitChild, kernelSaysSynced };
@@ -209,3 +206,5 @@ if (import.meta.main) {
     },
   });
 }
+
+if (import.meta.main) await main();

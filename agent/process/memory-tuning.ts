@@ -24,6 +24,8 @@ export function tuneMemory(): void {
   for (const flag of [
     "--no-opt",
     "--no-maglev",
+    "--no-sparkplug",
+    "--optimize-for-size",
     "--semi-space-growth-factor=1",
     "--scavenger-max-new-space-capacity-mb=1",
     "--expose-gc",

@@ -2,22 +2,19 @@
  * The objects of one branch. They are fetched whole or not at all, and read by id: there is no work
  * tree.
  */
-import { createWriteStream, promises } from "node:fs";
+import { promises } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
 import { deflateSync } from "node:zlib";
 import * as git from "isomorphic-git";
 import { AppError } from "../errors.ts";
-import type { GitCommit } from "./git-calls.ts";
+import type { Download, GitCommit } from "./git-calls.ts";
 import { type GitObject, wrapped } from "./git-object.ts";
 import type { PackLimits } from "./git-pack.ts";
 import { PackFolder } from "./git-pack-folder.ts";
 import { indexPack } from "./git-pack-index.ts";
 import type { RecentObjects } from "./git-pack-reader.ts";
 import { type Wanted } from "./git-protocol.ts";
-import type { GitServer } from "./git-server.ts";
 
 /**
  * Each fetch adds a pack with an index, which costs memory. From so many packs on, fetching
@@ -41,7 +38,7 @@ export interface BranchOptions {
   branch: string;
   /** A cache: it is created when needed and may be deleted at any time. */
   dir: string;
-  server: GitServer;
+  download(request: Download): Promise<void>;
   /** Limit on the size of all packs together, as they were sent. */
   maxBytes: number;
   limits: PackLimits;
@@ -161,12 +158,12 @@ export class GitBranch {
   }
 
   async #fetchPack(wanted: Wanted): Promise<void> {
-    const { branch, server, limits, recent } = this.#options;
+    const { branch, download, limits, recent } = this.#options;
     const { want: commit } = wanted;
     await mkdir(this.#folder, { recursive: true });
     const incoming = this.#path("incoming.pack");
     try {
-      await pipeline(Readable.from(server.pack(wanted)), createWriteStream(incoming));
+      await download({ wanted, file: incoming });
       const received = await readFile(incoming);
       const { pack, index } = indexPack(received, limits, { recent, stored: (id) => this.#objects.find(id) });
       if (pack !== received) await writeFile(incoming, pack);

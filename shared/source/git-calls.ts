@@ -1,30 +1,26 @@
-import type { ErrorCode } from "../errors.ts";
-import type { TransferRate } from "../http/http-client.ts";
-import type { ProxyEnv } from "../http/proxy.ts";
+import { AppError, type ErrorCode } from "../errors.ts";
+import { RetryAfter, requestedWaitMs } from "../http/retry-after.ts";
 import type { SignedDocument } from "../ports.ts";
+import { memoryExceeded } from "./git-pack.ts";
+import type { Wanted } from "./git-protocol.ts";
 
 /**
- * The calls to the child process that speaks Git. Heads and version ids are Git's commit ids here.
+ * The calls to the child process that reads packs. Heads and version ids are Git's commit ids here.
  */
 
-export interface GitRemote {
-  /** Without credentials. */
-  url: string;
-  /** The value of the header `Authorization`. */
-  authorization?: string;
-  /** Certificates of trusted authorities (PEM). Default: those that Node trusts. */
-  ca?: string;
-  proxy?: ProxyEnv;
-  /** Cache folder of the child. */
+export interface GitCache {
   dir: string;
-  /** Milliseconds without a byte after which a connection counts as lost. */
-  idleTimeoutMs: number;
-  minimumRate?: TransferRate;
   /** Limit on one response of the server. */
   maxResponseBytes: number;
 }
 
-/** The child fetches a commit that it does not have yet. */
+/** A pack that the child needs, and where its parent is to store it. */
+export interface Download {
+  wanted: Wanted;
+  file: string;
+}
+
+/** The child asks for a commit that it does not have yet. */
 export interface BranchCommit {
   branch: string;
   commit: string;
@@ -40,8 +36,6 @@ export interface GitCommit {
 }
 
 export interface GitCalls {
-  /** The heads of the fleet's branches, or of those with one of these prefixes. */
-  heads: { params: { only: readonly string[] | null }; result: Map<string, string> };
   /** Signed JSON documents in a folder, by file name without `.json`. */
   documents: { params: BranchCommit & { folder: string; names: string[] | "all" }; result: [string, SignedDocument][] };
   /** Commits with their subjects, newest first. */
@@ -62,11 +56,38 @@ export interface GitCalls {
 
 export type GitCall = { [C in keyof GitCalls]: { method: C } & GitCalls[C]["params"] }[keyof GitCalls];
 
-export interface GitRequest {
-  remote: GitRemote;
-  call: GitCall;
+export interface GitFailure {
+  code: ErrorCode;
+  message: string;
+  fix: string | undefined;
+  waitMs: number;
 }
 
-export type GitReply =
-  | { result: GitCalls[keyof GitCalls]["result"] }
-  | { code: ErrorCode; message: string; fix: string | undefined; waitMs: number };
+/** A call, or the end of a download: null where the file is whole. */
+export type ToChild = { cache: GitCache; call: GitCall } | { downloadFailure: GitFailure | null };
+
+export type GitReply = { result: GitCalls[keyof GitCalls]["result"] } | GitFailure;
+
+export type FromChild = GitReply | { download: Download };
+
+/** An error as it goes to the other process. */
+export function failureOf(cause: unknown): GitFailure {
+  const { code, message, fix } = cause instanceof AppError ? cause : gitError(cause);
+  return { code, message, fix, waitMs: requestedWaitMs(cause) };
+}
+
+export function errorOf({ code, message, fix, waitMs }: GitFailure): AppError {
+  return new AppError(code, message, { fix, cause: new RetryAfter(waitMs) });
+}
+
+function gitError(cause: unknown): AppError {
+  const { code, syscall, message = String(cause) } = cause as NodeJS.ErrnoException;
+  if (code === "ERR_MEMORY_ALLOCATION_FAILED" || message.includes("allocation failed")) return memoryExceeded();
+  if (syscall !== undefined) return new AppError("storage", message, { cause });
+  return new AppError("malformed", `the data from the Git server is damaged or incomplete: ${message}`, { cause });
+}
+
+/** In the cache. Branch names of a fleet have at most one `/`, and no `+`. */
+export function branchFolder(branch: string): string {
+  return branch.replace("/", "+");
+}

@@ -1,36 +1,45 @@
 /**
- * The child process that speaks Git and answers one call at a time. Its memory is limited, so a
- * pack that unpacks to gigabytes cannot stop the agent or the hub.
+ * The child process that reads packs, and answers one call at a time. Its memory is limited, so a
+ * pack that unpacks to gigabytes cannot stop the agent or the hub. Its parent talks to the server.
  */
-import { AppError, assertNever } from "../errors.ts";
-import { useClusterDns } from "../http/cluster-dns.ts";
-import { requestedWaitMs } from "../http/retry-after.ts";
-import type { GitCall, GitCalls, GitReply, GitRequest } from "./git-calls.ts";
-import { memoryExceeded } from "./git-pack.ts";
+import { assertNever } from "../errors.ts";
+import {
+  type Download,
+  errorOf,
+  type FromChild,
+  failureOf,
+  type GitCall,
+  type GitCalls,
+  type GitFailure,
+  type ToChild,
+} from "./git-calls.ts";
 import { GitRepository } from "./git-repository.ts";
 
 let repository: GitRepository | undefined;
+let onDownloadEnd: (failure: GitFailure | null) => void = () => {};
 
-useClusterDns();
-process.on("message", (request: GitRequest) => {
-  void answer(request).then((reply) => process.send?.(reply));
+process.on("message", (message: ToChild) => {
+  if ("downloadFailure" in message) return onDownloadEnd(message.downloadFailure);
+  repository ??= new GitRepository(message.cache, download);
+  void run(repository, message.call)
+    .then((result) => ({ result }), failureOf)
+    .then(send);
 });
 process.on("disconnect", () => process.exit(0));
 
-async function answer({ remote, call }: GitRequest): Promise<GitReply> {
-  try {
-    repository ??= new GitRepository(remote);
-    return { result: await run(repository, call) };
-  } catch (cause) {
-    const { code, message, fix } = cause instanceof AppError ? cause : gitError(cause);
-    return { code, message, fix, waitMs: requestedWaitMs(cause) };
-  }
+function send(message: FromChild): void {
+  process.send?.(message);
 }
 
-function run(repository: GitRepository, call: GitCall): Promise<GitCalls[keyof GitCalls]["result"]> {
+function download(request: Download): Promise<void> {
+  return new Promise((resolve, reject) => {
+    onDownloadEnd = (failure) => (failure === null ? resolve() : reject(errorOf(failure)));
+    send({ download: request });
+  });
+}
+
+async function run(repository: GitRepository, call: GitCall): Promise<GitCalls[keyof GitCalls]["result"]> {
   switch (call.method) {
-    case "heads":
-      return repository.heads(call);
     case "documents":
       return repository.documents(call);
     case "log":
@@ -44,11 +53,4 @@ function run(repository: GitRepository, call: GitCall): Promise<GitCalls[keyof G
     default:
       return assertNever(call);
   }
-}
-
-function gitError(cause: unknown): AppError {
-  const { code, syscall, message = String(cause) } = cause as NodeJS.ErrnoException;
-  if (code === "ERR_MEMORY_ALLOCATION_FAILED" || message.includes("allocation failed")) return memoryExceeded();
-  if (syscall !== undefined) return new AppError("storage", message, { cause });
-  return new AppError("malformed", `the data from the Git server is damaged or incomplete: ${message}`, { cause });
 }

@@ -1,16 +1,29 @@
-/** Starts, calls, watches and stops the child process that speaks Git. */
+/**
+ * Starts, calls, watches and stops the child process that reads packs, and downloads them for it.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
 import { AppError } from "../errors.ts";
-import { RetryAfter } from "../http/retry-after.ts";
 import { TurnQueue } from "../process/turn-queue.ts";
-import type { GitCall, GitCalls, GitRemote, GitReply } from "./git-calls.ts";
+import {
+  branchFolder,
+  errorOf,
+  type FromChild,
+  failureOf,
+  type GitCache,
+  type GitCall,
+  type GitCalls,
+  type GitReply,
+  type ToChild,
+} from "./git-calls.ts";
 import { memoryExceeded } from "./git-pack.ts";
+import { type GitRemote, GitServer } from "./git-server.ts";
 
 export interface GitProcessOptions {
-  remote: GitRemote;
+  remote: GitRemote & GitCache;
   /** Path of the child's script. */
   child: string;
   /** Memory limit of the child in MiB; without any data it takes 64. */
@@ -31,25 +44,84 @@ const WATCH_MS = 100;
 
 export class GitProcess {
   readonly #options: GitProcessOptions;
+  #knownServer: GitServer | undefined;
   #running: ChildProcess | undefined;
   #idle: NodeJS.Timeout | undefined;
   readonly #calls = new TurnQueue();
   #closed = false;
+  /** Ends the request for the heads that is running. */
+  #abortPoll = (_error: AppError): void => {};
 
   constructor(options: GitProcessOptions) {
     this.#options = options;
   }
 
-  /** One call at a time. Throws the error of the child, `too-large` where it exceeds its memory. */
+  /**
+   * The commits of the branches with these prefixes. This starts no child. It deletes the caches of
+   * all other branches.
+   */
+  heads(prefixes: readonly string[]): Promise<Map<string, string>> {
+    return this.#inTurn(async () => {
+      const heads = await this.#poll(prefixes);
+      const { dir } = this.#options.remote;
+      const kept = new Set([...heads.keys()].map(branchFolder));
+      const unused = (await readdir(dir).catch(() => [])).filter((folder) => !kept.has(folder));
+      // The child remembers which packs it has.
+      if (unused.length > 0) await this.#stop();
+      for (const folder of unused) await rm(join(dir, folder), { recursive: true, force: true });
+      return heads;
+    });
+  }
+
+  /** Throws the error of the child, `too-large` where it exceeds its memory. */
   call<C extends keyof GitCalls>(method: C, params: GitCalls[C]["params"]): Promise<GitCalls[C]["result"]> {
-    const result = this.#calls.run(() => this.#run({ method, ...params } as unknown as GitCall));
+    const result = this.#inTurn(() => this.#run({ method, ...params } as unknown as GitCall));
     return result as Promise<GitCalls[C]["result"]>;
   }
 
   /** The current call and all later ones fail with `unreachable`. */
   async close(): Promise<void> {
     this.#closed = true;
+    this.#abortPoll(closedError());
+    this.#knownServer?.disconnect();
     await this.#stop();
+  }
+
+  /** One call at a time. Errors get the address of the server. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    return this.#calls.run(async () => {
+      if (this.#closed) throw closedError();
+      try {
+        return await work();
+      } catch (cause) {
+        const { code, message, fix } = failureOf(cause);
+        throw new AppError(code, message, { where: this.#options.remote.url, fix, cause });
+      }
+    });
+  }
+
+  /** Throws `config` where a proxy variable is not an address. */
+  #server(): GitServer {
+    this.#knownServer ??= new GitServer(this.#options.remote);
+    return this.#knownServer;
+  }
+
+  #poll(prefixes: readonly string[]): Promise<Map<string, string>> {
+    const server = this.#server();
+    const { promise, resolve, reject } = Promise.withResolvers<Map<string, string>>();
+    this.#abortPoll = (error) => {
+      reject(error);
+      server.disconnect();
+    };
+    const deadline = this.#startDeadline(this.#abortPoll);
+    server.heads(prefixes).then(resolve, reject);
+    return promise.finally(() => clearTimeout(deadline));
+  }
+
+  #startDeadline(abort: (error: AppError) => void): NodeJS.Timeout {
+    const { deadlineMs } = this.#options;
+    const timeOut = () => abort(new AppError("unreachable", `Git does not finish within ${deadlineMs / 1000} s`));
+    return setTimeout(timeOut, deadlineMs);
   }
 
   async #stop(): Promise<void> {
@@ -62,20 +134,17 @@ export class GitProcess {
   }
 
   async #run(call: GitCall): Promise<unknown> {
-    if (this.#closed) throw new AppError("unreachable", "Git is not called any longer: this program is stopping");
     clearTimeout(this.#idle);
     const child = this.#child();
-    const { dir, url } = this.#options.remote;
     try {
       const reply = await this.#exchange(child, call);
       if ("result" in reply) return reply.result;
-      throw new AppError(reply.code, reply.message, { fix: reply.fix, cause: new RetryAfter(reply.waitMs) });
-    } catch (cause) {
+      throw errorOf(reply);
+    } catch (error) {
+      if (!(error instanceof ChildMemoryExceeded)) throw error;
       // The cached objects may be what needs so much memory, so the next call starts without them.
-      if (cause instanceof ChildMemoryExceeded) await rm(dir, { recursive: true, force: true });
-      const error = cause instanceof ChildMemoryExceeded ? memoryExceeded() : cause;
-      if (!(error instanceof AppError)) throw error;
-      throw new AppError(error.code, error.message, { where: url, fix: error.fix, cause });
+      await rm(this.#options.remote.dir, { recursive: true, force: true });
+      throw memoryExceeded();
     } finally {
       if (child.killed || hasEnded(child)) this.#running = undefined;
       else this.#idle = setTimeout(() => void this.#stop(), this.#options.idleMs).unref();
@@ -83,28 +152,42 @@ export class GitProcess {
   }
 
   async #exchange(child: ChildProcess, call: GitCall): Promise<GitReply> {
-    const { deadlineMs, memoryMb, remote } = this.#options;
+    const { memoryMb, remote } = this.#options;
+    const server = this.#server();
+    const ended = new AbortController();
     const { promise, resolve, reject } = Promise.withResolvers<GitReply>();
     const abort = (error: Error) => {
       reject(error);
       child.kill("SIGKILL");
     };
+    const send = (message: ToChild) => child.send(message, () => {});
+    const onMessage = (message: FromChild) => {
+      if (!("download" in message)) return resolve(message);
+      void server
+        .download(message.download, ended.signal)
+        .then(() => null, failureOf)
+        .then((downloadFailure) => send({ downloadFailure }));
+    };
     const onExit = (code: number | null, signal: string | null) => reject(exitError(code, signal));
     const onError = (cause: Error) => reject(new AppError("internal", `cannot start Git: ${cause.message}`, { cause }));
-    const timeout = new AppError("unreachable", `Git does not finish within ${deadlineMs / 1000} s`);
-    const deadline = setTimeout(() => abort(timeout), deadlineMs);
+    const deadline = this.#startDeadline(abort);
     const memoryWatch = setInterval(() => {
       if (residentMb(child.pid) > memoryMb) abort(new ChildMemoryExceeded());
     }, WATCH_MS);
-    child.once("message", resolve).once("exit", onExit).once("error", onError);
+    child.on("message", onMessage).once("exit", onExit).once("error", onError);
     try {
-      child.send({ remote, call }, () => {});
+      send({ cache: { dir: remote.dir, maxResponseBytes: remote.maxResponseBytes }, call });
       return await promise;
+    } catch (error) {
+      // The child has ended, and may have been waiting for a download.
+      ended.abort();
+      server.disconnect();
+      throw error;
     } finally {
       clearTimeout(deadline);
       clearInterval(memoryWatch);
       // Not all listeners: `#stop` may be waiting for the exit.
-      child.off("message", resolve).off("exit", onExit).off("error", onError);
+      child.off("message", onMessage).off("exit", onExit).off("error", onError);
     }
   }
 
@@ -121,6 +204,10 @@ export class GitProcess {
 }
 
 class ChildMemoryExceeded extends Error {}
+
+function closedError(): AppError {
+  return new AppError("unreachable", "Git is not called any longer: this program is stopping");
+}
 
 function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;

@@ -2,16 +2,13 @@
  * Answers the calls to the child process: the branches of one server, each cached in its own
  * folder.
  */
-import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { BUNDLE_MAX_BYTES } from "../documents/bundle-manifest.ts";
 import { AppError } from "../errors.ts";
 import type { SignedDocument } from "../ports.ts";
 import { type Files, GitBranch } from "./git-branch.ts";
-import type { GitCalls, GitRemote } from "./git-calls.ts";
+import { branchFolder, type Download, type GitCache, type GitCalls } from "./git-calls.ts";
 import { RecentObjects } from "./git-pack-reader.ts";
-import { BRANCHES } from "./git-protocol.ts";
-import { GitServer } from "./git-server.ts";
 
 const MAX_SIGNATURES = 64;
 const SIGNATURE_MAX_BYTES = 16 * 1024;
@@ -29,25 +26,14 @@ type Params<M extends keyof GitCalls> = GitCalls[M]["params"];
 type Result<M extends keyof GitCalls> = Promise<GitCalls[M]["result"]>;
 
 export class GitRepository {
-  readonly #remote: GitRemote;
-  readonly #server: GitServer;
+  readonly #cache: GitCache;
+  readonly #download: (request: Download) => Promise<void>;
   readonly #branches = new Map<string, GitBranch>();
   readonly #recent = new RecentObjects(RECENT_BYTES);
 
-  constructor(remote: GitRemote) {
-    this.#remote = remote;
-    this.#server = new GitServer(remote);
-  }
-
-  /** Also deletes the caches of branches that no longer exist. */
-  async heads({ only }: Params<"heads">): Result<"heads"> {
-    const heads = await this.#server.heads(only ?? BRANCHES);
-    const folders = new Set([...heads.keys()].map(branchFolder));
-    for (const branch of this.#branches.keys()) if (!heads.has(branch)) this.#branches.delete(branch);
-    for (const folder of await readdir(this.#remote.dir).catch(() => [])) {
-      if (!folders.has(folder)) await rm(join(this.#remote.dir, folder), { recursive: true, force: true });
-    }
-    return heads;
+  constructor(cache: GitCache, download: (request: Download) => Promise<void>) {
+    this.#cache = cache;
+    this.#download = download;
   }
 
   documents({ branch, commit, folder, names }: Params<"documents">): Result<"documents"> {
@@ -100,12 +86,12 @@ export class GitRepository {
   }
 
   #branch(branch: string): GitBranch {
-    const { dir, maxResponseBytes } = this.#remote;
+    const { dir, maxResponseBytes } = this.#cache;
     let repository = this.#branches.get(branch);
     repository ??= new GitBranch({
       branch,
       dir: join(dir, branchFolder(branch)),
-      server: this.#server,
+      download: this.#download,
       maxBytes: maxResponseBytes,
       limits: { objectBytes: maxResponseBytes / 2, totalBytes: PACK_MAX_BYTES, objects: MAX_OBJECTS },
       recent: this.#recent,
@@ -142,11 +128,6 @@ function readDocument(branch: GitBranch, files: Files, path: string): SignedDocu
     signatures.set(key, Buffer.from(armored).toString());
   }
   return { body, signatures };
-}
-
-/** Branch names of a fleet have at most one `/`, and no `+`. */
-function branchFolder(branch: string): string {
-  return branch.replace("/", "+");
 }
 
 function requireSize(where: string, size: number, maxBytes: number): void {

@@ -1,8 +1,17 @@
+import { createWriteStream } from "node:fs";
+import { pipeline } from "node:stream/promises";
 import { AppError } from "../errors.ts";
-import { HttpClient, type HttpRequest, type HttpResponse, readBody, statusError } from "../http/http-client.ts";
+import {
+  HttpClient,
+  type HttpClientOptions,
+  type HttpRequest,
+  type HttpResponse,
+  readBody,
+  statusError,
+} from "../http/http-client.ts";
 import { requestedWaitMs, retryAfterOf } from "../http/retry-after.ts";
 import { authorizationHeader } from "../http/source-address.ts";
-import type { GitRemote } from "./git-calls.ts";
+import type { Download } from "./git-calls.ts";
 import {
   BRANCHES,
   fetchRequest,
@@ -21,7 +30,15 @@ const HEADS_MAX_BYTES = 4 * 1024 * 1024;
 /** Some servers recognise Git clients by this user agent. */
 const HEADERS = { "user-agent": "git/skerry", "accept-encoding": "gzip" };
 
-/** One repository on a server, over one kept connection. */
+export interface GitRemote extends Omit<HttpClientOptions, "pins"> {
+  /** Limit on one response of the server. */
+  maxResponseBytes: number;
+}
+
+/**
+ * One repository on a server, over one kept connection. It never opens a pack, and holds at most
+ * `HEADS_MAX_BYTES` of a response, so it may run outside of the child process.
+ */
 export class GitServer {
   readonly #remote: GitRemote;
   readonly #client: HttpClient;
@@ -54,10 +71,19 @@ export class GitServer {
   }
 
   /**
-   * The pack with a commit and its objects, except those of `have`. It is whole only if this ends
-   * without an error.
+   * Writes the pack with a commit and its objects, except those of `have`. It is whole only if this
+   * ends without an error.
    */
-  async *pack(wanted: Wanted): AsyncGenerator<Uint8Array> {
+  download({ wanted, file }: Download, signal: AbortSignal): Promise<void> {
+    return pipeline(this.#pack(wanted), createWriteStream(file), { signal });
+  }
+
+  /** Also ends a running request. The next one connects again. */
+  disconnect(): void {
+    this.#client.close();
+  }
+
+  async *#pack(wanted: Wanted): AsyncGenerator<Uint8Array> {
     if (this.#protocol === undefined) await this.heads(BRANCHES);
     const protocol = this.#protocol;
     const request = typeof protocol === "object" ? fetchRequestV1(protocol.capabilities, wanted) : fetchRequest(wanted);

@@ -4,6 +4,7 @@ import type { ProxyEnv } from "../http/proxy.ts";
 import { authorizationHeader, type HttpAuth, splitCredentials } from "../http/source-address.ts";
 import type { BranchCommit, GitCommit } from "./git-calls.ts";
 import { GitProcess } from "./git-process.ts";
+import { BRANCHES } from "./git-protocol.ts";
 import type { BlobChunk, Source, VersionRef } from "./source.ts";
 
 /** Files of the fleet repository's branch `main`, which the hub reads. */
@@ -40,7 +41,7 @@ export interface GitSourceOptions {
    * B/s takes that long.
    */
   deadlineMs?: number;
-  /** Milliseconds without a call after which the child process is stopped. Default 60 s. */
+  /** Milliseconds without a call after which the child process is stopped. Default 10 s. */
   idleMs?: number;
 }
 
@@ -69,13 +70,13 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
     },
     child: options.child,
     memoryMb,
-    idleMs: options.idleMs ?? 60_000,
+    idleMs: options.idleMs ?? 10_000,
     deadlineMs: options.deadlineMs ?? 3_600_000,
   });
   return {
     address: url,
     heads: async (only) => {
-      const commits = await git.call("heads", { only: only ?? null });
+      const commits = await git.heads(only ?? BRANCHES);
       return new Map([...commits].map(([branch, commit]) => [branch, `${branch}@${commit}`]));
     },
     roots: async (head, after) => {

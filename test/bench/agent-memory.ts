@@ -54,7 +54,7 @@ async function atRest(where: string, seconds: number, floor: Floor): Promise<Fig
 async function installing(where: string): Promise<Figure> {
   return withAgent(where, 2000, async (pid) => {
     return figureOf("highest while 2,000 files are installed", "MB", [memoryOf(pid).peak], {
-      goal: { of: "max", atMost: 120 },
+      goal: { of: "max", atMost: 100 },
     });
   });
 }

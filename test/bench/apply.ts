@@ -33,7 +33,7 @@ const BUNDLE = rendered(OBJECTS, { namespaces: ["*"], kinds: KINDS }, { images: 
 const NAMESPACE = { apiVersion: "v1", kind: "Namespace", namespace: "", name: "bench" };
 
 /**
- * Applies 500 objects on Kubernetes 1.36 with `kubectl apply --server-side` and with the agent
+ * Applies 500 objects on Kubernetes with `kubectl apply --server-side` and with the agent
  * (plan, inventory, apply), in turns. Then again without a change, and as a dry run.
  */
 export async function apply(args: string[]): Promise<BenchResult> {

@@ -15,7 +15,7 @@ const HEALED_WITHIN_MS = 30_000;
 
 /**
  * Time from an edit or delete until a watch shows the desired object again, at a site with 500
- * objects, on Kubernetes 1.36 or the lab's API server (`--k8s lab`). The limit is the time until
+ * objects, on Kubernetes or the lab's API server (`--k8s lab`). The limit is the time until
  * one server-side apply is seen on the same watch.
  */
 export async function drift(args: string[]): Promise<BenchResult> {
@@ -29,7 +29,10 @@ export async function drift(args: string[]): Promise<BenchResult> {
   const undo = new Undo();
   try {
     const [cluster] = (await clustersFor(values.k8s, undo)) as [Cluster];
-    const where = values.k8s === "lab" ? "the lab's server" : "Kubernetes 1.36";
+    const where =
+      values.k8s === "lab"
+        ? "the lab's server"
+        : `Kubernetes ${(await ask(cluster, "GET", "/version")).body["gitVersion"]}`;
     const figures = await driftOn(cluster, where, Number(values.edits), seeded(Number(values.seed)));
     return { name: "drift", machine: before, runs: Number(values.edits), figures };
   } finally {

@@ -15,6 +15,7 @@ export interface Figure {
     | "sites"
     | "elements"
     | "cores"
+    | "processes"
     | "a second"
     | "us";
   median: number;
@@ -99,6 +100,6 @@ function inLine({ name, unit, median, min, max, p95, peer, limit, ratio, goal, m
   }
   if (peer !== undefined) parts.push(`peer ${peer.name} ${number(peer.value)}`);
   if (limit !== undefined) parts.push(`limit ${limit.name} ${number(limit.value)}`);
-  if (ratio !== undefined) parts.push(`ratio ${ratio.toFixed(1)}`);
+  if (ratio !== undefined) parts.push(`ratio ${ratio.toFixed(ratio < 2 ? 2 : 1)}`);
   return `  ${name}: ${parts.join("; ")}`;
 }

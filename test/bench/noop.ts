@@ -13,7 +13,7 @@ import { soloSite } from "./solo-site.ts";
 const FLOW = "skerry-bench";
 
 /**
- * An idle agent with 500 objects on Kubernetes 1.36, with hub and source: its API requests (counted
+ * An idle agent with 500 objects on Kubernetes, with hub and source: its API requests (counted
  * by a FlowSchema), disk syncs and processor time.
  */
 export async function noop(args: string[]): Promise<BenchResult> {

@@ -10,6 +10,7 @@ import { type BenchResult, inLines } from "./figures.ts";
 import { firstSync } from "./first-sync.ts";
 import { FLEET_HELP, fleet } from "./fleet/bench.ts";
 import { fuzzVerify } from "./fuzz-verify.ts";
+import { gitIdle } from "./git-idle.ts";
 import { history } from "./history.ts";
 import { IDLE_HELP, idle } from "./idle.ts";
 import { imageUpdate } from "./image-update.ts";
@@ -29,6 +30,7 @@ import { wireUpdate } from "./wire-update.ts";
 const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>> = {
   startup,
   "agent-memory": agentMemory,
+  "git-idle": gitIdle,
   apply,
   noop,
   drift,

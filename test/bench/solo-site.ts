@@ -15,10 +15,12 @@ import { type Program, startProgram } from "../lab/demo/program.ts";
 import { commitFiles, createRepository, type Files } from "../lab/git/repository.ts";
 import { startGitServer } from "../lab/git/server.ts";
 import { commitToMirror } from "../lab/mirror/folder.ts";
+import { startStaticServer } from "../lab/mirror/server.ts";
 import { soloHub } from "../lab/solo/hub.ts";
 import { filesOfBundle, keys, signedBundle, signedFiles, signedRoot, signedSite } from "../support/fleet.ts";
 
 const DIST = join(import.meta.dirname, "../../dist");
+const SOURCES = { git: gitServerSource, mirror: mirrorSource, folder: folderSource };
 
 /** An agent with a Git server, a broker and a minimal hub that acknowledges everything. */
 export interface SoloSite {
@@ -43,6 +45,8 @@ export interface SoloSite {
   ): Promise<void>;
   /** Commits other files to the source. */
   commit(branch: string, files: Files, subject: string): void;
+  /** How many requests the source has answered. */
+  requests(): number;
   start(script?: string, args?: readonly string[]): Program;
   /** Stops hub and source. Disk and cluster remain. */
   goDark(): Promise<void>;
@@ -65,8 +69,8 @@ export interface SoloOptions {
   bundles?: string[];
   /** The poll interval. */
   poll?: string;
-  /** Uses a folder as source. That saves the process of a Git server. */
-  fromFolder?: boolean;
+  /** The kind of the source. A folder saves the process of a Git server. */
+  from?: keyof typeof SOURCES;
   /** The address of a second source. */
   mirror?: string;
   /** Of the agent. */
@@ -75,10 +79,10 @@ export interface SoloOptions {
 
 export async function soloSite(
   cluster: Cluster,
-  { poll = "1s", bundles, fromFolder = false, mirror, env }: SoloOptions = {},
+  { poll = "1s", bundles, from = "git", mirror, env }: SoloOptions = {},
 ): Promise<SoloSite> {
   const dir = mkdtempSync(join(tmpdir(), "skerry-solo-"));
-  const source = fromFolder ? folderSource(join(dir, "mirror")) : await gitServerSource(join(dir, "served"));
+  const source = await SOURCES[from](join(dir, from === "git" ? "served" : "mirror"));
   const hub = await soloHub();
   const root = signedRoot({
     hubs: [{ url: hub.url, ca: "" }],
@@ -173,6 +177,7 @@ export async function soloSite(
       await hub.send("down/assign", set, { retain: true });
     },
     commit: (branch, files, subject) => source.commit(branch, files, subject),
+    requests: source.requests,
     start: (script = join(DIST, "skerry-agent.js"), args = ["run", "--config", config]) => {
       const program = startProgram("the agent", script, args, agentLog, env);
       running.push(program);
@@ -192,6 +197,7 @@ interface FilledSource {
   /** As in a configuration. */
   line: string;
   commit(branch: string, files: Files, subject: string): void;
+  requests(): number;
   stop(): Promise<void>;
 }
 
@@ -203,6 +209,7 @@ async function gitServerSource(served: string): Promise<FilledSource> {
   return {
     line: `{ git: "${git.url}/fleet.git" }`,
     commit: (branch, files, subject) => commitFiles(bare, branch, files, subject),
+    requests: () => git.served.requests,
     stop: () => git.stop(),
   };
 }
@@ -211,7 +218,18 @@ function folderSource(folder: string): FilledSource {
   return {
     line: `{ directory: "${folder}" }`,
     commit: (branch, files, subject) => commitToMirror(folder, branch, files, subject),
+    requests: () => 0,
     stop: async () => rmSync(folder, { recursive: true, force: true }),
+  };
+}
+
+async function mirrorSource(folder: string): Promise<FilledSource> {
+  const server = await startStaticServer(folder);
+  return {
+    ...folderSource(folder),
+    line: `{ mirror: "${server.url}" }`,
+    requests: () => server.requests.length,
+    stop: () => server.stop(),
   };
 }
 

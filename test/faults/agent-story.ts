@@ -32,7 +32,7 @@ export function agentStory<T>({ name, site: options, before, now }: AgentStory<T
       const undo = new Undo();
       const [cluster] = (await labClusters(1, undo)) as [Cluster];
       // The site polls only when an assignment names a version that it does not have.
-      const site = await soloSite(cluster, { poll: "1h", fromFolder: true, ...options });
+      const site = await soloSite(cluster, { poll: "1h", from: "folder", ...options });
       const stage = (lives: Lives): AgentStage => ({ cluster, site, lives });
       const early = livesOf(victims, site, NO_KILLS, "here");
       const lives = livesOf(victims, site, kills, "apart");

@@ -90,9 +90,8 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "shared/files/write-durably.ts": "site-keys.ts; a certificate is written whole, or again at the next start",
   "shared/images/seekable-layer.ts": "a temporary file of its caller",
   "shared/source/git-branch.ts": "a copy of the remote repository, which is cloned again when it is damaged",
-  "shared/source/git-repository.ts": "a copy of the remote repository, which is cloned again when it is damaged",
   "shared/source/git-process.ts": "a copy of the remote repository, which is cloned again when it is damaged",
-  "shared/source/git-server.ts": "requests a pack, which changes nothing",
+  "shared/source/git-server.ts": "downloads a pack into a temporary file of git-branch.ts",
 };
 
 /** Files whose journal calls are more than `NEAR` lines away from the effects. */

@@ -97,7 +97,7 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
         say("layers", `${to}: ${room} comes before ${other.room || "main.ts"}`);
     }
   }
-  const isTopFile = program === "shared" || /\/(?:main|config)\.ts$/.test(path);
+  const isTopFile = program === "shared" || /\/(?:start|main|config)\.ts$/.test(path);
   if (program !== "cli" && (room === "" ? !isTopFile : !layers.includes(room))) say("layers", "in no room of LAYERS");
   if (PURE.test(path)) {
     const code = withoutComments(text);

@@ -46,7 +46,7 @@ async function withAgent(
   script: (site: SoloSite, live: (kind: string) => Promise<number>) => Promise<void>,
 ): Promise<void> {
   const logs = mkdtempSync(join(tmpdir(), "skerry-guarded-"));
-  const site = await soloSite(cluster, { poll: "1h", fromFolder: true });
+  const site = await soloSite(cluster, { poll: "1h", from: "folder" });
   const digest = site.publish({ seq: 1, objects: objects(namespace), deadline: "10m" });
   const agent = runInProcess("agent", site.config, join(logs, "agent.log"), logs);
   try {

@@ -3,6 +3,8 @@
  * connection.
  */
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -93,9 +95,31 @@ test("an endless response is `too-large`", async () => {
 
 test("an idle child process is stopped, and starts again with the next call", async () => {
   const source = open({ idleMs: 1 });
-  await source.heads();
+  const main = await head(source, "main");
+  await source.versions(main);
   await new Promise((resolve) => setTimeout(resolve, 50));
-  expect((await source.heads()).size).toBe(1);
+  expect(await source.versions(main)).toHaveLength(1);
+});
+
+test("a poll starts no child process, and a pack is never read without one", async () => {
+  const [child, started] = [join(root, "child.mjs"), join(root, "started")];
+  await writeFile(
+    child,
+    `process.getBuiltinModule("fs").writeFileSync(${JSON.stringify(started)}, ""); process.exit(1);`,
+  );
+  const source = open({ child });
+  const main = await head(source, "main");
+  expect([main, existsSync(started)]).toEqual([expect.stringMatching(/^main@[0-9a-f]{40}$/), false]);
+  await expect(source.versions(main)).rejects.toThrow("exit code 1");
+  expect(existsSync(started)).toBe(true);
+});
+
+test("closing ends a poll that gets no answer", async () => {
+  const source = open({ url: await stranger("silent") });
+  const failed = source.heads().catch(formatError);
+  await once(others[0] as Server, "request");
+  await source.close();
+  expect(await failed).toContain("this program is stopping");
 });
 
 test("a damaged cache is fetched again", async () => {

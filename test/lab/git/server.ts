@@ -58,6 +58,8 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
     serve(options, request, response, faults, served).catch(() => response.destroy());
   };
   const server = options.tls === undefined ? createServer(listener) : createSecureServer(options.tls, listener);
+  // As nginx. With the 5 s of Node, the number of connections would depend on the load.
+  server.keepAliveTimeout = 75_000;
   const { host = "127.0.0.1" } = options;
   server.listen(options.port ?? 0, host);
   await once(server, "listening");

@@ -32,7 +32,7 @@ test("a fleet of ten bundles: a poll costs 1.6 KB, a poll with a change of one l
   expect(first).toBeGreaterThan(20_000);
   expect(await line.spent(() => source.heads(ONLY))).toBeLessThan(1_600);
   commitFiles(repository, "bundles/b-3", version(7), "1.0.1");
-  // Between two polls of a site, its child process is stopped, so each poll starts a new one.
+  // Between two updates of a site, its child process is stopped, and its connection is closed.
   await source.close();
   source = open({ url });
   const update = await line.spent(async () => {

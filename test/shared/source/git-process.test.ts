@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { GitProcess } from "../../../shared/source/git-process.ts";
 
+const HEAD = { branch: "main", commit: "1".repeat(40) };
+
 /** Starts a child that runs `script`. */
 function gitProcess(script: string): { git: GitProcess; dir: string; answered: string } {
   const room = mkdtempSync(join(tmpdir(), "skerry-child-"));
@@ -26,7 +28,7 @@ test("the cache is deleted after the child exceeded its memory, since it may be 
   const { git, dir } = gitProcess(
     "const held = []; process.on('message', () => setInterval(() => held.push(Buffer.alloc(4e6, 1)), 40));",
   );
-  await expect(git.call("heads", { only: null })).rejects.toMatchObject({ code: "too-large" });
+  await expect(git.call("log", HEAD)).rejects.toMatchObject({ code: "too-large" });
   expect(existsSync(dir)).toBe(false);
 });
 
@@ -34,12 +36,12 @@ test("can be closed while a result arrives", async () => {
   const { git, answered } = gitProcess(
     "import { writeFileSync } from 'node:fs'; process.on('message', () => process.send({ result: [] }, () => writeFileSync('ANSWERED', '')));",
   );
-  const result = git.call("heads", { only: null });
+  const result = git.call("log", HEAD);
   await new Promise((resolve) => setImmediate(resolve));
   // The result is in the pipe, but this process has not read it yet.
   const step = new Int32Array(new SharedArrayBuffer(4));
   while (!existsSync(answered)) Atomics.wait(step, 0, 0, 10);
   await git.close();
   await expect(result).resolves.toEqual([]);
-  await expect(git.call("heads", { only: null })).rejects.toMatchObject({ code: "unreachable" });
+  await expect(git.call("log", HEAD)).rejects.toMatchObject({ code: "unreachable" });
 });
