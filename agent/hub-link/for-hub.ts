@@ -1,5 +1,7 @@
 import { ERROR_CODES, type ErrorCode } from "../../shared/errors.ts";
+import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import { type EventKind, MAX_EVENT_TEXT, type SiteEvent } from "../../shared/messages/event.ts";
+import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { VERSION } from "../../shared/version.ts";
 import { type UnnumberedReport, withoutHealth } from "./report.ts";
@@ -20,9 +22,14 @@ export function reportForHub(report: UnnumberedReport, hub: HubVersion): Unnumbe
   return known;
 }
 
-/** These hubs read the reason in `waitingOn`, `failed` and `refused`. */
+/**
+ * These hubs read the reason in `waitingOn`, `failed` and `refused`. To them, a suspended site is a
+ * held one, which all rollouts leave out.
+ */
 function before040(report: UnnumberedReport): UnnumberedReport {
-  const { facts, blocked, ...known } = report;
+  const { facts, blocked, suspended, ...known } = report;
+  if (suspended !== undefined)
+    return { ...known, held: cutWaitingText([describeSuspensions(suspended), known.held].filter(Boolean).join("; ")) };
   return facts === undefined && blocked === undefined ? report : known;
 }
 

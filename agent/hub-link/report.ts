@@ -15,6 +15,7 @@ import {
   type ReportedImages,
   type ReportItem,
 } from "../../shared/messages/report.ts";
+import { MAX_SUSPENSIONS, type ReportedSuspension } from "../../shared/messages/suspension.ts";
 import type { ImageState } from "../images/image-state.ts";
 import type { HealthSummary } from "../observe/observe-object.ts";
 import type { BundleState, VersionMarks } from "../store/store.ts";
@@ -37,6 +38,7 @@ export interface ReportInput {
   synced: boolean;
   /** null where updates are not on hold. */
   holdReason: string | null;
+  suspended?: readonly ReportedSuspension[];
   bundles: readonly BundleReportInput[];
   refused: readonly { bundle: string; digest: string; code: ErrorCode }[];
   prepared: readonly PreparedRevision[];
@@ -73,7 +75,7 @@ export type UnnumberedReport = Omit<Report, "number">;
 const FINAL_REASONS: ReadonlySet<BlockReason> = new Set(["scope", "rollback", "no-return", "below-floor", "claimed"]);
 
 export function buildReport(input: ReportInput): UnnumberedReport {
-  const { boot, assignment, root, record, head, staleSince, now, synced, holdReason, prepared } = input;
+  const { boot, assignment, root, record, head, staleSince, now, synced, holdReason, suspended = [], prepared } = input;
   const blocks = (input.decisions ?? []).flatMap((decided) => blockedVersionOf(decided, input.bundles) ?? []);
   const blocked = blocks.slice(0, MAX_BLOCKED_ENTRIES).map(({ entry }) => entry);
   const failedBefore = new Map(blocks.map(({ entry, failure }) => [entry.bundle, failure]));
@@ -99,6 +101,7 @@ export function buildReport(input: ReportInput): UnnumberedReport {
     at: formatTimestamp(now),
     synced,
     ...(holdReason === null ? {} : { held: holdReason }),
+    ...(suspended.length === 0 ? {} : { suspended: suspended.slice(0, MAX_SUSPENSIONS) }),
     items: input.bundles.map((bundle) => itemOf(bundle, failedBefore.get(bundle.bundleState.bundle))),
     ...(refused.length === 0
       ? {}

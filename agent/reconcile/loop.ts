@@ -50,7 +50,7 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   hubSession: HubSession;
   backupSync: BackupSync;
   holdTracker: Pick<HoldTracker, "update" | "message">;
-  repairTracker?: Pick<RepairTracker, "update" | "message">;
+  repairTracker?: Pick<RepairTracker, "update" | "message" | "suspensions">;
   boot: string;
   /** The site has no hub and takes the newest version on its disk. */
   adopt: boolean;
@@ -396,8 +396,7 @@ export class ReconcileLoop {
 
   private siteFacts({ trust, assignments, time }: Pick<Cycle, "trust" | "assignments" | "time">) {
     const { store, clock, boot, holdTracker, repairTracker } = this.deps;
-    // To hubs of all releases, a suspended site is a held one: rollouts leave it out.
-    const holds = [repairTracker?.message(), holdTracker.message()].filter((reason) => reason != null);
+    const hold = holdTracker.message();
     return {
       boot,
       assignment: assignments === null ? null : [assignments.term, assignments.number],
@@ -408,7 +407,8 @@ export class ReconcileLoop {
       head: trust.head?.number ?? null,
       now: clock.now(),
       synced: time.synced,
-      holdReason: holds.length === 0 ? null : cutWaitingText(holds.join("; ")),
+      holdReason: hold === null ? null : cutWaitingText(hold),
+      suspended: repairTracker?.suspensions() ?? [],
     } satisfies Partial<ReportInput>;
   }
 

@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
-import { formatDuration } from "../status/status.ts";
+import { formatDuration } from "../../shared/format-duration.ts";
+import { type ReportedSuspension, SUSPENSION_NOTE_MAX_LENGTH } from "../../shared/messages/suspension.ts";
 
 /**
  * The restarts and suspensions of a site, and the limits for a hub. All times are in ms of running
@@ -97,11 +98,14 @@ export function restartLimit({ now, restarts }: RepairHistory, workload: string)
   return next > now ? `it was restarted less than ${inWords(RESTART_GAP_MS)} ago: ${tryAgain(next)}` : null;
 }
 
-/** `pos is suspended until 2026-11-02T10:00:00Z by the hub: ada: the printer hangs`. */
-export function describeSuspension({ bundle, by, note, from, to, until }: Suspension): string {
-  const end = until === null ? `for ${inWords(to - from)}` : `until ${until}`;
-  const side = by === "hub" ? "by the hub" : "by people at the site";
-  return `${bundle ?? "every bundle"} is suspended ${end} ${side}${note === "" ? "" : `: ${note}`}`;
+export function reportedOf({ bundle, by, note, from, to, until }: Suspension): ReportedSuspension {
+  return {
+    ...(bundle !== null && { bundle }),
+    by,
+    note: note.slice(0, SUSPENSION_NOTE_MAX_LENGTH).toWellFormed(),
+    seconds: Math.round((to - from) / 1000),
+    ...(until !== null && { until }),
+  };
 }
 
 function inWords(ms: number): string {

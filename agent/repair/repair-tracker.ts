@@ -1,6 +1,12 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { NewEvent } from "../../shared/messages/event.ts";
+import {
+  describeSuspension,
+  describeSuspensions,
+  type ReportedSuspension,
+  suspensionsOf,
+} from "../../shared/messages/suspension.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { oneLine } from "../hold/hold-files.ts";
 import type { AgentStore } from "../store/store.ts";
@@ -8,9 +14,9 @@ import type { LocalRequest, RepairFiles } from "./repair-files.ts";
 import {
   activeSuspensions,
   advance,
-  describeSuspension,
   endSuspensions,
   type RepairHistory,
+  reportedOf,
   type SuspendRequest,
   type Suspension,
   withSuspension,
@@ -71,10 +77,14 @@ export class RepairTracker {
 
   /** As of the last update; null where the bundle is not suspended. Without a bundle: of all. */
   message(bundle?: string): string | null {
-    const active = activeSuspensions(this.history).filter(
-      (each) => bundle === undefined || (each.bundle ?? bundle) === bundle,
-    );
-    return active.map(describeSuspension).join("; ").slice(0, MAX_MESSAGE_LENGTH).toWellFormed() || null;
+    const suspended = this.suspensions();
+    const meant = bundle === undefined ? suspended : suspensionsOf({ suspended }, bundle);
+    return describeSuspensions(meant)?.slice(0, MAX_MESSAGE_LENGTH).toWellFormed() ?? null;
+  }
+
+  /** As of the last update. */
+  suspensions(): ReportedSuspension[] {
+    return activeSuspensions(this.history).map(reportedOf);
   }
 
   suspend(request: SuspendRequest): void {
@@ -111,9 +121,15 @@ export class RepairTracker {
     const hasNews = begun.length + ended.length > 0;
     const isEmpty = next.restarts.length + next.suspensions.length === 0;
     if (isChanged || hasNews || (!isEmpty && next.now >= this.saveAt)) this.save();
-    for (const each of begun) this.record({ kind: "held", words: describeSuspension(each) });
+    const about = (bundle: string | null) => (bundle === null ? {} : { bundle });
+    for (const each of begun)
+      this.record({ kind: "held", ...about(each.bundle), words: describeSuspension(reportedOf(each)) });
     for (const { bundle } of ended)
-      this.record({ kind: "released", words: `the suspension of ${bundle ?? "every bundle"} has ended` });
+      this.record({
+        kind: "released",
+        ...about(bundle),
+        words: `the suspension of ${bundle ?? "every bundle"} has ended`,
+      });
     if (hasNews) this.deps.onChange();
   }
 

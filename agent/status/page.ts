@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
+import { formatDuration } from "../../shared/format-duration.ts";
 import { STYLE } from "./page-style.ts";
-import { type BundleStatus, formatDuration, headlineOf, printable, type Status } from "./status.ts";
+import { type BundleStatus, headlineOf, printable, type Status } from "./status.ts";
 import { bundleRows, refusalRows, siteRows, timeOf } from "./text.ts";
 
 /**

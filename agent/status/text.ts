@@ -1,10 +1,10 @@
+import { formatDuration } from "../../shared/format-duration.ts";
 import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
 import { describeImages, describeProblem } from "../../shared/messages/report.ts";
 import type { FailureCause } from "../store/store.ts";
 import {
   type BundleStatus,
   CLOCK_NOT_SYNCED,
-  formatDuration,
   headlineOf,
   type JoiningStatus,
   printable,

@@ -1,6 +1,7 @@
-import type { ReturnView, RunView } from "../../hub/common/contract/fleet.ts";
+import type { ReturnView, RunView, WaveView } from "../../hub/common/contract/fleet.ts";
 import { formatCount } from "../../hub/common/texts/labels.ts";
 import { migrationWarning } from "../../hub/common/texts/verb-effect.ts";
+import { describeSuspension } from "../../shared/messages/suspension.ts";
 import { formatTable } from "../output/table.ts";
 
 /** Of sites with the same reason. */
@@ -18,9 +19,7 @@ export function runDetails(run: RunView, revert: ReturnView | null, dryRun: read
     name,
     state,
     `${sites.length}`,
-    Object.entries(counts)
-      .map(([outcome, count]) => `${count} ${outcome}`)
-      .join(", "),
+    outcomesText({ counts, sites }),
     `${success} healthy for ${soakSeconds} s${approvals === undefined ? "" : `, then ${formatCount(approvals, "approval")}`}`,
   ]);
   return [
@@ -31,12 +30,23 @@ export function runDetails(run: RunView, revert: ReturnView | null, dryRun: read
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
     ...reasonLines(run),
     ...(run.inCommon ?? []).map(({ words }) => `in common: ${words}`),
+    ...(run.suspended ?? []).map(({ site, ...suspension }) => `${site}: ${describeSuspension(suspension)}`),
     ...left.map(({ site, why }) => `left out ${site}: ${why}`),
     ...(dryRun.length === 0 ? [] : ["", ...dryRun]),
     ...(revert === null ? [] : ["", ...revertLines(revert)]),
     "",
     `allowed verbs: ${verbs.join(", ") || "none"}`,
   ];
+}
+
+/** A site with a note is counted by that. */
+function outcomesText({ counts, sites }: Pick<WaveView, "counts" | "sites">): string {
+  const all = new Map<string, number>(Object.entries(counts));
+  for (const { outcome, note } of sites) {
+    if (note === undefined) continue;
+    all.set(outcome, (all.get(outcome) ?? 1) - 1).set(note, (all.get(note) ?? 0) + 1);
+  }
+  return [...all].flatMap(([word, count]) => (count === 0 ? [] : `${count} ${word}`)).join(", ");
 }
 
 /** Why sites failed or are not ready. A hub of version 0.1.0 does not send this. */

@@ -62,7 +62,8 @@ export function findRunOfVersion(
   ) {
     throw noRunStarts(refused);
   }
-  return `the hub has read version ${rollout?.version ?? "(none)"} in rollouts/${name}.yaml, not ${version}`;
+  const until = rollout?.version == null ? "" : `; it still has ${rollout.version}`;
+  return `waiting for the hub to read version ${version} in rollouts/${name}.yaml${until}`;
 }
 
 function startedRun({ name, refused, deleted }: RolloutView, runs: readonly RunView[]): RunView | string {

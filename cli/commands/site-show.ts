@@ -12,6 +12,7 @@ import { CONDITION, CONNECTION, flagText, headText, podText } from "../../hub/co
 import { closestMatch } from "../../shared/closest-match.ts";
 import { AppError } from "../../shared/errors.ts";
 import { describeImages } from "../../shared/messages/report.ts";
+import { describeSuspension } from "../../shared/messages/suspension.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
@@ -133,6 +134,7 @@ function siteRows(site: Site): Cell[][] {
       ? []
       : [["site record", `${record.number}, for the bundles ${record.bundles.join(", ")}`]]),
     ...(held === null ? [] : [["held", held]]),
+    ...(site.suspended ?? []).map((each) => ["suspended", { text: describeSuspension(each), tone: "warn" as const }]),
     ...(barred === null ? [] : [["gets nothing new", barred]]),
     ...(head === null ? [] : [["versions", head]]),
   ];

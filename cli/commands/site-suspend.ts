@@ -6,7 +6,7 @@ import { type VerbOptions, withVerbOptions } from "./options.ts";
 
 export function siteSuspendCommand(context: CliContext): Command {
   const command = new Command("suspend")
-    .description("let manual changes at a site stay for a time, if its bundles allow that; it gets nothing new")
+    .description("let manual changes at a site stay for a time, if its bundles allow that; they get no new version")
     .argument("<site>", "id of the site")
     .argument("[bundle]", "default: all that allow it")
     .requiredOption("--for <time>", "how long, such as 30m or 2h; then the changes are undone");

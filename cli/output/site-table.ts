@@ -2,6 +2,7 @@ import { stringify } from "yaml";
 import type { SiteRow } from "../../hub/common/contract/site.ts";
 import { CONDITION, CONNECTION } from "../../hub/common/texts/labels.ts";
 import { ownCause } from "../../hub/common/texts/site-reason.ts";
+import { describeSuspension } from "../../shared/messages/suspension.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { plainText } from "../../shared/plain-text.ts";
 import type { CliContext } from "../context.ts";
@@ -38,18 +39,23 @@ function withNames(rows: Cell[][], sites: readonly SiteRow[]): Cell[][] {
 function rowsOf(sites: readonly SiteRow[]): Cell[][] {
   const rows = sites.map((site): Cell[] => [
     site.id,
-    toned(site.condition, CONDITION[site.condition].tone),
+    toned(conditionOf(site), CONDITION[site.condition].tone),
     bundlesOf(site),
     problemsOf(site),
   ]);
   return [["SITE", "CONDITION", "BUNDLES", "WHY NOT"], ...rows];
 }
 
+/** Like `Ready,SchedulingDisabled` of kubectl. */
+function conditionOf({ condition, suspended }: SiteRow): string {
+  return suspended === undefined ? condition : `${condition},suspended`;
+}
+
 function wideRows(sites: readonly SiteRow[]): Cell[][] {
   const facts = factColumns(WIDE_FACTS, sites);
   const rows = sites.map((site) => [
     site.id,
-    site.condition,
+    conditionOf(site),
     CONNECTION[site.connection],
     site.lastHeard ?? "-",
     site.agent ?? "-",
@@ -142,7 +148,10 @@ function reasonsOf(site: SiteRow): string {
   const ofBundles = bundles.flatMap(({ bundle, why }) =>
     why === null ? [] : [bundles.length === 1 ? why : `${bundle}: ${why}`],
   );
-  return [causeOf(site), ...ofBundles].filter((reason) => reason !== null).join("; ");
+  const suspensions = (site.suspended ?? [])
+    .map(describeSuspension)
+    .filter((text) => !ofBundles.some((reason) => reason.includes(text)));
+  return [causeOf(site), ...ofBundles, ...suspensions].filter((reason) => reason !== null).join("; ");
 }
 
 /** Why the site is not healthy; null where it is, or where its bundles say why. */

@@ -68,8 +68,8 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
     const { id, site } = member;
     const { cause, connection } = siteCondition(member, context);
     const isOfMachine = cause !== null && OF_THE_MACHINE.has(cause.code);
-    const isExplained =
-      (holdReason(site) !== null && !isOfMachine) || cause?.code === "delayed" || cause?.code === "node";
+    const isLeftAlone = holdReason(site) !== null || site.report?.body.suspended !== undefined;
+    const isExplained = (isLeftAlone && !isOfMachine) || cause?.code === "delayed" || cause?.code === "node";
     for (const { code, message } of machineWarnings(member, now))
       problems[code].set(id, { since: null, afterMs: MACHINE_WAIT_MS, words: `${id}: ${message}` });
     if (connection === "offline" && !isOfMachine)

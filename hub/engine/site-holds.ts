@@ -1,4 +1,5 @@
 import { AppError } from "../../shared/errors.ts";
+import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import type { Site } from "../fleet/site.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
@@ -18,7 +19,9 @@ export function planHold(
   const isHold = verb === "hold";
   if (!isHold && hold === undefined && cloned === undefined) {
     const held = site.report?.body.held;
-    const cause = held === undefined ? "" : `; people at the site hold it: ${held}`;
+    const suspension = describeSuspensions(site.report?.body.suspended);
+    const resume = suspension === null ? "" : `; ${suspension}; see \`skerry site resume\``;
+    const cause = held === undefined ? resume : `; people at the site hold it: ${held}`;
     throw new AppError("usage", `${site.id} is not held from the hub${cause}`);
   }
   const words = isHold

@@ -1,5 +1,5 @@
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { type Grant, isLimited } from "../common/grants/grant.ts";
+import { covers, type Grant, isLimited } from "../common/grants/grant.ts";
 import { limitedHub, limitedJoins } from "../views/limited/limited-hub.ts";
 import type { ApiOptions } from "./options.ts";
 import type { FleetStream } from "./stream/fleet-stream.ts";
@@ -9,6 +9,8 @@ export interface SeenFleet extends Pick<ApiOptions, "hub" | "joins" | "connectio
   stream: FleetStream;
   /** Folder of the mirror; null for people with limits, because it has all bundles and sites. */
   mirror: string | null;
+  /** The same to read one bundle. Its overlays are for all sites, so the role must be, too. */
+  mirrorFor(bundle: string): string | null;
 }
 
 type Whole = Pick<ApiOptions, "hub" | "joins" | "connections" | "mirror">;
@@ -27,7 +29,7 @@ export class FleetAccess {
   constructor(whole: Whole, openStream: (seen: Omit<Whole, "mirror">) => FleetStream) {
     this.openStream = openStream;
     const { hub, joins, connections, mirror } = whole;
-    this.whole = { hub, joins, connections, mirror, stream: openStream(whole) };
+    this.whole = { hub, joins, connections, mirror, mirrorFor: () => mirror, stream: openStream(whole) };
   }
 
   for(grants: readonly Grant[]): SeenFleet {
@@ -57,6 +59,8 @@ export class FleetAccess {
       joins: limitedJoins(this.whole.joins, grants),
       connections,
     };
-    return { ...seen, mirror: grants.every(isLimited) ? null : mirror, stream: this.openStream(seen) };
+    const mirrorFor = (bundle: string) =>
+      grants.some((grant) => covers(grant, { bundle, labels: null })) ? mirror : null;
+    return { ...seen, mirror: grants.every(isLimited) ? null : mirror, mirrorFor, stream: this.openStream(seen) };
   }
 }

@@ -26,6 +26,7 @@ export function fleetMetrics(snapshot: Snapshot): string {
     metric("sites_not_healthy", "gauge", "Sites that are not healthy, by cause.", counts.causes),
     metric("sites_with_warning", "gauge", "Sites with a warning about their machines.", counts.warnings),
     metric("sites_held", "gauge", "Sites where people hold updates back.", [[{}, counts.held]]),
+    metric("sites_suspended", "gauge", "Sites with a suspended bundle.", [[{}, counts.suspended]]),
     metric("sites_withheld", "gauge", "Sites whose sources may withhold updates.", [[{}, counts.withheld]]),
     metric("bundle_sites", "gauge", "Sites by the version that they run.", counts.versions),
     ...rolloutMetrics(last),
@@ -80,7 +81,7 @@ function countSites(snapshot: Snapshot) {
   const causes = new Map<string, number>(SITE_CAUSES.map((cause) => [cause, 0]));
   const warnings = new Map<string, number>(MACHINE_WARNINGS.map((code) => [code, 0]));
   const versions = new Map<string, Map<string, number>>();
-  let [held, withheld] = [0, 0];
+  let [held, suspended, withheld] = [0, 0, 0];
   for (const member of snapshot.members) {
     const { condition, cause } = siteCondition(member, context);
     increment(conditions, condition);
@@ -89,6 +90,7 @@ function countSites(snapshot: Snapshot) {
     if (holdReason(member.site) !== null) held += 1;
     const body = member.site.report?.body;
     if (body === undefined) continue;
+    if (body.suspended !== undefined) suspended += 1;
     if (body.withheld !== undefined) withheld += 1;
     for (const { bundle, digest } of body.items) {
       if (!known.has(bundle)) continue;
@@ -105,6 +107,7 @@ function countSites(snapshot: Snapshot) {
       [...counts].map(([version, count]): Sample => [{ bundle, version }, count]),
     ),
     held,
+    suspended,
     withheld,
   };
 }

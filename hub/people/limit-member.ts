@@ -32,7 +32,8 @@ type Report = NonNullable<FleetMember["site"]["report"]>["body"];
 
 /** Filters each list with entries for bundles, so that a new list in reports is limited, too. */
 function limitReport(body: Report, isVisible: (bundle: string) => boolean): Report {
-  const isKept = (entry: number | { bundle: string }) => typeof entry === "number" || isVisible(entry.bundle);
+  const isKept = (entry: number | { bundle?: string | undefined }) =>
+    typeof entry === "number" || entry.bundle === undefined || isVisible(entry.bundle);
   const lists = Object.entries(body).flatMap(([key, value]) =>
     Array.isArray(value) ? [[key, value.filter(isKept)]] : [],
   );

@@ -116,6 +116,7 @@ async function readVersion(
         manifest.secretVariables !== undefined ||
         (manifest.overlays ?? []).length > 0 ||
         Object.values(variables).some(({ label }) => label !== undefined),
+      logSites: manifest.logs?.sites ?? null,
       filesChecked: false,
       publication: { createdAt, signedBy, source: { repo, commit, path } },
     };

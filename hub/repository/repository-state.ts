@@ -1,6 +1,6 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
-import type { VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { LabelSelector, VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { VariableDeclaration } from "../../shared/documents/variable.ts";
 import type { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
@@ -89,6 +89,8 @@ export type BundleVersion =
       noReturn?: boolean;
       /** Its objects depend on the labels of a site, or on its secret values. */
       readsLabels?: boolean;
+      /** The sites that may send its logs; null: none. */
+      logSites?: LabelSelector | null;
       filesChecked: boolean;
       publication: Publication;
     }

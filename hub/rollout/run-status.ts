@@ -176,8 +176,12 @@ function describeWait(code: ErrorCode): string {
   return code === "rushed" ? "waits for its signed delay" : "waits for another bundle";
 }
 
-const siteOnly = ({ site }: Failure) => site;
-const withOutcome = (site: Failure) => `${site.site} (${downloadsImages(site) ? "downloading images" : site.outcome})`;
+const siteOnly = ({ site, note }: Failure) => (note === undefined ? site : `${site} (${note})`);
+const withOutcome = (site: Failure) => `${site.site} (${describeOutcome(site)})`;
+const describeOutcome = (site: Failure) => {
+  if (site.note === "disconnected") return "not connected, soon counted as offline";
+  return site.note ?? (downloadsImages(site) ? "downloading images" : site.outcome);
+};
 const withReason = ({ site, code }: Failure) => (code === null ? site : `${site} (${describeWait(code)})`);
 const withCode = ({ site, code }: Failure) => `${site} (${code})`;
 const withOutcomeAndCode = ({ site, outcome, code }: Failure) =>

@@ -14,8 +14,13 @@ interface Change {
 
 /** How many sites ran each version of a bundle over time. `runs`: of this bundle, oldest first. */
 export function bundleHistory(runs: readonly Run[]): BundleDetails["history"] {
-  const names = new Map(runs.map(({ target }) => [shortenDigest(target.digest), target.version]));
-  const versions = [...names].map(([digest, version]) => ({ version, digest, sites: [] as number[] }));
+  const lastRuns = new Map(runs.map((run) => [shortenDigest(run.target.digest), run]));
+  const versions = [...lastRuns].map(([digest, run]) => ({
+    version: run.target.version,
+    digest,
+    sites: [] as number[],
+    ...(hasFailed(run) && { hasFailed: true as const }),
+  }));
   const changes = runs.flatMap(changesOf).toSorted((a, b) => a.at - b.at);
   const moments = [...Map.groupBy(changes, ({ at }) => Math.floor(at / 1000))];
   const every = Math.ceil(moments.length / MAX_TIMES);
@@ -34,6 +39,12 @@ export function bundleHistory(runs: readonly Run[]): BundleDetails["history"] {
     for (const { digest, sites } of versions) sites.push(counts.get(digest) ?? 0);
   }
   return { times, versions };
+}
+
+/** A run can fail, be resumed and complete, and be reverted after that. */
+function hasFailed({ phase, milestones = {} }: Run): boolean {
+  const { failed = -1, reverted = -1, completed = -1 } = milestones;
+  return phase.kind !== "rolling" && Math.max(failed, reverted) > completed;
 }
 
 function changesOf({ sites, target, known = [] }: Run): Change[] {

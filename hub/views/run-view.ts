@@ -1,4 +1,5 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { suspensionsOf } from "../../shared/messages/suspension.ts";
 import type { PreviewView, RunView, WaveView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Preview } from "../preview/preview.ts";
@@ -6,25 +7,33 @@ import { type AnyRun, type ArchivedRun, countedWaves } from "../rollout/archived
 import { finalStatus } from "../rollout/pass-gates.ts";
 import { phaseSince } from "../rollout/phase.ts";
 import type { Run } from "../rollout/run.ts";
+import { isFinal } from "../rollout/run-order.ts";
 import { describeStatus } from "../rollout/run-status.ts";
+import { FAILURES } from "../rollout/sites/outcome.ts";
 import { approvalsFor } from "../rollout/verb-rules.ts";
 import { failureReasons } from "./failure-reasons.ts";
 import { failureTraits } from "./failure-traits.ts";
+import { type NoteOf, siteNotes, withNotes } from "./site-notes.ts";
 import type { RunSnapshot } from "./snapshot.ts";
 
 export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, FleetMember>): RunView {
-  const { run, status, openWave, verbs, preview } = snapshot;
+  const { run, openWave, verbs, preview } = snapshot;
+  const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, members);
+  const status = withNotes(snapshot.status, noteOf);
+  const waves = wavesOf(snapshot, noteOf);
+  const suspended = isFinal(run) ? [] : suspendedSites(run, members);
   const inCommon = failureTraits(run, members);
   return {
     ...headOf(run),
     wave: openWave === null ? null : (run.plan.waves[openWave]?.name ?? null),
     step: run.phase.kind === "rolling" ? run.phase.step : null,
-    waves: wavesOf(snapshot),
+    waves,
     left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
     because: status,
-    words: describeStatus(status),
+    words: describeStatus(status) + laterFailures(status, waves),
     reasons: failureReasons(run, members),
     ...(inCommon.length > 0 && { inCommon }),
+    ...(suspended.length > 0 && { suspended }),
     verbs: verbs.filter(({ blocker }) => blocker === null).map(({ verb }) => verb),
     notNow: verbs.flatMap(({ verb, blocker }) => (blocker === null ? [] : [{ verb, why: blocker }])),
     preview: preview === undefined ? null : previewView(preview, run),
@@ -74,10 +83,31 @@ function previewView({ rows, more, sites }: Preview, run: Run): PreviewView {
   return { rows: rowViews, more, sites, of: run.sites.size };
 }
 
-function wavesOf({ run, openWave }: RunSnapshot): WaveView[] {
+/** The reason of a pause has the counts of its moment, and sites that had begun go on. */
+function laterFailures(status: RunView["because"], waves: readonly WaveView[]): string {
+  if (status.kind !== "paused" || status.partial) return "";
+  const { why } = status;
+  if (why.kind !== "failures" && why.kind !== "cannotPass") return "";
+  const counts = waves.find(({ name }) => name === why.wave)?.counts ?? {};
+  const failed = [...FAILURES].reduce((sum, outcome) => sum + (counts[outcome] ?? 0), 0);
+  const ended = failed + (counts.succeeded ?? 0);
+  const isSame = failed === why.failed.length && (why.kind === "cannotPass" || ended === why.ended);
+  return isSame ? "" : `; by now ${failed} of ${ended} failed`;
+}
+
+function suspendedSites({ sites, target }: Run, members: ReadonlyMap<string, FleetMember>) {
+  const found: NonNullable<RunView["suspended"]> = [];
+  for (const { id, site } of members.values()) {
+    if (site.report?.body.suspended === undefined || !sites.has(id)) continue;
+    found.push(...suspensionsOf(site.report.body, target.bundle).map((each) => ({ site: id, ...each })));
+  }
+  return found;
+}
+
+function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf): WaveView[] {
   const sites: WaveView["sites"][] = run.plan.waves.map(() => []);
   for (const [site, { wave, outcome, since, code }] of run.sites) {
-    sites[wave]?.push({ site, outcome, since: formatTimestamp(since), code });
+    sites[wave]?.push({ site, outcome, since: formatTimestamp(since), code, ...noteOf({ site, outcome }) });
   }
   return countedWaves(run).map(({ name, soakSeconds, success, counts }, index) => {
     const state = stateOf(run, openWave, index, counts);

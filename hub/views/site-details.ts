@@ -1,3 +1,4 @@
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { SITE_VERBS, type SiteVerb } from "../../shared/run-verbs.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
@@ -6,7 +7,7 @@ import type { FleetMember } from "../fleet/site.ts";
 import type { ConnectionChange, StoredEvent } from "../store/store.ts";
 import { connectionSpans } from "./connection-spans.ts";
 import { lastFailure, pastVersions } from "./site-history.ts";
-import type { RunSnapshot } from "./snapshot.ts";
+import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 
 interface SiteFacts {
   member: FleetMember;
@@ -14,6 +15,7 @@ interface SiteFacts {
   events: readonly StoredEvent[];
   /** By short digest. */
   versions: ReadonlyMap<string, string>;
+  bundles: Snapshot["bundles"];
   /** That may still assign something, oldest first. */
   runs: readonly RunSnapshot[];
   /** The newest changes of its connection, oldest first. */
@@ -21,7 +23,8 @@ interface SiteFacts {
   now: number;
 }
 
-export function siteDetails(row: SiteRow, { member, events, versions, runs, changes, now }: SiteFacts): SiteDetails {
+export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
+  const { member, events, versions, runs, changes, now } = facts;
   const { record, bundles, sets = {} } = member;
   const { displayName: _name, address: _address, ...machine } = member.description ?? {};
   const variables = Object.entries(sets).map(([bundle, names]): [string, string[]] => [bundle, [...names]]);
@@ -32,6 +35,7 @@ export function siteDetails(row: SiteRow, { member, events, versions, runs, chan
     bundles: row.bundles.map((bundle) => ({
       ...bundle,
       lastFailure: lastFailure(events, bundle.bundle, versions, member),
+      ...withoutLogs(bundle, facts),
       history: pastVersions(events, bundle.bundle, versions),
       diff: preparedDiff(bundle.bundle, member, runs),
     })),
@@ -41,6 +45,17 @@ export function siteDetails(row: SiteRow, { member, events, versions, runs, chan
       roles: USER_ROLES.filter((role) => isPermitted([role], verb)),
     })),
   };
+}
+
+/** Of the running and the failed version. The site decides, so an unknown one is not listed. */
+function withoutLogs({ bundle, digest, failed }: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
+  const digests = [...(bundles.get(bundle)?.values() ?? [])].flatMap((version) => {
+    if (version.kind !== "accepted" || version.logSites === undefined) return [];
+    const isAllowed = version.logSites !== null && matchesLabels(version.logSites, member.labels);
+    const short = shortenDigest(version.digest);
+    return isAllowed || (short !== digest && short !== failed?.digest) ? [] : [short];
+  });
+  return digests.length === 0 ? {} : { withoutLogs: digests };
 }
 
 function preparedDiff(

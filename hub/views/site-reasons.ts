@@ -60,5 +60,8 @@ function wasSentBack(progress: SiteProgress | undefined): boolean {
 function reasonInRollback(run: Run, bundle: BundleView, site: SiteView): string | null {
   const progress = run.target.bundle === bundle.bundle ? run.sites.get(site.id) : undefined;
   if (progress?.returnTo == null || progress.outcome === "reverted" || progress.outcome === "ahead") return null;
-  return reasonOnWayBack(progress.outcome, targetFor(run, progress).version, site) ?? reasonByAssignment(bundle, site);
+  return (
+    reasonOnWayBack(progress.outcome, targetFor(run, progress).version, bundle, site) ??
+    reasonByAssignment(bundle, site)
+  );
 }

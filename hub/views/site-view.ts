@@ -43,6 +43,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     stale: isStale,
     held: holdReason(site),
     heldSince: heldAt === undefined ? null : formatTimestamp(heldAt),
+    ...(body?.suspended !== undefined && { suspended: body.suspended }),
     barred: member.retired ? null : (member.barred ?? null),
     ...(body && { root: body.root }),
     head: body?.head ?? null,

@@ -15,6 +15,7 @@ import { uniqueBy } from "../documents/unique.ts";
 import { ERROR_CODES } from "../errors.ts";
 import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
 import { siteFacts } from "./facts.ts";
+import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
 
 /**
  * `skerry-report@v1`: what a site runs, and its health. Signed by the site. Each report has the
@@ -144,6 +145,8 @@ export const report = z.strictObject({
   /** Whether the site's clock is synchronised. */
   synced: z.boolean(),
   held: z.optional(z.string().check(z.maxLength(200))),
+  /** For hubs from 0.4.0 on. */
+  suspended: z.optional(z.array(reportedSuspension).check(z.maxLength(MAX_SUSPENSIONS))),
   items: z.array(reportItem),
   /** Versions that the site found invalid, or that it will never start. */
   refused: z.optional(refusedVersions),

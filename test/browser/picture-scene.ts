@@ -1,9 +1,10 @@
 import type { RunStatus } from "../../hub/common/contract/run-status.ts";
+import type { BundleVersion } from "../../hub/repository/repository-state.ts";
 import { ProgressMap } from "../../hub/rollout/sites/progress-map.ts";
 import type { SiteProgress } from "../../hub/rollout/sites/site-progress.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
-import { ALL_COUNTED, sampleOf } from "../hub/rollout/samples.ts";
+import { ALL_COUNTED, sampleOf, targetOf } from "../hub/rollout/samples.ts";
 import { seen } from "../hub/views/sample.ts";
 import { type Doing, memberFor, rolling, runFor, type Shop } from "./scenes.ts";
 
@@ -89,5 +90,16 @@ export function onItsWay(now: number): Snapshot {
   const members = placed.map(({ shop, outcome }, index) =>
     memberFor(shop, index === 700 ? "unhealthy" : doing[outcome], now),
   );
-  return { ...rolling(now), members, runs: [seen({ ...base, plan, sites: ProgressMap.of(sites) }, because)] };
+  const { version, ...before } = targetOf(1);
+  const source = { repo: "https://git.example.com/fleet.git", commit: base.commit, path: "bundles/pos" };
+  const published: BundleVersion = {
+    kind: "accepted",
+    ref: { branch: "bundles/pos", id: base.commit, version },
+    ...before,
+    variables: {},
+    filesChecked: true,
+    publication: { createdAt: "2026-10-01T08:00:00Z", signedBy: ["release"], source },
+  };
+  const bundles = new Map([["pos", new Map([[version, published]])]]);
+  return { ...rolling(now), members, bundles, runs: [seen({ ...base, plan, sites: ProgressMap.of(sites) }, because)] };
 }

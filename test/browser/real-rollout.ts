@@ -42,6 +42,9 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await signIn(page, tokens.ada);
     await page.getByRole("link", { name: "Fleet", exact: true }).click();
     await page.getByRole("link", { name: "pos 1.1.0", exact: true }).click(STEP);
+    const changes = page.getByRole("region", { name: "Changes since 1.0.0" });
+    await changes.getByText('/data/greeting "welcome" "hello"').waitFor(STEP);
+    await page.getByText(/^Released by .+ with commit \w{10}\..* Signed with the key/).waitFor(STEP);
     await act(page, "Pause", "the tills are busy");
     await page.getByText("paused: by ada: the tills are busy").waitFor(STEP);
     await act(page, "Resume", "the shops are closed");

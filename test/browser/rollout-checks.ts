@@ -61,12 +61,12 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       const page = await stage.open({}, RUN);
       const verbs = page.locator(".rollout > .verbs").getByRole("button");
       assert.deepEqual(await verbs.allInnerTexts(), [
-        "Resume",
-        "Promote",
-        "Skip a site",
-        "Retry failed",
         "Revert",
         "Abort",
+        "Retry failed",
+        "Skip a site",
+        "Promote",
+        "Resume",
       ]);
       const dialog = page.getByRole("dialog");
       for (const [verb, effect] of [

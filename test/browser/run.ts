@@ -9,6 +9,7 @@ import { ACCESS_CHECKS } from "./access-checks.ts";
 import type { Check } from "./check.ts";
 import { startChromium } from "./chromium.ts";
 import { EVERY_PAGE_CHECKS } from "./every-page.ts";
+import { FAILURE_CHECKS } from "./failure-checks.ts";
 import { FLEET_CHECKS } from "./fleet-checks.ts";
 import { IMAGES_CHECK } from "./images-check.ts";
 import { KEYBOARD_CHECKS } from "./keyboard-checks.ts";
@@ -23,6 +24,8 @@ import { SITE_CHECKS, SiteStage } from "./site-page.ts";
 import { Stage } from "./stage.ts";
 
 const CHECKS: readonly Check[] = [
+  // Before machines wait to join, which makes the page of the fleet longer.
+  ...FAILURE_CHECKS,
   ...FLEET_CHECKS,
   ...ROLLOUT_CHECKS,
   ...OBJECTS_CHECKS,

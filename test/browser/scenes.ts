@@ -118,6 +118,7 @@ export function runFor(outcomes: Readonly<Record<string, SiteOutcome>>, phase: R
       doubly: [],
     },
     startedAt: now - 1_260_000,
+    startedBy: "ada",
     phase,
     sites: ProgressMap.of(
       SHOPS.map((shop): [string, SiteProgress] => {
@@ -294,7 +295,7 @@ export function paused(now: number): Snapshot {
   } as const;
   const refused = 'schema: unknown key "wavs" (rollouts/kiosk.yaml:4); did you mean waves?';
   return {
-    ...scene(doing, [seen(run, { kind: "paused", why })], now),
+    ...scene(doing, [seen({ ...run, milestones: { failed: now - 8_000 } }, { kind: "paused", why })], now),
     rollouts: [...ROLLOUTS, { name: "kiosk", commit: "2f81c04", sha256: "00".repeat(32), version: null, refused }],
   };
 }

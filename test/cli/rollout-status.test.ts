@@ -201,7 +201,7 @@ async function startWatch(...pushed: string[]): Promise<{ end: ReturnType<typeof
 
 test.each([
   ["--commit", OURS.slice(0, 9), "the hub has not read commit aaaaaaaaa yet"],
-  ["--version", "1.3.0", "the hub has read version 1.2.0 in rollouts/pos.yaml, not 1.3.0"],
+  ["--version", "1.3.0", "waiting for the hub to read version 1.3.0 in rollouts/pos.yaml; it still has 1.2.0"],
 ])("watch %s waits until the hub has read what was pushed", async (flag, what, waits) => {
   become({ kind: "completed", at: NOW });
   setRead([OLD], OLD, "1.2.0");

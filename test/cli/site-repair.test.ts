@@ -72,7 +72,7 @@ test("a selector passes over an offline site, and stops where the workload does 
   expect(asked("s-5")).toHaveLength(before);
 }, 60_000);
 
-test("a limited role restarts only its bundles at its sites, and suspends only with all bundles", async () => {
+test("a limited role restarts and suspends only its bundles at its sites", async () => {
   const ask = (limits: Omit<Grant, "roles">, request: RepairRequest) =>
     limitedHub(fleet.lab.hub, [{ roles: ["viewer"] }, { roles: ["operator"], ...limits }]).repair({
       site: "s-3",
@@ -88,4 +88,6 @@ test("a limited role restarts only its bundles at its sites, and suspends only w
   }
   await ask({ bundles: ["pos*"] }, { ...restart, bundles: ["pos", "signs"] });
   expect(asked("s-3").at(-1)).toMatchObject({ request: { bundles: ["pos"] } });
+  await ask({ bundles: ["pos*"] }, { do: "suspend", for: "1h", note: "it hangs" });
+  expect(asked("s-3").at(-1)).toMatchObject({ request: { do: "suspend", bundles: ["pos"] } });
 });

@@ -78,11 +78,16 @@ test("a restart stays, and an emergency edit stays until its suspension ends", {
   await wait("it still says so", async () =>
     /pos is suspended[^]*1 drifted/.test(await agent("status").catch(() => "")),
   );
-  expect([(await view())?.held, await greeting(), await pods()]).toEqual([
-    expect.stringContaining("suspended"),
-    "by hand",
-    newPods,
-  ]);
+  expect([await greeting(), await pods()]).toEqual(["by hand", newPods]);
+  const shown = async (line: string) => {
+    const command = [join(DIST, "skerry.js"), ...line.split(" "), "--hub", stage.hub.url];
+    // The exit code of `rollout status` says that the run goes on.
+    return (await run(process.execPath, command, { cwd: stage.dir }).catch((error: { stdout: string }) => error))
+      .stdout;
+  };
+  await wait("the run leaves it out", async () => /1 suspended/.test(await shown("rollout status pos")));
+  for (const line of ["site ls -o wide", "site show s-1", "rollout status pos"])
+    expect(await shown(line)).toMatch(/pos is suspended until \S+ by the hub: it hangs/);
   await skerry("site resume s-1");
   await runs("1.1.0");
   expect(await greeting()).toBe("hello");

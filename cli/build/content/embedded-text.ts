@@ -1,8 +1,8 @@
 /** Compares texts that a chart writes into a field, such as a configuration file in a ConfigMap. */
 import { AppError } from "../../../shared/errors.ts";
+import { differences, formatValue } from "../../../shared/kubernetes/json-differences.ts";
 import type { Json } from "../../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
-import { differences, formatValue } from "../json-differences.ts";
 
 type Pair = readonly [Json | undefined, Json | undefined];
 

@@ -1,6 +1,6 @@
 import { AppError } from "../../../shared/errors.ts";
+import { differences } from "../../../shared/kubernetes/json-differences.ts";
 import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { differences } from "../json-differences.ts";
 import type { ChartFiles } from "./chart-files.ts";
 import { isChecksum } from "./helm-variables.ts";
 import type { ObjectFile } from "./manifests.ts";

@@ -1,11 +1,11 @@
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { type VariableDeclaration, valueProblem } from "../../../shared/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { type Difference, differences } from "../../../shared/kubernetes/json-differences.ts";
 import { formatRef, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { sampleValues } from "../../../shared/render/sample-values.ts";
 import type { Value } from "../../../shared/render/variable-values.ts";
 import { asKubectl } from "../../../shared/yaml/yaml-scalar.ts";
-import { type Difference, differences } from "../json-differences.ts";
 import { differentMeaning, formatPair } from "./embedded-text.ts";
 import { hasVariable, type Values, withValues } from "./helm-values.ts";
 import type { ObjectFile } from "./manifests.ts";

@@ -1,9 +1,9 @@
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { differences } from "../../../shared/kubernetes/json-differences.ts";
 import { formatRef, type Json, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Overlay } from "../../../shared/render/overlays.ts";
-import { differences } from "../json-differences.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 /** An object that some sites have in another form, or not at all. */

@@ -74,7 +74,15 @@ export const bundleDetails = z.object({
    */
   history: z.object({
     times: z.array(timestamp),
-    versions: z.array(z.object({ version, digest: shortDigest, sites: z.array(count) })),
+    versions: z.array(
+      z.object({
+        version,
+        digest: shortDigest,
+        sites: z.array(count),
+        /** Its last run has failed, or people have stopped it. From 0.4.0 on. */
+        hasFailed: z.optional(z.literal(true)),
+      }),
+    ),
   }),
   /** The four figures of DORA for the last `days`. */
   delivery: z.object({

@@ -16,9 +16,10 @@ import { ERROR_CODES } from "../../../shared/errors.ts";
 import { BLOCK_REASONS } from "../../../shared/messages/blocked.ts";
 import { EVENT_KINDS } from "../../../shared/messages/event.ts";
 import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../../shared/messages/report.ts";
+import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { factsView } from "./facts.ts";
-import { outcome, ranJob, runStatus } from "./run-status.ts";
+import { note, outcome, ranJob, runStatus } from "./run-status.ts";
 
 /**
  * The answers of the hub's API, for validation, the web page and `skerry`. Times are RFC 3339 in
@@ -65,6 +66,8 @@ const cause = z.object({ code: z.string(), message: z.string() });
 export const BUNDLE_STATES = [...REPORTED_STATES, "none"] as const;
 
 const code = z.enum(ERROR_CODES);
+
+const suspension = z.object(reportedSuspension.shape);
 
 const refusedState = z.object({
   digest: shortDigest,
@@ -148,6 +151,8 @@ export const siteView = z.object({
   held: z.nullable(z.string()),
   /** Since when people hold it from the hub; null where they do not. */
   heldSince: z.optional(z.nullable(timestamp)),
+  /** Left out where no bundle is suspended, and by hubs before 0.4.0. */
+  suspended: z.optional(z.array(suspension)),
   /** Why it gets no new assignments, unless it is retired. */
   barred: z.nullable(z.string()),
   /** Number of its newest root. Left out before its first report, and by hubs before 0.4.0. */
@@ -181,7 +186,7 @@ export const waveView = z.object({
   /** Sites by outcome, without zeros. */
   counts: z.partialRecord(outcome, count),
   /** In the order of the plan, followed by those that joined later. */
-  sites: z.array(z.object({ site: siteId, outcome, since: timestamp, code: z.nullable(code) })),
+  sites: z.array(z.object({ site: siteId, outcome, since: timestamp, code: z.nullable(code), note })),
 });
 
 const verb = z.enum(Object.keys(VERBS) as [Verb, ...Verb[]]);
@@ -250,6 +255,8 @@ export const runView = z.object({
       }),
     ),
   ),
+  /** Its sites where the bundle is suspended now. Left out for none, and by hubs before 0.4.0. */
+  suspended: z.optional(z.array(z.extend(suspension, { site: siteId }))),
   /** Verbs that are possible now. */
   verbs: z.array(verb),
   /** Verbs that the phase allows, but something else prevents. */

@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { count, dnsLabel, timestamp } from "../../../shared/documents/schema-types.ts";
+import { count, dnsLabel, timestamp, version } from "../../../shared/documents/schema-types.ts";
 import { rolloutView, runView } from "./fleet.ts";
 import { outcome } from "./run-status.ts";
 
@@ -52,6 +52,37 @@ export const rolloutDetails = z.extend(rolloutView, { runs: z.array(runSummary) 
 /** `GET /api/v1/rollouts/{name}/runs/{id}` */
 export const runDetails = z.extend(runView, origin);
 
+const left = z.optional(z.object({ count }));
+
+/** `GET .../runs/{id}/changes`: the signed content of its version, against the version before. */
+export const runChanges = z.object({
+  /** Null for a first version. */
+  from: z.nullable(version),
+  /** As `name:tag@digest`. */
+  images: z.object({ added: z.array(z.string()), removed: z.array(z.string()) }),
+  /** Before the values of a site are filled in. `left`: what is beyond the limit of a list. */
+  content: z.nullable(
+    z.object({
+      objects: z.array(
+        z.object({
+          /** Also `bundle.json`, and `patch FILE` for an overlay. */
+          object: z.string(),
+          action: z.enum(["create", "change", "delete"]),
+          /** Values are JSON. Those of a Secret are left out. */
+          fields: z.array(z.object({ path: z.string(), from: z.optional(z.string()), to: z.optional(z.string()) })),
+          words: z.optional(z.string()),
+          left,
+        }),
+      ),
+      unchanged: count,
+      left,
+    }),
+  ),
+  /** Why `content` is null. */
+  missing: z.nullable(z.string()),
+});
+
+export type RunChanges = z.infer<typeof runChanges>;
 export type RunSummary = z.infer<typeof runSummary>;
 export type RolloutDetails = z.infer<typeof rolloutDetails>;
 export type RunDetails = z.infer<typeof runDetails>;

@@ -8,7 +8,13 @@ import { ERROR_CODES } from "../../../shared/errors.ts";
 const ordered = <T extends z.core.SomeType>(element: T) => z.readonly(z.array(element));
 const code = z.nullable(z.enum(ERROR_CODES));
 export const outcome = z.enum(SITE_OUTCOMES);
-const failure = z.object({ site: siteId, outcome, code });
+/** More exact than an outcome. Later hubs may have more, so the schemas take any text. */
+export type SiteNote =
+  | "suspended" // `held` by a suspension of the bundle
+  | "disconnected" // `notified` or `preparing`, and `offline` if it stays away for `offlineAfter`
+  | "unhealthy"; // `verifying`, because the version is no longer healthy after its commit
+export const note = z.optional(z.string());
+const failure = z.object({ site: siteId, outcome, code, note });
 /** A number of sites, and the first few of them in the order of the plan. */
 const some = z.object({ count, first: ordered(failure) });
 

@@ -77,6 +77,8 @@ export const siteDetails = z.extend(siteView, {
       why,
       /** The last one, also if another version has run since. */
       lastFailure: z.nullable(siteFailure),
+      /** Short digests of the versions here that allow no logs at this site. From 0.4.0 on. */
+      withoutLogs: z.optional(z.array(shortDigest)),
       /** Newest first, as far as the last 1000 events of the site reach. */
       history: z.array(pastVersion),
       /**

@@ -12,9 +12,12 @@ import {
   unpackSignedDocument,
   type VersionList,
 } from "../../../shared/source/mirror-layout.ts";
+import type { VersionContent } from "./compare-versions.ts";
 import { buildDeltas, type CompleteVersion, type DeltaBase, MAX_DELTAS } from "./deltas.ts";
 import { documentFiles } from "./document-files.ts";
 import type { MirrorFolder } from "./mirror-folder.ts";
+
+type NamedVersion = Pick<VersionList[number], "version" | "digest">;
 
 export async function listVersions(mirror: MirrorFolder, name: string): Promise<VersionList> {
   const bytes = await mirror.read(mirrorPath.versions(name));
@@ -57,7 +60,19 @@ async function writeBlobs(mirror: MirrorFolder, files: CompleteVersion["files"])
   await mirror.forEach(missing, async ([path, bytes]) => mirror.replace(path, await compressZstdInBackground(bytes)));
 }
 
-async function readDeltaBase(mirror: MirrorFolder, name: string, entry: VersionList[number]): Promise<DeltaBase> {
+/** Throws `digest` where the mirror does not have the version as it was signed. */
+export async function readVersion(mirror: MirrorFolder, name: string, entry: NamedVersion): Promise<VersionContent> {
+  const { manifest, read } = await readDeltaBase(mirror, name, entry);
+  const contents = await read(manifest.files.map(({ path }) => path));
+  const files = manifest.files.map(({ path, sha256 }) => {
+    const bytes = contents.get(path);
+    if (bytes !== undefined && sha256Hex(bytes) === sha256) return { path, bytes };
+    throw new AppError("digest", "the mirror's copy of this file is damaged", { where: path });
+  });
+  return { manifest, files };
+}
+
+async function readDeltaBase(mirror: MirrorFolder, name: string, entry: NamedVersion): Promise<DeltaBase> {
   const where = mirrorPath.manifest(name, entry.version);
   const packed = await mirror.read(where);
   const body = packed === null ? Buffer.alloc(0) : unpackSignedDocument(packed).body;

@@ -26,6 +26,7 @@ const SITE_STATES = [
   ["barred", "blocked, because the root does not accept the site record"],
   ["withheld", "may not see the newest versions"],
   ["held", "held from the hub"],
+  ["suspended", "suspended"],
   ["flagged", "running a version that the root no longer accepts"],
   ["ahead", "with a newer version than the rollout"],
 ] as const satisfies readonly (readonly [SiteState, string])[];

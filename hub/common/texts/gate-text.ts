@@ -52,7 +52,7 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
 function notCounted({ offline, held, deferred }: { offline: Away; held: Away; deferred: Away }): string[] {
   const parts = [
     [offline.count, "offline"],
-    [held.count, "held by people there"],
+    [held.count, "held or suspended"],
     [deferred.count, "waiting for their window, a delay or another bundle"],
   ] as const;
   const present = parts.filter(([count]) => count > 0).map(([count, text]) => `${count} ${text}`);

@@ -2,6 +2,7 @@ import { downloadsImages, type SiteOutcome } from "../../../shared/documents/rol
 import { type BundleFlag } from "../../../shared/messages/report.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { BundleState, BundleView, Condition, Connection, RunView, SiteView } from "../contract/fleet.ts";
+import type { Failure, SiteNote } from "../contract/run-status.ts";
 import type { SiteObjectList } from "../contract/site.ts";
 import type { SiteState, SiteWarning } from "./site-warnings.ts";
 
@@ -48,6 +49,7 @@ export const WARNING: Readonly<Record<SiteWarning, Label>> = {
   barred: { text: "blocked", icon: "cross", tone: "bad" },
   withheld: { text: "updates withheld", icon: "clock", tone: "warn" },
   held: { text: "held from the hub", icon: "pause", tone: "away" },
+  suspended: { text: "suspended", icon: "pause", tone: "warn" },
   flagged: { text: "no longer accepted", icon: "bang", tone: "warn" },
   ahead: { text: "ahead", icon: "ahead", tone: "away" },
   unproven: { text: "without proof", icon: "question", tone: "away" },
@@ -66,7 +68,15 @@ export const CONNECTION: Readonly<Record<Connection, string>> = {
   never: "never connected",
 };
 
-export function outcomeLabel(site: { outcome: SiteOutcome; code: string | null }): Label {
+const NOTE: ReadonlyMap<string | undefined, Label> = new Map<SiteNote, Label>([
+  ["suspended", WARNING.suspended],
+  ["disconnected", { text: "not connected", icon: "away", tone: "away" }],
+  ["unhealthy", CONDITION.unhealthy],
+]);
+
+export function outcomeLabel(site: Omit<Failure, "site">): Label {
+  const noted = NOTE.get(site.note);
+  if (noted !== undefined) return noted;
   return downloadsImages(site) ? { text: "downloading", icon: "arrow", tone: "moving" } : OUTCOME[site.outcome];
 }
 

@@ -1,6 +1,7 @@
 import { type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
 import { describeImages, isHealthy } from "../../../shared/messages/report.ts";
+import { describeSuspension, describeSuspensions, suspensionsOf } from "../../../shared/messages/suspension.ts";
 import type { BundleView, SiteCause, SiteView } from "../contract/fleet.ts";
 import { CODE_TEXT } from "./code-text.ts";
 import { flagText, hasWantedFailed, headText, isStillFailed } from "./labels.ts";
@@ -56,7 +57,8 @@ export function reasonsOf(site: SiteView): Reason[] {
   add(ownCause(site)?.message);
   for (const bundle of site.bundles) {
     const { bundle: name, objects, since, waitingOn } = bundle;
-    for (const text of bundleProblems(bundle)) add(`${name}: ${text}`, { since });
+    const isSuspended = bundle.blocked?.reason === "held" && suspensionsOf(site, name).length > 0;
+    for (const text of bundleProblems(bundle, isSuspended)) add(`${name}: ${text}`, { since });
     if (objects !== null && objects.healthy < objects.total && waitingOn === null)
       add(`${name}: ${notHealthy(bundle)}`, { since });
   }
@@ -68,6 +70,7 @@ export function reasonsOf(site: SiteView): Reason[] {
     const since = site.heldSince ?? null;
     add(`updates are held: ${site.held}`, { since, warning: since === null ? null : "held" });
   }
+  for (const each of site.suspended ?? []) add(describeSuspension(each), { warning: "suspended" });
   if (site.connection === "offline") add(`${SILENCE.offline}; it keeps running what it has`, { since: site.lastHeard });
   if (site.connection === "never") add(SILENCE.never);
   if (site.stale && site.connection === "online") add(SILENCE.stale, { since: site.lastHeard });
@@ -83,8 +86,8 @@ export function reasonsOf(site: SiteView): Reason[] {
   return found;
 }
 
-/** All that the site reports against the bundle. */
-function bundleProblems(bundle: BundleView): string[] {
+/** All that the site reports against the bundle. A suspension has a line of its own. */
+function bundleProblems(bundle: BundleView, isSuspended: boolean): string[] {
   const { failed, refused, blocked, images } = bundle;
   const problem = runningProblem(bundle);
   const isFailed = failed !== null && isStillFailed(bundle);
@@ -93,7 +96,7 @@ function bundleProblems(bundle: BundleView): string[] {
   return [
     ...(isFailed ? [failedWith(nameOf(failed), causeOf(failed))] : []),
     ...(problem === null ? [] : [problem]),
-    ...(blocked === undefined || isRepeated ? [] : [describeBlocked(blocked)]),
+    ...(blocked === undefined || isRepeated || isSuspended ? [] : [describeBlocked(blocked)]),
     ...(blocked === undefined && problem === null && images?.state === "downloading" ? [describeImages(images)] : []),
     ...refused.map((entry) => `refused ${nameOf(entry)}: ${causeOf(entry)}`),
   ];
@@ -113,11 +116,17 @@ interface RunFacts {
   cause: string | null;
 }
 
-const isHeld = ({ version, site }: Pick<RunFacts, "version" | "site">) =>
-  `is held, and gets ${version} after that${detail(site.held)}`;
+const isHeld = ({ version, site, bundle }: Pick<RunFacts, "version" | "site" | "bundle">) => {
+  const suspension = site.held === null ? describeSuspensions(suspensionsOf(site, bundle.bundle)) : null;
+  return suspension === null
+    ? `is held, and gets ${version} after that${detail(site.held)}`
+    : `gets ${version} later: ${suspension}`;
+};
+const hasHold = (site: SiteView, { bundle }: BundleView) =>
+  site.held !== null || suspensionsOf(site, bundle).length > 0;
 const waits = (facts: RunFacts) => {
   const { version, site, wave, isOpen, run, status } = facts;
-  if (site.held !== null) return isHeld(facts);
+  if (hasHold(site, facts.bundle)) return isHeld(facts);
   return `waits for ${isOpen ? "its turn in " : ""}wave ${wave} of ${run}, which brings ${version}; now ${status}`;
 };
 const failed = ({ version, cause }: RunFacts) => failedWith(version, cause);
@@ -129,10 +138,16 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   pending: waits,
   ready: waits,
   preparing: (facts) => downloads(facts) ?? `checks whether it can run ${facts.version}`,
-  notified: (facts) => downloads(facts) ?? `has not confirmed yet that it should run ${facts.version}`,
+  notified: (facts) =>
+    facts.site.connection === "offline"
+      ? isAway(facts.version, facts.site)
+      : (downloads(facts) ?? `has not confirmed yet that it should run ${facts.version}`),
   applying: ({ version, bundle: { blocked, waitingOn } }) =>
     `${blocked === undefined ? "installs" : "has not started"} ${version}${detail(waitingOn)}`,
-  verifying: ({ version, bundle }) => `has installed ${version}, and is not healthy yet${detail(bundle.waitingOn)}`,
+  verifying: ({ version, bundle }) =>
+    (bundle.state === "committed" || bundle.state === "reverted") && !isHealthy(bundle)
+      ? describeHealth(bundle)
+      : `has installed ${version}, and is not healthy yet${detail(bundle.waitingOn)}`,
   succeeded: ({ bundle, site }) => reasonByAssignment(bundle, site),
   failed,
   reverted: failed,
@@ -153,8 +168,13 @@ export function sentBack(version: string, { id }: SiteView): string {
 }
 
 /** Null where the rollback has assigned `version` to the site. */
-export function reasonOnWayBack(outcome: SiteOutcome, version: string, site: SiteView): string | null {
-  if (outcome === "held") return isHeld({ version, site });
+export function reasonOnWayBack(
+  outcome: SiteOutcome,
+  version: string,
+  bundle: BundleView,
+  site: SiteView,
+): string | null {
+  if (outcome === "held") return isHeld({ version, site, bundle });
   return outcome === "pending" ? `waits for its turn to go back to ${version}` : null;
 }
 
@@ -172,7 +192,7 @@ export function reasonByAssignment(bundle: BundleView, site: SiteView): string |
   const refusal = hasWantedFailed(bundle) ? last : refused.find((entry) => entry.digest === wanted.digest);
   if (refusal != null) return failedWith(name, causeOf(refusal));
   if (site.connection === "offline") return isAway(name, site);
-  if (site.held !== null) return isHeld({ version: name, site });
+  if (hasHold(site, bundle)) return isHeld({ version: name, site, bundle });
   return `has not started ${name}${detail(site.barred ?? waitingOn)}`;
 }
 

@@ -1,12 +1,17 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { textPattern } from "../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { noJournal } from "../../../shared/ports.ts";
 import { rolloutList as listSchema } from "../../common/contract/fleet.ts";
-import { rolloutDetails as detailsSchema, runDetails as runSchema } from "../../common/contract/rollout.ts";
+import { rolloutDetails as detailsSchema, runChanges, runDetails as runSchema } from "../../common/contract/rollout.ts";
+import { MirrorFolder } from "../../common/mirror/mirror-folder.ts";
+import { readVersion } from "../../common/mirror/mirror-version.ts";
 import type { AnyRun } from "../../rollout/archived-run.ts";
 import type { Run } from "../../rollout/run.ts";
 import { rolloutList, rolloutViews, runViews } from "../../views/fleet-view.ts";
 import { rolloutDetails, runDetails } from "../../views/rollout-details.ts";
+import { contentChanges, imageChanges, type NamedVersion, versionBefore } from "../../views/run-changes.ts";
 import { allRuns, type HubPort, type Snapshot } from "../../views/snapshot.ts";
 import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
@@ -44,7 +49,15 @@ const RUN = {
   answer: runSchema,
 } satisfies ReadRoute;
 
-export const ROLLOUT_ROUTES: readonly ReadRoute[] = [LIST, DETAILS, RUN];
+const CHANGES = {
+  name: "getChanges",
+  path: "/api/v1/rollouts/{name}/runs/{id}/changes",
+  summary: "The objects and images that the version of a run changes, against the version before",
+  query: z.strictObject({}),
+  answer: runChanges,
+} satisfies ReadRoute;
+
+export const ROLLOUT_ROUTES: readonly ReadRoute[] = [LIST, DETAILS, RUN, CHANGES];
 
 export function addRolloutRoutes(app: Hono): void {
   addReadRoute(app, LIST, async ({ seen: { hub }, query: { commit, rollout, run: id, last } }) => {
@@ -72,6 +85,22 @@ export function addRolloutRoutes(app: Hono): void {
       return problemResponse("not-found", `rollout ${name} has no run ${id}`);
     }
     return runDetails(found.run, view);
+  });
+  addReadRoute(app, CHANGES, async ({ seen, parameters: { name = "", id = "" } }) => {
+    const found = await findRun(seen.hub, name, id);
+    if (found === undefined) return problemResponse("not-found", `rollout ${name} has no run ${id}`);
+    const { target } = found.run;
+    const before = versionBefore(found.run, found.snapshot);
+    const known = { from: before?.version ?? null, images: imageChanges(before, target, found.snapshot) };
+    const folder = seen.mirrorFor(target.bundle);
+    if (folder === null) return { ...known, content: null, missing: "they need a role for all sites" };
+    const read = (version: NamedVersion) => readVersion(new MirrorFolder(folder, noJournal), target.bundle, version);
+    try {
+      return { ...known, content: contentChanges(before && (await read(before)), await read(target)), missing: null };
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      return { ...known, content: null, missing: "the hub's mirror has no complete copy of the versions" };
+    }
   });
 }
 

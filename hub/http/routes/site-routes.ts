@@ -102,7 +102,8 @@ export function addSiteRoutes(app: Hono): void {
     const row = siteRows(snapshot, connections())(member);
     const changes = await hub.connectionChanges(id);
     const runs = snapshot.runs.filter(({ run }) => !isFinal(run));
-    return siteDetails(row, { member, events, versions: knownVersions(snapshot), runs, changes, now: snapshot.now });
+    const { bundles, now } = snapshot;
+    return siteDetails(row, { member, events, versions: knownVersions(snapshot), bundles, runs, changes, now });
   });
   addReadRoute(app, OBJECTS, async ({ seen: { hub }, parameters: { id = "" } }) => {
     const isKnown = hub.read().members.some((site) => site.id === id);

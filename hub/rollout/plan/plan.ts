@@ -22,6 +22,12 @@ import { stratify } from "./stratify.ts";
  * can have the target.
  */
 export function createPlan(spec: Rollout, target: Target, fleet: readonly FleetMember[], seed: string): Plan {
+  if (fleet.length === 0) {
+    throw new AppError("schema", "the fleet has no site yet", {
+      where: "/sites",
+      fix: "add one with `skerry site accept`: the rollout then starts automatically",
+    });
+  }
   const selected = fleet.filter((member) => matchesLabels(spec.sites, member.labels));
   if (selected.length === 0) {
     throw new AppError("schema", "`sites` matches no site of the fleet", {

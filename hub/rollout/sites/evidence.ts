@@ -1,6 +1,7 @@
 import { compareVersionOrder, shortenDigest, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
+import { describeSuspensions, suspensionsOf } from "../../../shared/messages/suspension.ts";
 import { cloneProblem } from "../../fleet/clones.ts";
 import type { Assigned, Site } from "../../fleet/site.ts";
 
@@ -20,6 +21,11 @@ export function holdReason(site: Site): string | null {
   const held = cloneProblem(site) ?? report?.body.held;
   if (hold === undefined) return held ?? null;
   return `${hold.reason} (${hold.who}, at the hub)${held === undefined ? "" : `; ${held}`}`;
+}
+
+/** Why the site gets no other version of this bundle now: a hold, or a suspension of the bundle. */
+export function holdOfBundle(site: Site, bundle: string): string | null {
+  return holdReason(site) ?? describeSuspensions(suspensionsOf(site.report?.body, bundle));
 }
 
 /** The site waits for the images of this version. `digest`: in full. */

@@ -13,7 +13,7 @@ import { isAllowedByRecord, isOutOfScope } from "./eligibility.ts";
 import {
   failureOf,
   hasAcknowledged,
-  holdReason,
+  holdOfBundle,
   isDownloading,
   isFresh,
   isHealthy,
@@ -198,7 +198,7 @@ function evaluateUpdate(
 function evaluatePreparation(before: SiteProgress, member: FleetMember, context: SiteContext): SiteVerdict | null {
   const wasAssigned = before.assignedAt !== null;
   const keepsAssignment = context.isAssigning
-    ? !isHeld(member) && context.isWindowOpen(member.labels)
+    ? !isHeld(member, context) && context.isWindowOpen(member.labels)
     : before.outcome === "timedOut";
   if (wasAssigned && keepsAssignment) return null;
   // A site that loses its assignment starts its preparation again.
@@ -217,7 +217,7 @@ function evaluateWaiting(
   const { now } = context;
   if (context.waveState === "closed") return PENDING;
   if (!context.isAssigning) return before.outcome === "timedOut" ? before : PENDING;
-  if (isHeld(member)) return { outcome: "held", code: null };
+  if (isHeld(member, context)) return { outcome: "held", code: null };
   const downloads = isDownloading(member.site, targetFor(context.run, before).digest);
   if (!context.isWindowOpen(member.labels)) {
     return { outcome: !downloads && mayResumeLostUpdate(before, now) ? "applying" : "deferred", code: null };
@@ -237,8 +237,8 @@ function mayResumeLostUpdate({ outcome, dueAt }: SiteProgress, now: number): boo
   return ACKNOWLEDGED.has(outcome) && (dueAt === null || now < dueAt);
 }
 
-function isHeld({ site }: FleetMember): boolean {
-  return holdReason(site) !== null;
+function isHeld({ site }: FleetMember, { run }: SiteContext): boolean {
+  return holdOfBundle(site, run.target.bundle) !== null;
 }
 
 function hasBegun(member: FleetMember, bundle: string, assigned: Assigned): boolean {
@@ -257,7 +257,7 @@ function evaluateReport(member: FleetMember, assigned: Assigned, context: SiteCo
   if (item === undefined || !isReportOf(item, assigned)) {
     // A retry that waits has not failed yet.
     const hasFailed = obstacle === null || obstacle.reason === "ended" ? code !== null : obstacle.kind === "refuses";
-    if (!hasFailed) return { outcome: isHeld(member) ? "held" : "applying", code: null };
+    if (!hasFailed) return { outcome: isHeld(member, context) ? "held" : "applying", code: null };
     const gaveUp = code !== null || obstacle?.reason === "failed-before";
     const isBack = gaveUp && item !== undefined && isSettled(item);
     return { outcome: isBack ? "reverted" : "failed", code: code ?? obstacle?.code ?? null };

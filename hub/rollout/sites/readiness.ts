@@ -2,7 +2,7 @@ import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Phase, Run } from "../run.ts";
-import { holdReason, isDownloading, itemOf, refusalCode } from "./evidence.ts";
+import { holdOfBundle, isDownloading, itemOf, refusalCode } from "./evidence.ts";
 import type { SiteContext, SiteVerdict } from "./site-context.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
@@ -45,7 +45,7 @@ export function readiness(
   if (!canPrepare(run.phase)) {
     return KEPT_WHILE_PAUSED.has(before.outcome) || hasGivenUp ? before : { outcome: "pending", code: null };
   }
-  if (holdReason(member.site) !== null) return { outcome: "held", code: null };
+  if (holdOfBundle(member.site, run.target.bundle) !== null) return { outcome: "held", code: null };
   if (downloads) {
     const isGone = presence === "offline" || now - heardAt >= timeouts.deadline;
     return isGone ? { outcome: "offline", code: null } : { outcome: "preparing", code: DOWNLOADING };

@@ -8,7 +8,7 @@ import type { AnyRun, RunLookup } from "../archived-run.ts";
 import { isPausedWithFleet } from "../fleet-pause.ts";
 import type { Effect, Run, Target } from "../run.ts";
 import { ineligibleReason } from "./eligibility.ts";
-import { failureOf, holdReason, itemOf, refusalCode } from "./evidence.ts";
+import { failureOf, holdOfBundle, itemOf, refusalCode } from "./evidence.ts";
 
 /**
  * Assigns a site the same version again, with its current record. No run starts, and no gate is
@@ -138,7 +138,7 @@ function reassignBlocker(member: FleetMember, bundle: string, runs: RunLookup, v
   if (!phases.includes(run.phase.kind) && assigned.isReturn !== true)
     return `${run.id}, which assigned ${bundle} to ${id}, is ${run.phase.kind}`;
   const record = site.report?.body.record ?? 0;
-  const held = holdReason(site);
+  const held = holdOfBundle(site, bundle);
   if (held !== null) return `${id} is held: ${held}`;
   if (record > member.record) return `${id} has site record ${record}, which this hub has not read yet`;
   return ineligibleReason(member, target)?.why ?? null;

@@ -4,7 +4,7 @@ import { versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Effect, Run } from "../run.ts";
 import { rolloutOf } from "../run-id.ts";
-import { holdReason, itemOf } from "./evidence.ts";
+import { holdOfBundle, itemOf } from "./evidence.ts";
 import { BY_PERSON, returnOf, returnTargets } from "./site-return.ts";
 
 /** A person sends one site back. No run changes its phase. */
@@ -24,7 +24,7 @@ export function revertSite(member: FleetMember, bundle: string, runs: readonly R
   if (assigned === undefined || versionKey(assigned) !== versionKey(item)) {
     throw refuse("it does not run the version that it is assigned");
   }
-  const held = holdReason(member.site);
+  const held = holdOfBundle(member.site, bundle);
   if (held !== null) throw refuse(`it is held: ${held}`);
   const last = runs.findLast(({ rollout, sites }) => rollout === rolloutOf(assigned.run) && sites.has(site));
   const targets = last === undefined ? [] : returnTargets(last);

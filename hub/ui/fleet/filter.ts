@@ -45,7 +45,7 @@ export function matchingSites(
 /**
  * A term is a part of the id, name, address, `label=value`, `fact=value` or `bundle@version`. A
  * whole label or version selects only that one: `region=south` does not find `region=southwest`.
- * It may also be an image: `withImage` has the digests of the versions with it.
+ * It may also be `suspended`, or an image: `withImage` has the digests of the versions with it.
  */
 function withTerm(sites: readonly SiteView[], term: string, withImage: ReadonlySet<string>): readonly SiteView[] {
   if (/[=@]/.test(term)) {
@@ -68,8 +68,9 @@ function textOf(site: SiteView): string {
     `node=${node.name}`,
     ...NODE_TRAITS.map((trait) => `${trait}=${node[trait]}`),
   ]);
+  const marks = site.suspended === undefined ? [] : ["suspended"];
   const text =
-    `\n${[site.id, site.displayName, site.address, ...labels, ...versions, ...facts].join("\n")}\n`.toLowerCase();
+    `\n${[site.id, site.displayName, site.address, ...labels, ...versions, ...facts, ...marks].join("\n")}\n`.toLowerCase();
   texts.set(site, text);
   return text;
 }

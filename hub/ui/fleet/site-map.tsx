@@ -14,7 +14,7 @@ const TONES: readonly Tone[] = ["bad", "warn", "unknown", "away", "moving", "goo
 export function SiteMap({ sites }: { sites: readonly SiteView[] }) {
   const [box, width] = useWidth();
   const around = areaAround(sites);
-  const height = Math.round(Math.min(460, Math.max(240, width * 0.5)));
+  const height = Math.round(Math.min(460, Math.max(240, width * 1.1)));
   const projection = around && projectionFor(around, width, height);
   return (
     <div class="map" ref={box}>

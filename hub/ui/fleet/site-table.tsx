@@ -1,5 +1,5 @@
 import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
-import { CONDITION, CONNECTION, formatCount } from "../../common/texts/labels.ts";
+import { CONDITION, CONNECTION, formatCount, WARNING } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { warningsOf } from "../../common/texts/site-warnings.ts";
@@ -89,6 +89,11 @@ function Row({ site }: { site: SiteView }) {
       </th>
       <td role="cell" class={`state tone-${tone}`}>
         <Icon name={icon} /> {text}
+        {site.suspended !== undefined && (
+          <span class={`state also tone-${WARNING.suspended.tone}`}>
+            <Icon name={WARNING.suspended.icon} /> {WARNING.suspended.text}
+          </span>
+        )}
       </td>
       <td role="cell">
         {bundles.slice(0, MAX_BUNDLES).map((bundle) => (

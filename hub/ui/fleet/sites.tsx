@@ -101,10 +101,12 @@ export function Sites({ fleet }: { fleet: FleetView }) {
       {shown.length === 0 ? (
         <p class="empty-state">No site matches the filter.</p>
       ) : (
-        <>
+        <div class={isMap ? "with-map" : undefined}>
           {isMap ? <SiteMap sites={shown} /> : <SiteGroups sites={shown} label={label} />}
-          <SiteTable sites={shown} />
-        </>
+          <div>
+            <SiteTable sites={shown} />
+          </div>
+        </div>
       )}
     </section>
   );

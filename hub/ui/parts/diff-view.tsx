@@ -10,7 +10,12 @@ export function DiffView({ rollout, run, hash }: { rollout: string; run: string;
     return <p class="quiet">Not available yet: the hub requests it from one of these sites. Open it again later.</p>;
   }
   if (refusal !== null) return <p class="problem">{refusal.detail}</p>;
-  if (diff === null) return <Loading what="the changes" />;
+  return diff === null ? <Loading what="the changes" /> : <ObjectChanges diff={diff} />;
+}
+
+type Counted<T> = Omit<T, "left"> & { left?: { count: number } | undefined };
+
+export function ObjectChanges({ diff }: { diff: Counted<Omit<Diff, "objects">> & { objects: Counted<DiffEntry>[] } }) {
   return (
     <>
       <ul class="changes">
@@ -28,7 +33,7 @@ export function DiffView({ rollout, run, hash }: { rollout: string; run: string;
   );
 }
 
-function ObjectChange({ entry }: { entry: DiffEntry }) {
+function ObjectChange({ entry }: { entry: Counted<DiffEntry> }) {
   const { object, action, fields = [], left, words, warnings = [] } = entry;
   return (
     <>

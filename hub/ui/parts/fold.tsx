@@ -1,32 +1,37 @@
 import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
 import { queryValue, setQuery } from "../state/router.ts";
 
 interface Props {
-  /** In the address, if it is open. */
+  /** In the address, if a person has opened or closed it. */
   name: string;
   summary: ComponentChildren;
   class?: string;
+  /** Once it was true, only a person closes the part. */
+  isOpenAtFirst?: boolean;
   /** Rendered only while it is open. */
   children: ComponentChildren;
 }
 
-/** A part that is closed at first. */
-export function Fold({ name, summary, class: className, children }: Props) {
-  const isOpen = openParts().includes(name);
+export function Fold({ name, summary, class: className, isOpenAtFirst = false, children }: Props) {
+  const isUsuallyOpen = useRef(false);
+  isUsuallyOpen.current ||= isOpenAtFirst;
+  const list = isUsuallyOpen.current ? "closed" : "open";
+  const isOpen = () => partsIn(list).includes(name) === (list === "open");
   const toggle = (open: boolean) => {
-    if (open === openParts().includes(name)) return;
-    const others = openParts().filter((part) => part !== name);
-    const parts = open ? [...others, name] : others;
-    setQuery({ open: parts.length === 0 ? null : parts.join(",") }, "replace");
+    if (open === isOpen()) return;
+    const others = partsIn(list).filter((part) => part !== name);
+    const parts = open === (list === "open") ? [...others, name] : others;
+    setQuery({ [list]: parts.length === 0 ? null : parts.join(",") }, "replace");
   };
   return (
-    <details open={isOpen} class={className} onToggle={({ currentTarget }) => toggle(currentTarget.open)}>
+    <details open={isOpen()} class={className} onToggle={({ currentTarget }) => toggle(currentTarget.open)}>
       <summary>{summary}</summary>
-      {isOpen && children}
+      {isOpen() && children}
     </details>
   );
 }
 
-function openParts(): string[] {
-  return (queryValue("open") ?? "").split(",").filter(Boolean);
+function partsIn(list: "open" | "closed"): string[] {
+  return (queryValue(list) ?? "").split(",").filter(Boolean);
 }

@@ -58,8 +58,8 @@ function optionsFor(
     ],
     series: [
       {},
-      ...versions.map((_, index) => {
-        const fill = colour(`--plot-${versions.length - index}`);
+      ...versions.map(({ hasFailed }, index) => {
+        const fill = colour(`--plot-${hasFailed ? "failed" : versions.length - index}`);
         return { fill, stroke: fill, width: 0, points: { show: false }, ...(steps && { paths: steps }) };
       }),
     ],

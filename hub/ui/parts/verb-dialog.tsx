@@ -183,7 +183,7 @@ const REPAIR: Readonly<Record<RepairRequest["repair"], { title: string; effect: 
   restart: { title: "Restart", effect: "Its Pods are replaced, as in an update. The answer can take 15 seconds." },
   suspend: {
     title: "Suspend",
-    effect: "Manual changes in the cluster stay, and the site gets nothing new. At the end they are undone.",
+    effect: "Manual changes to its objects stay, and it gets no new version. At the end the changes are undone.",
   },
   resume: { title: "Resume", effect: "Manual changes in the cluster are undone now." },
 };

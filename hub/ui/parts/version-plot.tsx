@@ -31,16 +31,20 @@ export function VersionPlot({ history }: { history: History }) {
       plot.current?.remove();
     };
   }, []);
-  const key = JSON.stringify([shown.times.length, shown.versions.map(({ version, sites }) => [version, sites.at(-1)])]);
+  const key = JSON.stringify([
+    shown.times.length,
+    shown.versions.map(({ sites, ...version }) => [version, sites.at(-1)]),
+  ]);
   useEffect(() => plot.current?.show(latest.current), [key]);
   const index = at === null || at >= shown.times.length ? shown.times.length - 1 : at;
   return (
     <figure class="plot">
       <div ref={box} class="plot-box" aria-hidden="true" />
       <figcaption>
-        {shown.versions.map(({ version, sites }, order) => (
-          <span key={version} class={`plot-key plot-${shown.versions.length - order}`}>
-            <i aria-hidden="true" /> {version}: {formatCount(sites[index] ?? 0, "site")}
+        {shown.versions.map(({ version, sites, hasFailed }, order) => (
+          <span key={version} class={`plot-key plot-${hasFailed ? "failed" : shown.versions.length - order}`}>
+            <i aria-hidden="true" /> {version}
+            {hasFailed && " (failed)"}: {formatCount(sites[index] ?? 0, "site")}
           </span>
         ))}
         <span class="quiet">

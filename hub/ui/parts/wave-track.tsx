@@ -1,7 +1,7 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { RunView, WaveView } from "../../common/contract/fleet.ts";
 import { waveState } from "../../common/texts/gate-text.ts";
-import { formatCount, formatDuration, type Tone } from "../../common/texts/labels.ts";
+import { CONDITION, formatCount, formatDuration, type Tone } from "../../common/texts/labels.ts";
 
 /** How a wave is filled, from left to right. What is left is pending. */
 const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome[] }[] = [
@@ -24,9 +24,15 @@ export function WaveTrack({ run }: { run: RunView }) {
 
 function TrackWave({ run, wave }: { run: RunView; wave: WaveView }) {
   const { name, state, success, soakSeconds, sites } = wave;
-  const parts = PARTS.map((part) => ({ ...part, count: countOf(wave, part.outcomes) })).filter(
-    ({ count }) => count > 0,
-  );
+  const unhealthy = sites.filter(({ note }) => note === "unhealthy").length;
+  const parts = PARTS.flatMap(({ tone, text, outcomes }): { tone: Tone; text: string; count: number }[] => {
+    const count = countOf(wave, outcomes);
+    if (tone !== "moving") return [{ tone, text, count }];
+    return [
+      { tone, text, count: count - unhealthy },
+      { ...CONDITION.unhealthy, count: unhealthy },
+    ];
+  }).filter(({ count }) => count > 0);
   const soak = soakSeconds === 0 ? "" : ` for ${formatDuration(soakSeconds)}`;
   return (
     // A wave of 5,000 sites is wider than one of 5, but not a thousand times.

@@ -2,18 +2,19 @@ import type { BundleDetails } from "../../common/contract/bundle.ts";
 import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
 import { gateSentences } from "../../common/texts/gate-text.ts";
-import { formatCount, PHASE, VERB } from "../../common/texts/labels.ts";
+import { formatCount, PHASE } from "../../common/texts/labels.ts";
 import { bundleHref, rolloutHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Notice, Refused } from "../parts/states.tsx";
-import { openRunVerb } from "../parts/verb-dialog.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { WaveTrack } from "../parts/wave-track.tsx";
 import { useHub } from "../state/hub-answer.ts";
+import { Changes } from "./changes.tsx";
 import { Preview } from "./preview.tsx";
+import { RunActions } from "./run-actions.tsx";
 import { RunSites } from "./run-sites.tsx";
 import { RunTable } from "./run-table.tsx";
 import { Waves } from "./waves.tsx";
@@ -44,6 +45,8 @@ export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: strin
 
 function Run({ run }: { run: RunView }) {
   const sites = run.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
+  const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}`, run).data;
+  const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}`, run.phase).data;
   return (
     <div class={`rollout phase-${run.phase}`}>
       <PageTitle
@@ -67,8 +70,8 @@ function Run({ run }: { run: RunView }) {
           )}
           . <a href={bundleHref(run.bundle)}>All versions of {run.bundle}</a>
         </p>
+        <Origin run={run} bundle={bundle} rollout={rollout} />
       </PageTitle>
-      <RunActions run={run} />
       <p class="because">{run.words}</p>
       <Reasons reasons={run.reasons} />
       {run.inCommon?.map(({ trait, words }) => (
@@ -76,6 +79,8 @@ function Run({ run }: { run: RunView }) {
           <b>In common:</b> {words}
         </p>
       ))}
+      <RunActions run={run} />
+      <Changes key={run.id} run={run} />
       <section aria-labelledby="waves-title">
         <h2 id="waves-title">Waves</h2>
         <WaveTrack run={run} />
@@ -83,7 +88,7 @@ function Run({ run }: { run: RunView }) {
         <Waves run={run} />
       </section>
       <RunSites run={run} />
-      <History run={run} />
+      <History run={run} bundle={bundle} rollout={rollout} />
       <div class="folds">
         <Preview run={run} />
         {run.left.length > 0 && (
@@ -102,10 +107,40 @@ function Run({ run }: { run: RunView }) {
   );
 }
 
+/** Each is null until the hub has answered. */
+interface Surroundings {
+  run: RunView;
+  bundle: BundleDetails | null;
+  rollout: RolloutDetails | null;
+}
+
+/** Who released it. Git does not verify an author, so the keys that signed are named, too. */
+function Origin({ run, bundle, rollout }: Surroundings) {
+  const summary = rollout?.runs.find(({ id }) => id === run.id);
+  if (summary === undefined) return null;
+  const { startedBy, reason, commit } = summary;
+  const published = bundle?.versions.find((version) => version.published?.digest === run.digest)?.published;
+  const author = published?.commit?.author.name;
+  const keys = published?.signedBy ?? [];
+  return (
+    <p class="facts">
+      {reason === null ? "Released" : "Started"}
+      {startedBy !== null && (
+        <>
+          {" "}
+          by <b>{startedBy}</b>
+        </>
+      )}{" "}
+      with commit <code title={commit}>{commit.slice(0, 10)}</code>
+      {reason !== null && `: ${reason}`}.
+      {author !== undefined && !startedBy?.includes(author) && ` Content committed by ${author}.`}
+      {keys.length > 0 && ` Signed with the ${keys.length === 1 ? "key" : "keys"} ${keys.join(", ")}.`}
+    </p>
+  );
+}
+
 /** The share of the fleet on each version, and the other runs of the rollout. */
-function History({ run }: { run: RunView }) {
-  const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}`, run).data;
-  const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}`, run.phase).data;
+function History({ run, bundle, rollout }: Surroundings) {
   const others = (rollout?.runs ?? []).filter(({ id }) => id !== run.id);
   return (
     <>
@@ -152,33 +187,5 @@ function Reasons({ reasons }: Pick<RunView, "reasons">) {
         </li>
       ))}
     </ul>
-  );
-}
-
-/** What is possible now, and why the rest is not. */
-function RunActions({ run }: { run: RunView }) {
-  return (
-    <>
-      {run.verbs.length > 0 && (
-        <div class="verbs">
-          {run.verbs.map((verb) => (
-            <button key={verb} type="button" class={`verb verb-${verb}`} onClick={() => openRunVerb(run, verb)}>
-              {VERB[verb]}
-            </button>
-          ))}
-        </div>
-      )}
-      {run.notNow.length > 0 && (
-        <Fold name="not-now" class="not-now" summary="Not possible now">
-          <ul>
-            {run.notNow.map(({ verb, why }) => (
-              <li key={verb}>
-                <b>{VERB[verb]}</b>: {why}
-              </li>
-            ))}
-          </ul>
-        </Fold>
-      )}
-    </>
   );
 }

@@ -48,14 +48,14 @@ export function RunSites({ run }: { run: RunView }) {
           </tr>
         </thead>
         <tbody>
-          {waiting.slice(0, maxRows).map(({ site, wave, outcome, since, code }) => (
+          {waiting.slice(0, maxRows).map(({ site, wave, outcome, since, code, note }) => (
             <tr key={site}>
               <th scope="row">
                 <a href={siteHref(site)}>{site}</a>
               </th>
               <td>{wave}</td>
               <td>
-                <Badge sign={outcomeLabel({ outcome, code })} />
+                <Badge sign={outcomeLabel({ outcome, code, note })} />
               </td>
               <td>
                 <TimeAgo at={since} />

@@ -44,8 +44,8 @@ function Stage({ stage, wave }: { stage: (typeof STAGES)[number]; wave: WaveView
         <span class="stage-count">{sites.length.toLocaleString("en")}</span>
         {sites.length > 0 && wave.sites.length <= MAX_NAMED && wave.state !== "waiting" && (
           <ul class="dots">
-            {sites.map(({ site, outcome, code }) => {
-              const { tone, icon, text } = outcomeLabel({ outcome, code });
+            {sites.map(({ site, outcome, code, note }) => {
+              const { tone, icon, text } = outcomeLabel({ outcome, code, note });
               const title = `${site} ${text}${code === null ? "" : `: ${CODE_TEXT[code]}`}`;
               return (
                 <li key={site}>

@@ -1,8 +1,10 @@
 import { describeImages } from "../../../shared/messages/report.ts";
-import type { BundleView } from "../../common/contract/fleet.ts";
+import { suspensionsOf } from "../../../shared/messages/suspension.ts";
+import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
-import { isPresentFailure, STATE } from "../../common/texts/labels.ts";
+import { hasWantedFailed, isPresentFailure, STATE } from "../../common/texts/labels.ts";
 import { bundleHref } from "../../common/texts/links.ts";
+import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
@@ -12,18 +14,20 @@ import { SiteObjects } from "./site-objects.tsx";
 import { RepairButtons } from "./site-repair.tsx";
 
 interface Props {
-  site: string;
+  site: SiteView;
   bundle: BundleView;
   /** Null until the hub has answered. */
   details: SiteDetails["bundles"][number] | null;
   now: string;
-  isHeld: boolean;
 }
 
 /** What runs, what should and why not, and what ran before. */
-export function SiteBundle({ site, bundle, details, now, isHeld }: Props) {
+export function SiteBundle({ site: view, bundle, details, now }: Props) {
+  const site = view.id;
   const { bundle: name, version, digest, values, record, state, since, objects, images, wanted } = bundle;
   const isSame = wanted !== null && wanted.digest === digest;
+  const allowsLogs = (of = "") => details?.withoutLogs?.includes(of) !== true;
+  const isUnwell = hasWantedFailed(bundle) || (objects?.healthy ?? 0) < (objects?.total ?? 0);
   return (
     <article class="site-bundle" aria-labelledby={`bundle-${name}`}>
       <h3 id={`bundle-${name}`}>
@@ -61,7 +65,7 @@ export function SiteBundle({ site, bundle, details, now, isHeld }: Props) {
       </dl>
       {details !== null && (
         <>
-          {details.why !== null && (
+          {details.why !== null && !isSaidAbove(details.why, view, bundle) && (
             <p class="site-why">
               <b>Why not:</b> {details.why}
             </p>
@@ -72,9 +76,18 @@ export function SiteBundle({ site, bundle, details, now, isHeld }: Props) {
             </p>
           )}
           {details.lastFailure !== null && (
-            <LastFailure failure={details.lastFailure} isPast={!isPresentFailure(bundle, details.lastFailure.digest)} />
+            <LastFailure
+              failure={details.lastFailure}
+              isPast={!isPresentFailure(bundle, details.lastFailure.digest)}
+              isSaidAbove={isSaidAbove(details.lastFailure.message ?? "", view, bundle)}
+            />
           )}
-          {details.lastFailure !== null && (
+          {details.lastFailure !== null && !allowsLogs(bundle.failed?.digest) && (
+            <p class="quiet">
+              That version allows no logs here: see <code>logs</code> in its <code>bundle.yaml</code>.
+            </p>
+          )}
+          {details.lastFailure !== null && allowsLogs(bundle.failed?.digest) && (
             <SiteLogs
               key={site}
               site={site}
@@ -89,10 +102,32 @@ export function SiteBundle({ site, bundle, details, now, isHeld }: Props) {
           )}
         </>
       )}
-      {objects !== null && <SiteObjects site={site} bundle={name} changed={JSON.stringify([digest, state, objects])} />}
-      {digest !== null && <RepairButtons site={site} bundle={name} isHeld={isHeld} canRevert={isSame} />}
+      {digest !== null && (
+        <RepairButtons
+          site={site}
+          bundle={name}
+          isSuspended={suspensionsOf(view, name).length > 0}
+          canRevert={isSame}
+        />
+      )}
+      {objects !== null && (
+        <SiteObjects
+          site={site}
+          bundle={name}
+          changed={JSON.stringify([digest, state, objects])}
+          isOpenAtFirst={view.connection === "online" && (isUnwell || objects.drifted > 0)}
+          hasLogs={allowsLogs(digest ?? "")}
+        />
+      )}
     </article>
   );
+}
+
+/** The text ends with words of the site that the top of the page has already. */
+function isSaidAbove(text: string, site: SiteView, { failed, refused, blocked, waitingOn }: BundleView): boolean {
+  const quotes = [failed?.words, blocked?.message, waitingOn, ...refused.map(({ words }) => words)];
+  const said = reasonsOf(site).map((reason) => reason.text);
+  return quotes.some((quote) => quote && text.endsWith(quote) && said.some((reason) => reason.includes(quote)));
 }
 
 function Version({ version, digest }: { version: string | null; digest: string }) {

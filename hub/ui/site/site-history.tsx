@@ -31,8 +31,15 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
   );
 }
 
+interface FailureProps {
+  failure: NonNullable<Bundle["lastFailure"]>;
+  isPast: boolean;
+  /** The top of the page has its message. */
+  isSaidAbove: boolean;
+}
+
 /** `message` is quoted as the API server, or who else refused it, wrote it. */
-export function LastFailure({ failure, isPast }: { failure: NonNullable<Bundle["lastFailure"]>; isPast: boolean }) {
+export function LastFailure({ failure, isPast, isSaidAbove }: FailureProps) {
   const { at, version, digest, code, object, message } = failure;
   return (
     <div class={isPast ? "last-failure past" : "last-failure"}>
@@ -40,7 +47,7 @@ export function LastFailure({ failure, isPast }: { failure: NonNullable<Bundle["
         Last failure <TimeAgo at={at} />: <b>{version ?? digest?.slice(0, 8)}</b>{" "}
         {message === null && code !== null && CODE_TEXT[code]} {object !== null && <code>{object}</code>}
       </p>
-      {message !== null && <blockquote>{message}</blockquote>}
+      {message !== null && !isSaidAbove && <blockquote>{message}</blockquote>}
     </div>
   );
 }

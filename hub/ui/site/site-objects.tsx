@@ -18,19 +18,24 @@ const HEALTH: Readonly<Record<KubeObject["health"], Label>> = {
   failed: { text: "failed", icon: "cross", tone: "bad" },
 };
 
-/**
- * The tree is asked from the site when it is opened, because reports have only numbers. `changed`:
- * a value that is another one when these numbers are.
- */
-export function SiteObjects({ site, bundle, changed }: { site: string; bundle: string; changed: unknown }) {
+interface TreeProps {
+  site: string;
+  bundle: string;
+  /** A value that is another one when the numbers in the report are. */
+  changed: unknown;
+  hasLogs: boolean;
+}
+
+/** The tree is asked from the site when it is opened, because reports have only numbers. */
+export function SiteObjects({ isOpenAtFirst, ...tree }: TreeProps & { isOpenAtFirst: boolean }) {
   return (
-    <Fold name={`objects-${bundle}`} summary="Objects with health and drift">
-      <Tree site={site} bundle={bundle} changed={changed} />
+    <Fold name={`objects-${tree.bundle}`} summary="Objects with health and drift" isOpenAtFirst={isOpenAtFirst}>
+      <Tree {...tree} />
     </Fold>
   );
 }
 
-function Tree({ site, bundle: name, changed }: { site: string; bundle: string; changed: unknown }) {
+function Tree({ site, bundle: name, changed, hasLogs }: TreeProps) {
   const { data, refusal } = useHub<SiteObjectList>(`/api/v1/sites/${site}/objects`, changed);
   if (data === null)
     return refusal === null ? <Loading what="the objects: the hub asks the site" /> : <Refused refusal={refusal} />;
@@ -49,7 +54,7 @@ function Tree({ site, bundle: name, changed }: { site: string; bundle: string; c
                   {kind}
                   <ul>
                     {members.map((object) => (
-                      <ObjectRow key={`${object.apiVersion} ${object.name}`} site={site} object={object} />
+                      <ObjectRow key={`${object.apiVersion} ${object.name}`} {...{ site, object, hasLogs }} />
                     ))}
                   </ul>
                 </li>
@@ -71,7 +76,7 @@ function Tree({ site, bundle: name, changed }: { site: string; bundle: string; c
   );
 }
 
-function ObjectRow({ site, object }: { site: string; object: KubeObject }) {
+function ObjectRow({ site, object, hasLogs }: { site: string; object: KubeObject; hasLogs: boolean }) {
   const { kind, namespace, name, health, reason, drift, pods, morePods } = object;
   const logs = { workload: `${kind}/${name}`, namespace };
   const hasRestarted = pods.some(({ restarts }) => restarts > 0);
@@ -94,7 +99,7 @@ function ObjectRow({ site, object }: { site: string; object: KubeObject }) {
         </ul>
       )}
       <RestartButton site={site} object={object} />
-      {(pods.length + morePods > 0 || kind === "CronJob" || kind === "Pod") && (
+      {hasLogs && (pods.length + morePods > 0 || kind === "CronJob" || kind === "Pod") && (
         <SiteLogs
           site={site}
           requests={{ Logs: logs, ...(hasRestarted && { "Logs before the restart": { ...logs, of: "previous" } }) }}

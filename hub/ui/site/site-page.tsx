@@ -1,7 +1,7 @@
 import type { SiteVerb } from "../../../shared/run-verbs.ts";
 import type { EventList as Events, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
-import { CONDITION, CONNECTION, headText, SITE_VERB } from "../../common/texts/labels.ts";
+import { CONDITION, CONNECTION, headText, SITE_VERB, WARNING } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { TimeAgo } from "../parts/clock.tsx";
@@ -40,6 +40,7 @@ export function SitePage({ id }: { id: string }) {
         above={<a href="/">Fleet</a>}
       >
         <Badge sign={CONDITION[site.condition]} />
+        {site.suspended !== undefined && <Badge sign={WARNING.suspended} />}
         <Facts site={site} record={details?.record} />
       </PageTitle>
       <SiteActions site={site} />
@@ -50,8 +51,7 @@ export function SitePage({ id }: { id: string }) {
         {site.bundles.map((bundle) => (
           <SiteBundle
             key={bundle.bundle}
-            isHeld={site.held !== null}
-            site={id}
+            site={site}
             bundle={bundle}
             details={details?.bundles.find((other) => other.bundle === bundle.bundle) ?? null}
             now={details?.now ?? ""}

@@ -25,24 +25,23 @@ export function RestartButton({ site, object }: { site: string; object: Workload
 interface RepairProps {
   site: string;
   bundle: string;
-  /** A site reports a suspension as a hold. */
-  isHeld: boolean;
+  isSuspended: boolean;
   /** The site runs the version that it is assigned. */
   canRevert: boolean;
 }
 
-export function RepairButtons({ site, bundle, isHeld, canRevert }: RepairProps) {
+export function RepairButtons({ site, bundle, isSuspended, canRevert }: RepairProps) {
   return (
     <div class="site-logs">
       <button type="button" class="verb" onClick={() => openRepair({ site, repair: "suspend", bundle })}>
         Suspend {bundle}
       </button>
-      {canRevert && (
+      {canRevert && !isSuspended && (
         <button type="button" class="verb" onClick={() => openSiteRevert(site, bundle)}>
           Revert {bundle} here
         </button>
       )}
-      {isHeld && (
+      {isSuspended && (
         <button type="button" class="verb" onClick={() => openRepair({ site, repair: "resume", bundle })}>
           End the suspension of {bundle}
         </button>

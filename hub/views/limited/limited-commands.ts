@@ -65,10 +65,7 @@ export function limitLogCommand(command: LogCommand, snapshot: Snapshot, grants:
   return { ...command, query: { ...query, bundles } };
 }
 
-/**
- * A restart, for those bundles that the person may change. A suspension keeps all rollouts away
- * from the site, as a hold does.
- */
+/** The request for those bundles that the person may change. */
 export function limitRepairCommand(
   command: RepairCommand,
   snapshot: Snapshot,
@@ -82,10 +79,9 @@ export function limitRepairCommand(
     coversLabels(grant, labels),
   );
   if (here.some(({ bundles }) => bundles === undefined)) return command;
-  if (request.do !== "restart") throw forbidden(`${request.do} needs a role for all bundles of ${site}`);
   const asked = request.bundles ?? member.site.report?.body.items.map(({ bundle }) => bundle) ?? [];
   const bundles = asked.filter((bundle) => here.some((grant) => covers(grant, { bundle, labels })));
-  if (bundles.length === 0) throw forbidden(`restart needs a role for the bundle at ${site}`);
+  if (bundles.length === 0) throw forbidden(`${request.do} needs a role for the bundle at ${site}`);
   return { ...command, request: { ...request, bundles } };
 }
 

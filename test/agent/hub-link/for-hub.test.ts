@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { validate } from "../../../shared/documents/validate.ts";
 import { eventBatch, type NewEvent } from "../../../shared/messages/event.ts";
+import { report } from "../../../shared/messages/report.ts";
 import { reportWith, talkingSite } from "./session-site.ts";
 
 const HOUR = 3_600_000;
@@ -19,8 +20,8 @@ async function connectedTo(hub: string | null, site = talkingSite()) {
 
 async function newFields(site: ReturnType<typeof talkingSite>): Promise<string[]> {
   await site.talk.sendReport(REPORT, HOUR);
-  const [report] = site.said("up/report");
-  return Object.keys(report?.body ?? { nothing: true }).filter((key) => !(key in reportWith()) && key !== "number");
+  const [sent] = site.said("up/report");
+  return Object.keys(sent?.body ?? { nothing: true }).filter((key) => !(key in reportWith()) && key !== "number");
 }
 
 it("each hub gets the fields that it knows, also after it was taken back to an older release", async () => {
@@ -29,6 +30,17 @@ it("each hub gets the fields that it knows, also after it was taken back to an o
   expect(await newFields(await connectedTo("0.4.0", site))).toEqual(["blocked", "images"]);
   expect(await newFields(await connectedTo("0.3.0", site))).toEqual(["images"]);
   expect(await newFields(await connectedTo(null, site))).toEqual([]);
+});
+
+it.each([
+  ["0.4.0", "stock-taking", 1],
+  ["0.3.0", "pos is suspended for 2 h 0 min by the hub: a printer; stock-taking", undefined],
+])("hub %s learns of a suspension beside a hold", async (hub, held, entries) => {
+  const site = await connectedTo(hub);
+  const suspended = [{ bundle: "pos", by: "hub", note: "a printer", seconds: 7200 } as const];
+  await site.talk.sendReport(reportWith({ held: "stock-taking", suspended }), HOUR);
+  const body = validate(report, site.said("up/report")[0]?.body, "report");
+  expect([body.held, body.suspended?.length]).toEqual([held, entries]);
 });
 
 it("a site says hello again if its new fields get no answer: the hub behind a broker may be older now", async () => {

@@ -2,8 +2,9 @@ import { describe, expect, it } from "vitest";
 import { newCounters } from "../../../agent/status/counters.ts";
 import { metricsText } from "../../../agent/status/metrics.ts";
 import { renderPage } from "../../../agent/status/page.ts";
-import { formatDuration, headlineOf, isAtRest } from "../../../agent/status/status.ts";
+import { headlineOf, isAtRest } from "../../../agent/status/status.ts";
 import { statusText } from "../../../agent/status/text.ts";
+import { formatDuration } from "../../../shared/format-duration.ts";
 import { describeBlocked, RUNNING_NOT_ON_DISK } from "../../../shared/messages/blocked.ts";
 import { bundleAt, SCENES, siteAt } from "./sample.ts";
 

@@ -18,6 +18,7 @@ import {
 } from "../../../shared/messages/protocol.ts";
 import { type TrustMessage, trustMessage } from "../../../shared/messages/relayed-documents.ts";
 import type { PreparedRevision } from "../../../shared/messages/report.ts";
+import type { ReportedSuspension } from "../../../shared/messages/suspension.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { type VerifiedAssignment, verifyAssignment } from "../../../shared/verify/assignment.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
@@ -63,6 +64,8 @@ export class FakeSite {
   applies = false;
   /** An update is healthy, but not yet for long enough to be committed. */
   verifies = false;
+  /** As it reports them. */
+  suspended: ReportedSuspension[] = [];
   /** It neither receives nor sends anything. */
   dark = false;
   private readonly options: SiteOptions;
@@ -151,6 +154,7 @@ export class FakeSite {
       now,
       synced: true,
       holdReason: null,
+      suspended: this.suspended,
       bundles: bundles.flatMap((bundle) => bundle.reportInput(now)),
       refused: bundles.flatMap((bundle) => bundle.refused()),
       prepared: this.prepared,

@@ -64,6 +64,10 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
     path: `${run}/return`,
     answers: [200, 200, 200, 200, 200, 200, 404],
   },
+  "GET /api/v1/rollouts/:name/runs/:id/changes": {
+    path: `${run}/changes`,
+    answers: [200, 200, 200, 200, 200, 200, 404],
+  },
   "GET /api/v1/rollouts/:name": { path: "/api/v1/rollouts/pos", answers: [200, 200, 200, 200, 200, 200, 404] },
   "GET /api/v1/rollouts/:name/runs/:id": { path: run, answers: [200, 200, 200, 200, 200, 200, 404] },
   "GET /api/v1/sites": { answers: 200 },

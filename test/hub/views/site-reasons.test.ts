@@ -25,6 +25,12 @@ it.each<[string, FleetMember, readonly Run[], string | null]>([
   ["runs what it should", siteOf("s-1", { digest: short }), during("succeeded"), null],
   ["no run and no assignment", siteOf("s-1"), [], null],
   ["the open wave has not reached it", siteOf("s-1"), during("pending"), "waits for its turn in wave lab of pos-2"],
+  [
+    "it crashes after its commit",
+    siteOf("s-1", { digest: short, objects: { total: 3, healthy: 2, drifted: 0 }, waitingOn: "CrashLoopBackOff" }),
+    during("verifying"),
+    "runs 1.2.0, but 1 of 3 objects are not healthy: CrashLoopBackOff",
+  ],
   ["the API server refuses", failed, during("reverted"), "failed with 1.2.0: Deployment shop/till: denied by quota"],
   [
     "it is away",

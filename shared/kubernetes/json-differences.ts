@@ -1,4 +1,4 @@
-import { isJsonObject, type Json, type JsonObject } from "../../shared/kubernetes/kube-object.ts";
+import { isJsonObject, type Json, type JsonObject } from "./kube-object.ts";
 
 /** A side is undefined where it does not have the key or the list entry. */
 export interface Difference {

@@ -1,0 +1,63 @@
+import { type Difference, differences } from "../../../shared/kubernetes/json-differences.ts";
+import { formatRef, type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { redactSecret } from "../../../shared/render/encrypted-secret.ts";
+import type { CompleteVersion } from "./deltas.ts";
+
+export type VersionContent = Pick<CompleteVersion, "manifest" | "files">;
+
+export interface ObjectChange {
+  name: string;
+  action: "create" | "change" | "delete";
+  /** Empty unless it is changed. */
+  fields: Difference[];
+  /** It is a Secret, or a patch of one. Its encrypted values are placeholders. */
+  isSecret: boolean;
+}
+
+/**
+ * Keys of a manifest that differ between any two versions, or that repeat what the objects show.
+ */
+const IGNORED_KEYS: ReadonlySet<string> = new Set([
+  "version",
+  "epoch",
+  "seq",
+  "prev",
+  "createdAt",
+  "files",
+  "images",
+  "source",
+]);
+
+/**
+ * By name. The manifest counts as the object `bundle.json`, and a patch has the name of its file.
+ * `before` is null for a first version.
+ */
+export function compareVersions(
+  before: VersionContent | null,
+  after: VersionContent,
+): { changes: ObjectChange[]; unchanged: number } {
+  const oldObjects = before === null ? new Map<string, JsonObject>() : objectsByName(before);
+  const newObjects = objectsByName(after);
+  const names = [...new Set([...oldObjects.keys(), ...newObjects.keys()])].toSorted();
+  const changes = names.flatMap((name): ObjectChange[] => {
+    const [oldObject, newObject] = [oldObjects.get(name), newObjects.get(name)];
+    const isSecret = [oldObject, newObject].some((object) => object?.["kind"] === "Secret");
+    if (oldObject === undefined) return [{ name, action: "create", fields: [], isSecret }];
+    if (newObject === undefined) return [{ name, action: "delete", fields: [], isSecret }];
+    const fields = differences(oldObject, newObject);
+    return fields.length === 0 ? [] : [{ name, action: "change", fields, isSecret }];
+  });
+  const changed = new Set(changes.map(({ name }) => name));
+  return { changes, unchanged: names.filter((name) => name !== "bundle.json" && !changed.has(name)).length };
+}
+
+function objectsByName({ manifest, files }: VersionContent): Map<string, JsonObject> {
+  const settings = Object.entries(manifest).filter(([key]) => !IGNORED_KEYS.has(key));
+  const patches = new Set(manifest.overlays?.map(({ patch }) => patch));
+  const objects = files.map(({ path, bytes }): [string, JsonObject] => {
+    const content = JSON.parse(Buffer.from(bytes).toString()) as KubeObject;
+    const object = manifest.secrets?.includes(path) === true ? redactSecret(content, path) : content;
+    return [patches.has(path) ? `patch ${path}` : formatRef(refOf(object)), object];
+  });
+  return new Map([["bundle.json", Object.fromEntries(settings) as JsonObject], ...objects]);
+}

@@ -1,0 +1,44 @@
+import { isHealthy, isSettled } from "../../shared/messages/report.ts";
+import { suspensionsOf } from "../../shared/messages/suspension.ts";
+import type { Failure, RunStatus, SiteNote, SiteSample } from "../common/contract/run-status.ts";
+import type { FleetMember } from "../fleet/site.ts";
+import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
+
+/** What people must know of a site in a run, and the gates do not need. */
+export type NoteOf = (site: Pick<Failure, "site" | "outcome">) => { note?: SiteNote };
+
+export function siteNotes(bundle: string, members: ReadonlyMap<string, FleetMember>): NoteOf {
+  const isTrue = (note: SiteNote, applies: boolean) => (applies ? { note } : {});
+  return ({ site: id, outcome }) => {
+    const site = members.get(id)?.site;
+    if (site === undefined) return {};
+    switch (outcome) {
+      case "held":
+        return isTrue("suspended", holdReason(site) === null && suspensionsOf(site.report?.body, bundle).length > 0);
+      case "notified":
+      case "preparing":
+        return isTrue("disconnected", site.presence === "offline" || site.heardAt === 0);
+      case "verifying": {
+        const item = itemOf(site, bundle);
+        return isTrue("unhealthy", item !== undefined && isSettled(item) && !isHealthy(item));
+      }
+      default:
+        return {};
+    }
+  };
+}
+
+/** The status with notes at the sites that it waits for. */
+export function withNotes(status: RunStatus, noteOf: NoteOf): RunStatus {
+  const noted = ({ count, first }: SiteSample) => ({
+    count,
+    first: first.map((site) => ({ ...site, ...noteOf(site) })),
+  });
+  return {
+    ...status,
+    ...("waitingFor" in status && { waitingFor: noted(status.waitingFor) }),
+    ...("held" in status && { held: noted(status.held) }),
+    ...("behind" in status && { behind: noted(status.behind) }),
+    ...("finishing" in status && { finishing: noted(status.finishing) }),
+  };
+}

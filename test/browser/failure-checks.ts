@@ -1,0 +1,145 @@
+import { strict as assert } from "node:assert";
+import type { Page } from "playwright-core";
+import type { RunChanges } from "../../hub/common/contract/rollout.ts";
+import type { Snapshot } from "../../hub/views/snapshot.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { axeViolations } from "./axe.ts";
+import { type Check, counts } from "./check.ts";
+import { OBJECTS } from "./objects-check.ts";
+import { paused, rolling, short } from "./scenes.ts";
+import type { Stage } from "./stage.ts";
+
+const DESKTOP = { width: 1440, height: 900 };
+const PHONE = { width: 390, height: 844 };
+const CRASH = "CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/till";
+const till = (tag: string, digit: string) => `registry.example.com/shop/till:${tag}@sha256:${digit.repeat(64)}`;
+const CHANGES: RunChanges = {
+  from: "1.1.0",
+  images: { removed: [till("1.1.0", "a")], added: [till("1.2.0", "b")] },
+  content: {
+    objects: [
+      { object: "v1 ConfigMap shop/old-rates", action: "delete", fields: [] },
+      {
+        object: "apps/v1 Deployment shop/till",
+        action: "change",
+        fields: [{ path: "/spec/replicas", from: "1", to: "2" }],
+      },
+      {
+        object: "v1 Secret shop/login",
+        action: "change",
+        fields: [{ path: "/data/pin" }],
+        words: "(values are not shown)",
+      },
+    ],
+    unchanged: 9,
+  },
+  missing: null,
+};
+
+/** What a person needs on the day when a version fails. */
+export const FAILURE_CHECKS: readonly Check[] = [
+  {
+    what: "a failed rollout shows who released what, and its revert warns of migrated data",
+    run: async (stage) => {
+      stage.hub.show(paused(Date.now()));
+      const jobs = [{ job: "shop/migrate-4 of 1.2.0: complete", sites: 3 }];
+      stage.hub.rollback = { sites: 4, migrated: 3, left: [], jobs };
+      const page = await stage.open({ viewport: DESKTOP }, "rollouts");
+      await page.route("**/runs/*/changes", (route) => route.fulfill({ json: CHANGES }));
+      await page.getByRole("link", { name: "pos 1.2.0" }).click();
+      await page.getByText("Released by ada with commit 2f81c04be7.").waitFor();
+      const changes = page.getByRole("region", { name: "Changes since 1.1.0" });
+      await changes.getByText("registry.example.com/shop/till 1.1.0 1.2.0").waitFor();
+      await changes.getByText("shop/old-rates").waitFor();
+      await page.getByText("1.2.0 (failed): 4 sites").waitFor();
+      await lookAt(stage, page, "failed-rollout");
+      await page.getByRole("button", { name: "Revert" }).click();
+      await page.getByRole("dialog").getByText("old programs run on migrated data").waitFor();
+      await lookAt(stage, page, "failed-revert");
+    },
+  },
+  {
+    what: "a failed site says its failure once above its events, and has its Pods open",
+    run: async (stage) => {
+      const { hub } = stage;
+      hub.show(paused(Date.now()));
+      hub.siteObjects = { at: Date.now(), objects: OBJECTS };
+      const failure = { kind: "failed", bundle: "pos", digest: short(2), code: "unhealthy", words: CRASH } as const;
+      const event = { number: 1, at: formatTimestamp(Date.now()), ...failure };
+      hub.stored.push({ row: 99, site: "s-0006", at: Date.now(), event });
+      const page = await stage.open({ viewport: DESKTOP }, "sites/s-0006");
+      await page.getByText("till-5d9c8b7f64-x2v7k").waitFor();
+      await page.getByText("Last failure").waitFor();
+      await page.getByRole("region", { name: "Events" }).getByText(CRASH).waitFor();
+      hub.stored.pop();
+      await counts(page.getByText(CRASH), 2);
+      await lookAt(stage, page, "failed-site", true);
+      await page.getByText("Objects with health and drift").click();
+      await page.waitForURL(/closed=objects-pos/);
+      await counts(page.locator(".tree"), 0);
+      hub.siteObjects = { missing: "the site is offline" };
+    },
+  },
+  {
+    what: "with a failed rollout, the list of sites begins on the first screen, and lines up on a phone",
+    run: async (stage) => {
+      const scene = paused(Date.now());
+      const members = scene.members
+        .filter(({ id }) => id <= "s-0008")
+        .map((member, index) => ({ ...member, labels: { lat: `${48 + index}`, lon: `${7 + ((index * 3) % 7)}` } }));
+      stage.hub.show({ ...scene, members, rollouts: scene.rollouts.slice(0, 2) });
+      const page = await stage.open({ viewport: DESKTOP });
+      await page.locator(".map-land").waitFor();
+      const row = await page.locator("#site-s-0006").boundingBox();
+      await lookAt(stage, page, "failed-fleet", true);
+      assert.ok(row !== null && row.y + row.height <= DESKTOP.height, `the second row begins at ${row?.y}`);
+      const lefts = await page
+        .locator(".site-table tbody :is(td.state, td:has(time))")
+        .evaluateAll((cells) => cells.map((cell) => cell.getBoundingClientRect().left));
+      assert.equal(new Set(lefts).size, 1);
+    },
+  },
+  {
+    what: "a suspended site is found by filter and by Find, and says until when",
+    run: async (stage) => {
+      const until = formatTimestamp(Date.now() + 7_200_000);
+      stage.hub.show(withSuspension(rolling(Date.now()), until));
+      const words = `pos is suspended until ${until} by the hub: another printer (ada)`;
+      const page = await stage.open({ viewport: DESKTOP });
+      const rows = page.locator(".site-table tbody tr");
+      await page.getByLabel("Find").fill("suspended");
+      await counts(rows, 1);
+      await page.getByLabel("Find").fill("");
+      await counts(rows, 26);
+      await page.getByRole("button", { name: "1 suspended" }).click();
+      await counts(rows, 1);
+      await rows.getByText(words).waitFor();
+      await lookAt(stage, page, "suspended-fleet", true);
+      await rows.getByRole("link", { name: "s-0004" }).click();
+      await page.getByText(words).first().waitFor();
+      await page.getByRole("button", { name: "End the suspension of pos" }).waitFor();
+      await lookAt(stage, page, "suspended-site");
+    },
+  },
+];
+
+function withSuspension(scene: Snapshot, until: string): Snapshot {
+  const body = scene.members.find(({ id }) => id === "s-0004")?.site.report?.body;
+  assert.ok(body);
+  body.suspended = [{ bundle: "pos", by: "hub", note: "another printer (ada)", seconds: 7200, until }];
+  return scene;
+}
+
+/** Ends at the width of a phone, in the dark. */
+async function lookAt(stage: Stage, page: Page, name: string, isWholeOnPhone = false): Promise<void> {
+  for (const [viewport, colorScheme] of [
+    [DESKTOP, "light"],
+    [PHONE, "dark"],
+  ] as const) {
+    await page.setViewportSize(viewport);
+    await page.emulateMedia({ colorScheme });
+    assert.deepEqual(await axeViolations(page), [], `${name}, ${viewport.width} px`);
+    await stage.shot(page, `${name}-${viewport.width}`, isWholeOnPhone && viewport === PHONE);
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${name} is too wide`);
+  }
+}

@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+import { bundleHistory } from "../../../hub/views/bundle-history.ts";
+import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { sampleOf } from "../rollout/samples.ts";
+import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
+
+test.each([
+  ["pending", /s-1 \(reverted, unhealthy\)$/],
+  ["reverted", /1 of 1 failed.*; by now 2 of 2 failed$/],
+  ["succeeded", /1 of 1 failed.*; by now 1 of 2 failed$/],
+] as const)("the reason of a pause, after the second site became %s", (second, words) => {
+  const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
+  const why = { kind: "failures", wave: "lab", failed, ended: 1, over: "2%" } as const;
+  const phase = { kind: "paused", because: why, resume: { wave: 0 }, since: NOW } as const;
+  const run = runOf({ "s-1": [0, "reverted"], "s-2": [0, second] }, { phase });
+  expect(fleetView(snapshotOf({ runs: [seen(run, { kind: "paused", why })] })).runs[0]?.words).toMatch(words);
+});
+
+test.each([
+  ["committed", "s-1 (unhealthy)"],
+  ["verifying", "s-1 (verifying)"],
+] as const)("a run names a site that is %s and not healthy as %s", (state, words) => {
+  const members = [siteOf("s-1", { state, objects: { total: 3, healthy: 2, drifted: 0 } })];
+  const status = { kind: "completed", healthy: 0, of: 1, behind: sampleOf("verifying", "s-1") } as const;
+  const runs = [seen(runOf({ "s-1": [0, "verifying"] }), status)];
+  expect(fleetView(snapshotOf({ members, runs })).runs[0]?.words).toContain(words);
+});
+
+test.each([
+  [{ failed: 1 }, true],
+  [{ failed: 1, completed: 2 }, undefined],
+  [{ completed: 2, reverted: 3 }, true],
+])("the plot marks a version whose run had %o as failed: %s", (milestones, hasFailed) => {
+  const run = runOf({ "s-1": [0, "succeeded"] }, { milestones, phase: { kind: "completed", at: NOW } });
+  expect(bundleHistory([run]).versions[0]?.hasFailed).toBe(hasFailed);
+});
