@@ -79,7 +79,7 @@ export function installCommand(program: Command): Command {
     .option("--kubeconfig <file>", "cluster to install it in (default: that of k3s or kubectl on this machine)")
     .addOption(rights.choices(AGENT_RIGHTS))
     .addOption(images.preset(K3S_HOSTS).conflicts("print"))
-    .option("--if-missing", "change nothing where an agent is installed")
+    .option("--if-missing", "keep an agent that is installed, and only set up nodes for it; needs no hub")
     .addOption(within.default(300_000, "5m"))
     .option("--print", "write the objects as YAML, and change nothing")
     .option("--k3s <file>", "write one file for /var/lib/rancher/k3s/server/manifests, and change nothing")
@@ -104,10 +104,15 @@ export function installCommand(program: Command): Command {
 }
 
 async function install(kube: Kube, image: string, options: Options): Promise<number> {
+  const { repairFailover, setUpFailover } = await import("../install/set-up-failover.ts");
+  const repairs = await repairFailover(kube, systemClock);
+  for (const line of repairs) say(line);
+  const spread = (): Promise<string[]> => setUpFailover(kube, systemClock, options.within);
   const present = await readPresent(kube, systemClock);
   if (options.ifMissing === true && isInstalled(present)) {
-    const changes = await setUpImages(kube, options);
-    say(changes.length === 0 ? "An agent is installed here. Nothing was changed." : changes.join("\n"));
+    const changes = [...(await setUpImages(kube, options)), ...(await spread())];
+    for (const line of changes) say(line);
+    if (changes.length + repairs.length === 0) say("An agent is installed here. Nothing was changed.");
     return 0;
   }
   requireNodeOfSite(present);
@@ -126,10 +131,12 @@ async function install(kube: Kube, image: string, options: Options): Promise<num
   if (!(await isImageUsable(kube, plan, image, options))) return 3;
   for (const line of await applyInstall(kube, plan, systemClock)) say(line);
   if (plan.acting !== AGENT_NAME) {
+    for (const line of await spread()) say(line);
     say(`Bundles upgrade this agent (${plan.acting}), so it keeps its image.`);
     return 0;
   }
   if (await comesUp(kube, options)) {
+    for (const line of await spread()) say(line);
     say(nextSteps(present.site, source));
     return 0;
   }
