@@ -11,6 +11,7 @@ import {
   rolloutList,
   runView,
 } from "../hub/common/contract/fleet.ts";
+import { type FleetExport, fleetExport } from "../hub/common/contract/fleet-export.ts";
 import {
   type JoinBatchView,
   type JoinList,
@@ -30,10 +31,9 @@ import {
   type SiteVerbAnswer,
   siteVerbAnswer,
 } from "../hub/common/contract/verb.ts";
-import { type FleetExport, fleetExport } from "../hub/views/fleet-export.ts";
 import { webAddressOf } from "../shared/documents/root.ts";
 import { validate } from "../shared/documents/validate.ts";
-import { AppError } from "../shared/errors.ts";
+import { AppError, messageOf } from "../shared/errors.ts";
 import { HttpClient, type HttpRequest, type HttpResponse, readBody } from "../shared/http/http-client.ts";
 import type { FleetVerb, SiteVerb } from "../shared/run-verbs.ts";
 import type { CliContext } from "./context.ts";
@@ -324,7 +324,7 @@ interface Answer {
 
 function unreachable(where: string): (cause: unknown) => never {
   return (cause: unknown) => {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const isUntrusted = cause instanceof AppError && cause.code === "signature";
     throw withDetails(cause, {
       message: `cannot reach the hub: ${reason}`,

@@ -12,6 +12,7 @@ import { freezeText, pauseText } from "../../hub/common/texts/freeze-text.ts";
 import { CONDITION, PHASE } from "../../hub/common/texts/labels.ts";
 import { waitingMachines } from "../../hub/common/texts/waiting-machines.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { endingSoon } from "../inspect/ends-soon.ts";
@@ -55,8 +56,7 @@ export function fleetStatusCommand(context: CliContext): Command {
 function sitesIn(condition: string, { sites }: FleetView): string | null {
   if (!CONDITIONS.some((known) => known === condition)) return null;
   const names = sites.filter((site) => site.condition === condition && !hasOwnItem(site)).map(({ id }) => id);
-  const more = names.length > SHOWN_SITES ? ` and ${names.length - SHOWN_SITES} more` : "";
-  return `${names.slice(0, SHOWN_SITES).join(", ")}${more}; see \`skerry site ls --state ${condition}\``;
+  return `${listFirst(names, SHOWN_SITES)}; see \`skerry site ls --state ${condition}\``;
 }
 
 /** A hub of version 0.1.0 has no join files. */

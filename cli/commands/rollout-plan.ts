@@ -1,5 +1,6 @@
 import { basename } from "node:path";
 import { Command } from "commander";
+import { type FleetExport, fleetExport } from "../../hub/common/contract/fleet-export.ts";
 import { openRolloutFile, withLocation } from "../../hub/common/repository/open-rollout-file.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import { jobsOfDowngrades } from "../../hub/rollout/finished-jobs.ts";
@@ -7,7 +8,6 @@ import { approvalsAfter, approvalWarnings } from "../../hub/rollout/plan/approva
 import { checkHubValues } from "../../hub/rollout/plan/hub-values.ts";
 import { createPlan } from "../../hub/rollout/plan/plan.ts";
 import type { Plan, Target } from "../../hub/rollout/run.ts";
-import { type FleetExport, fleetExport } from "../../hub/views/fleet-export.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";

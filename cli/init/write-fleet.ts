@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { selfSigned } from "../../hub/tls/certificate.ts";
+import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { formatEd25519, generateEd25519, parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";

@@ -57,3 +57,7 @@ export function positiveNumber(max: number) {
   const digits = textPattern("must be a whole number above 0", /^[1-9]\d{0,14}$/);
   return z.pipe(z.pipe(digits, z.transform(Number)), z.int().check(z.lte(max)));
 }
+
+export function json(context: Context, body: object): Response {
+  return context.json(body, 200, { "cache-control": "no-store" });
+}

@@ -3,6 +3,7 @@ import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, type SiteVerb, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Action } from "../../shared/user-roles.ts";
 import { fleetView, returnView, runView } from "../common/contract/fleet.ts";
+import { fleetExport } from "../common/contract/fleet-export.ts";
 import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../common/contract/images.ts";
 import { joinBatchView, joinList, newJoinBatch } from "../common/contract/joins.ts";
 import { logList, logRequest } from "../common/contract/logs.ts";
@@ -18,7 +19,6 @@ import {
   siteVerbRequest,
   verbRequest,
 } from "../common/contract/verb.ts";
-import { fleetExport } from "../views/fleet-export.ts";
 import type { ReadRoute } from "./api-route.ts";
 import { BUNDLE_ROUTES } from "./routes/bundle-routes.ts";
 import { EVENT_ROUTES } from "./routes/event-routes.ts";

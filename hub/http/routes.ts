@@ -7,6 +7,7 @@ import type { ReturnView } from "../common/contract/fleet.ts";
 import { rollbackPreview } from "../rollout/available-verbs.ts";
 import { exportFleet } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";
+import { json } from "./api-route.ts";
 import { meView, seenBy, signedInCaller } from "./auth/auth.ts";
 import { addBrokerAuthRoutes } from "./auth/broker-auth-routes.ts";
 import { GIT_HOOK_PATH, identify } from "./auth/identify.ts";
@@ -188,10 +189,6 @@ function senderOf(context: Context): string {
   const caller = context.get("caller");
   if (caller.kind === "person") return caller.name;
   return caller.kind === "shared" ? "the hub's shared token" : `the address ${callerAddress(context)}`;
-}
-
-function json(context: Context, body: object): Response {
-  return context.json(body, 200, { "cache-control": "no-store" });
 }
 
 /** Made with the first request, because most hubs never need it. */

@@ -4,7 +4,7 @@ import { createSecureContext, type Server } from "node:tls";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import { type KeyAndCertificate, selfSigned } from "./certificate.ts";
+import { type KeyAndCertificate, selfSigned } from "../common/tls/certificate.ts";
 
 interface CertificateFiles {
   certFile: string;

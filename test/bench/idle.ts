@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { selfSigned } from "../../hub/tls/certificate.ts";
+import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { type Line, openLine } from "../lab/git/line.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
-import { exportFleet, type FleetExport } from "../../hub/views/fleet-export.ts";
+import { type FleetExport } from "../../hub/common/contract/fleet-export.ts";
+import { exportFleet } from "../../hub/views/fleet-export.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";
 
 let folder: string;

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import type { SiteDetails } from "../../hub/common/contract/site.ts";
-import { selfSigned } from "../../hub/tls/certificate.ts";
+import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";
 import { waitFor } from "../support/wait.ts";

@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { selfSigned } from "../../hub/tls/certificate.ts";
+import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { HttpClient, readBody } from "../../shared/http/http-client.ts";
 import { freePort } from "../support/free-port.ts";
 

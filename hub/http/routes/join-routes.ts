@@ -6,6 +6,7 @@ import { joinRequest } from "../../../shared/messages/join.ts";
 import { type TrustMessage, toRelay } from "../../../shared/messages/relayed-documents.ts";
 import { newJoinBatch } from "../../common/contract/joins.ts";
 import { claimedName } from "../../common/contract/verb.ts";
+import { json } from "../api-route.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { originOf } from "../origin.ts";
@@ -29,10 +30,10 @@ export function addJoinRoutes(app: Hono, options: ApiOptions): void {
     const request = validate(joinRequest, parseJsonBody(await context.req.text(), SEND_REQUEST), "join request");
     const token = bearerToken(context.req.header("authorization")) ?? null;
     const result = await joins.ask({ token, request, address: getConnInfo(context).remote.address ?? "" });
-    return result.state === "refused" ? joinRefusalResponse(result) : answer(context, result);
+    return result.state === "refused" ? joinRefusalResponse(result) : json(context, result);
   });
   app.get("/roots", (context) => rootsResponse(context, options));
-  app.get("/api/v1/joins", (context) => answer(context, seenBy(context).joins.list()));
+  app.get("/api/v1/joins", (context) => json(context, seenBy(context).joins.list()));
   app.post("/api/v1/joins", limitBody(BATCH_MAX_BYTES), async (context) => {
     const caller = signedInCaller(context);
     if (caller instanceof Response) return caller;
@@ -40,7 +41,7 @@ export function addJoinRoutes(app: Hono, options: ApiOptions): void {
     const who = authorize(caller, "join", batch.who);
     if (who instanceof Response) return who;
     try {
-      return answer(context, await seenBy(context).joins.create(batch, who, originOf(context)));
+      return json(context, await seenBy(context).joins.create(batch, who, originOf(context)));
     } catch (error) {
       if (error instanceof AppError && error.code === "usage") return problemResponse("conflict", error.message);
       throw error;
@@ -54,7 +55,7 @@ export function addJoinRoutes(app: Hono, options: ApiOptions): void {
     if (who instanceof Response) return who;
     const name = context.req.param("batch");
     const revoked = await seenBy(context).joins.revoke(name, who, originOf(context));
-    return revoked === null ? problemResponse("not-found", `there is no join batch ${name}`) : answer(context, revoked);
+    return revoked === null ? problemResponse("not-found", `there is no join batch ${name}`) : json(context, revoked);
   });
 }
 
@@ -73,8 +74,4 @@ function rootsResponse(context: Context, { joins }: ApiOptions): Response {
   if (context.req.header("if-none-match") === etag) return new Response(null, { status: 304, headers });
   const chain = roots.slice(first, first + ROOTS_MAX_COUNT);
   return context.json({ roots: chain.map(({ document }) => toRelay(document)) } satisfies TrustMessage, 200, headers);
-}
-
-function answer(context: Context, body: object): Response {
-  return context.json(body, 200, { "cache-control": "no-store" });
 }

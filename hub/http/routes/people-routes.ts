@@ -4,6 +4,7 @@ import { textPattern } from "../../../shared/documents/schema-types.ts";
 import type { AuditList, PeopleList } from "../../common/contract/people.ts";
 import { isLimited } from "../../common/grants/grant.ts";
 import { grantsOf } from "../../people/token-owner.ts";
+import { json } from "../api-route.ts";
 import { rolesOf, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { problemResponse } from "../problem-response.ts";
@@ -25,7 +26,7 @@ export function addPeopleRoutes(app: Hono, { people }: Pick<ApiOptions, "people"
     const refusal = refuseLimited(context);
     if (refusal !== null) return refusal;
     const owners = (await store.listPeople()).map((owner) => ({ name: owner.name, grants: grantsOf(owner) }));
-    return answer(context, { people: owners, groups: [...groups] } satisfies PeopleList);
+    return json(context, { people: owners, groups: [...groups] } satisfies PeopleList);
   });
   app.get("/api/v1/audit", async (context) => {
     const refusal = refuseLimited(context) ?? refuseOthersThanAdmin(context);
@@ -37,7 +38,7 @@ export function addPeopleRoutes(app: Hono, { people }: Pick<ApiOptions, "people"
     const most = Math.min(limit, AUDIT_MAX);
     const entries = await store.audit({ limit: most, ...(before !== undefined && { before }) });
     const last = entries.at(-1)?.number ?? 1;
-    return answer(context, { entries, next: last > 1 ? last : null } satisfies AuditList);
+    return json(context, { entries, next: last > 1 ? last : null } satisfies AuditList);
   });
 }
 
@@ -56,8 +57,4 @@ function refuseOthersThanAdmin(context: Context): Response | null {
   return rolesOf(whole).includes("admin")
     ? null
     : problemResponse("forbidden", "reading the audit log needs the role admin for the whole fleet");
-}
-
-function answer(context: Context, body: object): Response {
-  return context.json(body, 200, { "cache-control": "no-store" });
 }

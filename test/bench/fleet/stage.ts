@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import Database from "better-sqlite3";
-import { selfSigned } from "../../../hub/tls/certificate.ts";
+import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
 import { recordBranch } from "../../../shared/source/source.ts";

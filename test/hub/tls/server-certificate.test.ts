@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect, test } from "vitest";
-import type { KeyAndCertificate } from "../../../hub/tls/certificate.ts";
+import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
 import { type CertificateOptions, ServerCertificate } from "../../../hub/tls/server-certificate.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
 import { FakeClock } from "../../support/clock.ts";

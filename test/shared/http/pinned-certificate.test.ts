@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
-import { selfSigned } from "../../../hub/tls/certificate.ts";
+import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { certificatesIn, pinProblem } from "../../../shared/http/pinned-certificate.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
 

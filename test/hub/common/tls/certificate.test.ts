@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
-import { selfSigned } from "../../../hub/tls/certificate.ts";
+import { selfSigned } from "../../../../hub/common/tls/certificate.ts";
 
 test("a certificate that the hub makes is for its names and addresses, for thirty years", () => {
   const now = Date.parse("2026-12-23T12:00:00Z");
