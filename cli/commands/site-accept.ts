@@ -5,6 +5,7 @@ import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { secretsOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import { combineErrors } from "../build/error-list.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { type AcceptPlan, describeMachine, exitCodeOf, mergePlans, planAccept } from "../join/accept-plan.ts";
@@ -68,8 +69,8 @@ export function addRetireCommand(command: Command, context: CliContext): void {
   withRecordOptions(retire).action(async (ids: string[], options: RecordOptions & { reason: string }) => {
     const place = await openWorkplace(context, { push: false, ...options });
     const { newest } = await readRootChain(place.checkout.repository.folder);
-    const { sites, unsigned } = await readSites(place, newest, new Set(ids));
-    refuseUnsigned(unsigned[0]);
+    const { sites, faults } = await readSites(place, newest, new Set(ids));
+    if (faults.size > 0) throw combineErrors([...faults.values()]);
     const records = new Map(sites.map(({ record }) => [record.id, record]));
     const unknown = ids.find((id) => !records.has(id));
     if (unknown !== undefined) {
@@ -92,14 +93,6 @@ function withRecordOptions(command: Command): Command {
   return withWorkplaceOptions(command)
     .option("--as <name>", "name of the key (default: its name in the root)")
     .option("--push", "also push the commit to main");
-}
-
-function refuseUnsigned(id: string | undefined): void {
-  if (id === undefined) return;
-  throw new AppError("signature", "the record does not have enough valid signatures", {
-    where: `sites/${id}.json`,
-    fix: `see \`git log sites/${id}.*\`; if the draft is right, run \`skerry site sign sites/${id}.yaml\``,
-  });
 }
 
 async function signAndPublish(
@@ -141,7 +134,7 @@ async function acceptSites(
     throw new AppError("usage", `no list has the site ${unknown}`, { fix: "correct the name, or the list in joins/" });
   }
   const only = new Set(ids);
-  const { sites, unsigned } = await readSites(place, roots.newest, only.size > 0 ? only : listed);
+  const { sites, faults } = await readSites(place, roots.newest, listed);
   const signed = new Map(sites.map(({ record }) => [record.id, record]));
   // A record that waits for a signer keeps other machines out, too.
   const records = new Map(signed);
@@ -161,7 +154,11 @@ async function acceptSites(
   const isRerun = replace ? (await formerKeys(folder, wanted, 1)).size > 0 : wanted.length > 0;
   context.setExitCode(exitCodeOf(plan, isRerun));
   if (options.dryRun || plan.accepted.length === 0) return;
-  if (replace) refuseUnsigned(unsigned.find((id) => plan.accepted.some(({ row }) => row.site === id)));
+  // `accept` takes nothing from a record without signatures, which it may have written itself.
+  const refusals = plan.accepted
+    .flatMap(({ row }) => faults.get(row.site) ?? [])
+    .filter(({ code }) => replace || code !== "signature");
+  if (refusals.length > 0) throw combineErrors(refusals);
   const known = replace ? await hub.fleet() : null;
   const changes = plan.accepted.map((accepted) => {
     const record = signed.get(accepted.row.site);

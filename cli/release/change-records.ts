@@ -43,43 +43,46 @@ export interface DraftChange {
 
 /** Sites that are not retired. */
 export async function readSignedSites(place: Workplace, root: TrustedRoot): Promise<SignedSite[]> {
-  const { sites, unsigned } = await readSites(place, root);
-  place.context.printNotes(
-    "left out",
-    unsigned.map((id) => `sites/${id}.json does not have enough valid signatures`),
-  );
+  const { sites, faults } = await readSites(place, root);
+  for (const fault of faults.values()) {
+    if (fault.code === "record") throw fault;
+    place.context.printNotes("left out", [`${fault.where} does not have enough valid signatures`]);
+  }
   return sites.filter(({ record }) => record.retired !== true);
 }
 
 /**
  * Anyone who can push can change the files in `sites/`, so only signed content is signed again.
- * `unsigned`: the sites that have a file, and no such content. `ids`: read only these.
+ * `faults`: why a site cannot get a new record here, by site. `ids`: read only these.
  */
 export async function readSites(
   { checkout }: Workplace,
   root: TrustedRoot,
   ids?: Iterable<string>,
-): Promise<{ sites: SignedSite[]; unsigned: string[] }> {
+): Promise<{ sites: SignedSite[]; faults: Map<string, AppError> }> {
   const { folder } = checkout.repository;
   const atOrigin = await readPublishedRecords(checkout.repository);
   const names = await listFolder(join(folder, "sites"));
   const sites: SignedSite[] = [];
-  const unsigned: string[] = [];
+  const faults = new Map<string, AppError>();
   for (const id of ids ?? names.flatMap((name) => siteOfPath(`sites/${name}`) ?? [])) {
     const path = `sites/${id}.json`;
     const file = await readSignedDocument(join(folder, path), names);
     const published = validRecord(atOrigin.get(path) ?? null, id, root);
     const record = validRecord(file, id, root) ?? published;
-    if (record === null) {
-      if (file !== null) unsigned.push(id);
-    } else if (published !== null && (file === null || published.number > record.number)) {
-      throw new AppError("record", `record ${published.number} is published, and this checkout lacks it`, {
-        where: path,
-        fix: "ask the person who signed it to push their commit, and run `git pull`",
-      });
-    } else sites.push({ record, published: published ?? record });
+    const refuse = (code: AppError["code"], message: string, fix: string) =>
+      faults.set(id, new AppError(code, message, { where: path, fix }));
+    if (published !== null && (file === null || published.number > (record?.number ?? 0))) {
+      const fix = "ask the person who signed it to push their commit, and run `git pull`";
+      refuse("record", `record ${published.number} is published, and this checkout lacks it`, fix);
+      sites.push({ record: published, published });
+    } else if (record !== null) sites.push({ record, published: published ?? record });
+    else if (file !== null) {
+      const fix = `see \`git log sites/${id}.*\`; if the draft is right, run \`skerry site sign sites/${id}.yaml\``;
+      refuse("signature", "the record does not have enough valid signatures", fix);
+    }
   }
-  return { sites, unsigned };
+  return { sites, faults };
 }
 
 async function readPublishedRecords(repository: Repository): Promise<ReadonlyMap<string, SignedDocument>> {
