@@ -17,7 +17,7 @@ import { fetchOrigin, isIncomplete, openRepository, type Repository } from "../g
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import type { MirrorOptions } from "../images/version-images.ts";
 import { querySites } from "../inspect/site-query.ts";
-import { printSites, type SiteFormat } from "../output/site-table.ts";
+import { printSites, type SiteFormat } from "../inspect/site-table.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { repairLines } from "../release/repair-keys.ts";
 import { updateLock } from "../release/update-lock.ts";

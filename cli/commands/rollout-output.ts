@@ -1,6 +1,7 @@
 import type { ReturnView, RunView, WaveView } from "../../hub/common/contract/fleet.ts";
 import { formatCount } from "../../hub/common/texts/labels.ts";
 import { migrationWarning } from "../../hub/common/texts/verb-effect.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { describeSuspension } from "../../shared/messages/suspension.ts";
 import { formatTable } from "../output/table.ts";
 
@@ -52,8 +53,7 @@ function outcomesText({ counts, sites }: Pick<WaveView, "counts" | "sites">): st
 /** Why sites failed or are not ready. A hub of version 0.1.0 does not send this. */
 function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): string[] {
   return reasons.map(({ code, words, sites, first }) => {
-    const more = sites > first.length ? ` and ${sites - first.length} more` : "";
-    return `${first.join(", ")}${more}: ${code}: ${words}`;
+    return `${listFirst(first, first.length, sites)}: ${code}: ${words}`;
   });
 }
 
@@ -67,6 +67,8 @@ function revertLines({ sites, migrated, left, jobs }: ReturnView): string[] {
 }
 
 function listSites(sites: readonly { site: string }[]): string {
-  const names = sites.slice(0, LISTED_SITES).map(({ site }) => site);
-  return names.join(", ") + (sites.length > names.length ? ` and ${sites.length - names.length} more` : "");
+  return listFirst(
+    sites.map(({ site }) => site),
+    LISTED_SITES,
+  );
 }

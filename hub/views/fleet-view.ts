@@ -6,14 +6,12 @@ import { isFinal } from "../rollout/run-order.ts";
 import type { StoredEvent } from "../store/store.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
 import type { JoinPort } from "./join-port.ts";
-import { knownVersions } from "./known-versions.ts";
 import { archivedRunView, runView } from "./run-view.ts";
 import { runningImages } from "./running-images.ts";
-import { conditionContext } from "./site-condition.ts";
-import { type SiteContext, siteView } from "./site-view.ts";
+import { type SiteContext, siteContext, siteView } from "./site-view.ts";
 import type { HubPort } from "./snapshot.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
-import { digestsWith, removedBundles } from "./version-traits.ts";
+import { removedBundles } from "./version-traits.ts";
 
 export interface ViewSources {
   hub: HubPort;
@@ -39,13 +37,7 @@ export function fleetView(
   }: Partial<Pick<SiteContext, "connections">> & { viewOf?: typeof siteView } = {},
 ): FleetView {
   const { fleet, now, root, members, runs, problems = [] } = snapshot;
-  const context = {
-    ...conditionContext(snapshot),
-    root,
-    versions: knownVersions(snapshot),
-    removals: digestsWith("removes", snapshot),
-    connections,
-  };
+  const context = siteContext(snapshot, connections);
   const rollouts = rolloutViews(snapshot);
   const removed = new Set(rollouts.flatMap((rollout) => (rollout.removed ? rollout.name : [])));
   const images = runningImages(snapshot);

@@ -10,7 +10,7 @@ import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";
 import { conditionContext, type SiteCondition, siteCondition } from "./site-condition.ts";
 import { siteReasons } from "./site-reasons.ts";
-import { siteView } from "./site-view.ts";
+import { siteContext, siteView } from "./site-view.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { digestsWith, outdatedReason } from "./version-traits.ts";
 
@@ -69,14 +69,7 @@ function isBehind(cause: SiteCondition["cause"]): boolean {
 
 /** Makes the row of a site. */
 export function siteRows(snapshot: Snapshot, connections: Connections): (member: FleetMember) => SiteRow {
-  const { root } = snapshot;
-  const context = {
-    ...conditionContext(snapshot),
-    root,
-    versions: knownVersions(snapshot),
-    removals: digestsWith("removes", snapshot),
-    connections,
-  };
+  const context = siteContext(snapshot, connections);
   const readsLabels = digestsWith("readsLabels", snapshot);
   const reasonOf = siteReasons(context.runs, context.rollbacks);
   const leftBehind = leftBehindReasons(snapshot);

@@ -6,10 +6,12 @@ import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
-import { type ConditionContext, siteCondition } from "./site-condition.ts";
+import { knownVersions } from "./known-versions.ts";
+import { type ConditionContext, conditionContext, siteCondition } from "./site-condition.ts";
 import { factsView } from "./site-facts.ts";
 import type { RunSnapshot } from "./snapshot.ts";
-import { hasRemoved } from "./version-traits.ts";
+import { type Snapshot } from "./snapshot.ts";
+import { digestsWith, hasRemoved } from "./version-traits.ts";
 import { isForOtherSites, wantedRefusals } from "./wanted-refusals.ts";
 
 export interface SiteContext extends ConditionContext {
@@ -20,6 +22,11 @@ export interface SiteContext extends ConditionContext {
   removals: ReadonlySet<string>;
   /** By site; null for a site that is connected without a proof of its identity. */
   connections: ReadonlyMap<string, SiteConnection | null>;
+}
+
+export function siteContext(snapshot: Snapshot, connections: SiteContext["connections"]): SiteContext {
+  const [versions, removals] = [knownVersions(snapshot), digestsWith("removes", snapshot)];
+  return { ...conditionContext(snapshot), root: snapshot.root, versions, removals, connections };
 }
 
 export function siteView(member: FleetMember, context: SiteContext): SiteView {

@@ -2,7 +2,7 @@ import { fleetStatusCommand } from "../../cli/commands/fleet-status.ts";
 import { runDetails, runLine } from "../../cli/commands/rollout-output.ts";
 import type { CliContext } from "../../cli/context.ts";
 import { HubClient } from "../../cli/hub-client.ts";
-import { printSites } from "../../cli/output/site-table.ts";
+import { printSites } from "../../cli/inspect/site-table.ts";
 import { formatDetails, formatTable } from "../../cli/output/table.ts";
 import type { RunView } from "../../hub/common/contract/fleet.ts";
 import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet-view.ts";

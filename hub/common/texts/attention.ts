@@ -1,3 +1,4 @@
+import { listFirst } from "../../../shared/list-first.ts";
 import type { FleetView, HubCause, RunView, SiteCause, SiteView } from "../contract/fleet.ts";
 import { formatCount, type IconName, type Label, SITE_STATE } from "./labels.ts";
 import { rolloutHref, runHref, sitesHref } from "./links.ts";
@@ -143,6 +144,5 @@ function joinItem(machines: readonly WaitingMachine[]): AttentionItem[] {
 }
 
 function listNames(ids: readonly string[]): string {
-  const more = ids.length > 5 ? ` and ${ids.length - 5} more` : "";
-  return `${ids.slice(0, 5).join(", ")}${more}`;
+  return listFirst(ids, 5);
 }

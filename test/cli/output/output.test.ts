@@ -1,6 +1,6 @@
 import { parse } from "csv-parse/sync";
 import { expect, test } from "vitest";
-import { formatCsv } from "../../../cli/output/site-table.ts";
+import { formatCsv } from "../../../cli/inspect/site-table.ts";
 import { displayWidth, formatDetails, formatTable } from "../../../cli/output/table.ts";
 import { plainJson, plainText } from "../../../shared/plain-text.ts";
 import { fc } from "../../support/property.ts";

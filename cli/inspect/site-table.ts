@@ -6,9 +6,9 @@ import { describeSuspension } from "../../shared/messages/suspension.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { plainText } from "../../shared/plain-text.ts";
 import type { CliContext } from "../context.ts";
-import { CSV_FACTS, factColumns, WIDE_FACTS } from "./fact-columns.ts";
-import { type Cell, formatTable } from "./table.ts";
-import { toned } from "./tone.ts";
+import { CSV_FACTS, factColumns, WIDE_FACTS } from "../output/fact-columns.ts";
+import { type Cell, formatTable } from "../output/table.ts";
+import { toned } from "../output/tone.ts";
 
 export const SITE_FORMATS = ["wide", "json", "yaml", "csv"] as const;
 export type SiteFormat = (typeof SITE_FORMATS)[number];
