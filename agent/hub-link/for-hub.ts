@@ -17,7 +17,7 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of it. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
-  if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(known);
+  if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutAwaitedNodes(known));
   if (!isAtLeast(hub ?? "", "0.3.0")) known = before030(known);
   return known;
 }
@@ -31,6 +31,11 @@ function before040(report: UnnumberedReport): UnnumberedReport {
   if (suspended !== undefined)
     return { ...known, held: cutWaitingText([describeSuspensions(suspended), known.held].filter(Boolean).join("; ")) };
   return facts === undefined && blocked === undefined ? report : known;
+}
+
+function withoutAwaitedNodes(report: UnnumberedReport): UnnumberedReport {
+  if (report.items.every(({ awaitedNode }) => awaitedNode === undefined)) return report;
+  return { ...report, items: report.items.map(({ awaitedNode: _, ...item }) => item) };
 }
 
 /** These hubs learn of a problem from the items, which are then not healthy. */

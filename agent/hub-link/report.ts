@@ -2,6 +2,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import { type BlockedVersion, type BlockReason, cutWaitingText } from "../../shared/messages/blocked.ts";
+import { FACT_MAX_LENGTH } from "../../shared/messages/facts.ts";
 import {
   type AgentProblem,
   type BundleFlag,
@@ -67,6 +68,7 @@ export interface BundleReportInput {
   drifted: number;
   healthyForMs: number;
   waitingOn: string | null;
+  awaitedNode?: string | null;
 }
 
 export type UnnumberedReport = Omit<Report, "number">;
@@ -145,14 +147,14 @@ export function withProblem(
 export function withoutHealth(items: readonly ReportItem[], problem: AgentProblem): ReportItem[] {
   const waitingOn = cutWaitingText(`the agent ${describeProblem(problem)}`);
   return items.map((item) => {
-    const { objects: _, ...rest } = item;
+    const { objects: _, awaitedNode: _node, ...rest } = item;
     return { ...rest, healthyFor: 0, waitingOn };
   });
 }
 
 /** `failedBefore`: the failure of the desired revision, which matters more than the last one. */
 function itemOf(
-  { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn }: BundleReportInput,
+  { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn, awaitedNode }: BundleReportInput,
   failedBefore: FailedEntry | undefined,
 ): ReportItem {
   const { running, previous } = bundleState;
@@ -176,6 +178,7 @@ function itemOf(
     ...(previous === null || previous.values === "" ? {} : { previousValues: previous.values }),
     ...(last === undefined ? {} : { failed: failedOf(last) }),
     ...(waitingOn === null ? {} : { waitingOn: cutWaitingText(waitingOn) }),
+    ...(awaitedNode != null && { awaitedNode: awaitedNode.slice(0, FACT_MAX_LENGTH) }),
     ...(jobs.length === 0 ? {} : { jobs }),
     ...(own.length === 0 ? {} : { flags: own }),
     ...(isCounted && { objects: { total: summary.total, healthy: summary.healthy, drifted } }),

@@ -16,13 +16,13 @@ export function blockOf(decision: Decision | null): (Blocked & { reason: BlockRe
  * that is left over.
  */
 export function waitingReason(
-  evaluation: { plan: ApplyPlan; summary: HealthSummary } | null,
+  evaluation: { plan: ApplyPlan; summary: HealthSummary; awaitedNode?: string | null } | null,
   decision: Decision | null,
 ): string | null {
   const block = blockOf(decision);
   if (block?.code != null) return asWaitingOn(block);
   const [first] = evaluation?.plan.waiting ?? [];
-  if (first !== undefined) return describeWaiting(first);
+  if (first !== undefined && evaluation?.awaitedNode == null) return describeWaiting(first);
   const verdict = evaluation?.summary.verdict;
   if (verdict !== undefined && verdict.health !== "healthy") return verdict.reason;
   if (block !== null) return asWaitingOn(block);

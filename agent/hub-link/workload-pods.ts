@@ -1,11 +1,12 @@
 import { AppError } from "../../shared/errors.ts";
+import type { DownNode } from "../../shared/kubernetes/kube-object.ts";
 import type { SitePod } from "../../shared/messages/site-objects.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import { eachObject } from "../kube/each-object.ts";
 import type { Kube } from "../kube/kube.ts";
 import { workloadOf } from "../observe/observe-pod.ts";
-import { podStatus } from "../observe/pod-status.ts";
+import { currentPodStatus } from "../observe/pod-status.ts";
 
 /** The hub waits 20 s for the whole answer. */
 const TIMEOUT_MS = 10_000;
@@ -14,6 +15,7 @@ const WORKLOAD = /^(?:apps\/v1 (?:Deployment|StatefulSet|DaemonSet|ReplicaSet)|b
 interface PodDeps {
   kube: Pick<Kube, "watch">;
   clock: Clock;
+  downNodes?: readonly DownNode[] | undefined;
 }
 
 export interface WorkloadPods {
@@ -37,7 +39,7 @@ export async function listWorkloadPods(namespaces: Iterable<string>, deps: PodDe
   const problems = new Map<string, string>();
   const lists = [...namespaces].map(async (namespace) => {
     try {
-      return await withTimeout(ownedPods(deps.kube, namespace), { clock: deps.clock, ms: TIMEOUT_MS, whenLate });
+      return await withTimeout(ownedPods(deps, namespace), { clock: deps.clock, ms: TIMEOUT_MS, whenLate });
     } catch (error) {
       problems.set(namespace, (error as Error).message);
       return [];
@@ -47,11 +49,14 @@ export async function listWorkloadPods(namespaces: Iterable<string>, deps: PodDe
   return { pods: new Map([...pods].map(([owner, owned]) => [owner, owned.map(({ pod }) => pod)])), problems };
 }
 
-async function ownedPods(kube: PodDeps["kube"], namespace: string): Promise<{ owner: string; pod: SitePod }[]> {
+async function ownedPods(
+  { kube, downNodes = [] }: PodDeps,
+  namespace: string,
+): Promise<{ owner: string; pod: SitePod }[]> {
   const pods: { owner: string; pod: SitePod }[] = [];
   await eachObject(kube, { apiVersion: "v1", kind: "Pod" }, namespace, (pod) => {
     const owner = workloadOf(pod);
-    if (workloadNamespace(owner) !== null) pods.push({ owner, pod: podStatus(pod) });
+    if (workloadNamespace(owner) !== null) pods.push({ owner, pod: currentPodStatus(pod, downNodes) });
   });
   return pods;
 }

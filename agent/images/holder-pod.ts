@@ -1,14 +1,23 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition } from "../observe/conditions.ts";
+import { holderPrograms } from "./holder-programs.ts";
 import type { RegistryLogin, WorkloadImages } from "./needed-images.ts";
 import { type ClusterNode, MIRROR_PORT, mayRunOn } from "./nodes.ts";
 
 /**
  * A holder is a Pod that makes the kubelet pull images, and keeps them in use, so that garbage
- * collection leaves them. It runs no code of these images: each container runs `sleep` of the
- * static busybox in the agent's image.
+ * collection leaves them. It runs no code of these images: each container runs a `sleep` of the
+ * agent. It keeps the agent's image, too.
  */
+
+/**
+ * `agent-first`: the programs are in a ConfigMap. A first container from the agent's image ends at
+ * once, which shows that Pods start there: during a long pull, the kubelet reports nothing.
+ * `agent-last`: the same for a node that cannot pull the agent's image. The others do not wait for it.
+ * `busybox`: where the ConfigMap cannot be made, the first container copies busybox into an emptyDir.
+ */
+export type HolderForm = "agent-first" | "agent-last" | "busybox";
 
 /** Its value is the name of the bundle. */
 export const HOLDER_LABEL = "skerry.dev/holder";
@@ -25,6 +34,7 @@ export interface Holder {
   images: readonly string[];
   login: RegistryLogin;
   agentImage: string;
+  form: HolderForm;
   /** By image: its twin, which brings the layers that the agent has rebuilt from deltas. */
   twins?: ReadonlyMap<string, string>;
 }
@@ -35,6 +45,7 @@ export function holdersFor(
   workloads: readonly WorkloadImages[],
   nodes: readonly ClusterNode[],
   agentImage: string,
+  formOf: (namespace: string, node: ClusterNode) => HolderForm,
 ): Holder[] {
   const groups = new Map<string, Omit<Holder, "name">>();
   for (const { namespace, images: own, placement, login } of workloads) {
@@ -47,11 +58,11 @@ export function holdersFor(
         login.bundled.map(({ hash }) => hash),
       ]);
       const images = [...new Set([...(groups.get(key)?.images ?? []), ...own])].toSorted();
-      groups.set(key, { bundle, namespace, node, images, login, agentImage });
+      groups.set(key, { bundle, namespace, node, images, login, agentImage, form: formOf(namespace, node) });
     }
   }
   return [...groups].map(([key, holder]) => {
-    const hash = sha256Hex(Buffer.from(JSON.stringify([bundle, key, holder.images, agentImage])));
+    const hash = sha256Hex(Buffer.from(JSON.stringify([bundle, key, holder.images, agentImage, holder.form])));
     return { ...holder, name: `skerry-images-${bundle.slice(0, 36)}-${hash.slice(0, 12)}` };
   });
 }
@@ -64,7 +75,8 @@ export function withTwins(holder: Holder, twins: ReadonlyMap<string, string>): H
 }
 
 /** It passes Pod Security `restricted`. */
-export function holderPod({ name, bundle, namespace, node, images, login, agentImage, twins }: Holder): KubeObject {
+export function holderPod(holder: Holder): KubeObject {
+  const { name, bundle, namespace, node, images, login, agentImage, form, twins } = holder;
   const container = (own: JsonObject): JsonObject => ({
     ...own,
     imagePullPolicy: "IfNotPresent",
@@ -74,6 +86,14 @@ export function holderPod({ name, bundle, namespace, node, images, login, agentI
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ["ALL"] } },
     volumeMounts: [{ name: "skerry", mountPath: "/.skerry" }],
   });
+  const [sleep, exit] = [
+    ["/.skerry/sleep", "2147483647"],
+    form === "busybox" ? ["/.skerry/sleep", "0"] : ["/.skerry/true"],
+  ];
+  const copy = ["/usr/bin/busybox", "cp", "-f", "/usr/bin/busybox", "/.skerry/sleep"];
+  const ofAgent = (command: string[]) => [container({ name: "image-0", image: agentImage, command })];
+  // In memory, so that it starts on a full disk, too.
+  const volume = form === "busybox" ? { emptyDir: { medium: "Memory" } } : { configMap: { name, defaultMode: 0o555 } };
   const secrets = [...login.secrets, ...login.bundled.map((_, index) => `${name}-${index}`)];
   return {
     apiVersion: "v1",
@@ -105,35 +125,33 @@ export function holderPod({ name, bundle, namespace, node, images, login, agentI
         runAsGroup: 65532,
         seccompProfile: { type: "RuntimeDefault" },
       },
-      // In memory, so that it starts on a full disk, too.
-      volumes: [{ name: "skerry", emptyDir: { medium: "Memory" } }],
+      volumes: [{ name: "skerry", ...volume }],
       initContainers: [
-        container({
-          name: "image-0",
-          image: agentImage,
-          command: ["/usr/bin/busybox", "cp", "-f", "/usr/bin/busybox", "/.skerry/sleep"],
-        }),
+        ...(form === "agent-last" ? [] : ofAgent(form === "busybox" ? copy : exit)),
         ...images.flatMap((image, index) => {
           const twin = twins?.get(image);
-          return twin === undefined
-            ? []
-            : container({ name: `twin-${index + 1}`, image: twin, command: ["/.skerry/sleep", "0"] });
+          return twin === undefined ? [] : container({ name: `twin-${index + 1}`, image: twin, command: exit });
         }),
       ],
-      containers: images.map((image, index) =>
-        container({ name: `image-${index + 1}`, image, command: ["/.skerry/sleep", "2147483647"] }),
-      ),
+      containers: [
+        ...images.map((image, index) => container({ name: `image-${index + 1}`, image, command: sleep })),
+        ...(form === "agent-last" ? ofAgent(sleep) : []),
+      ],
     },
   };
 }
 
-/** Copies of the version's pull secrets. Kubernetes deletes them with the Pod of this UID. */
-export function holderSecrets({ name, namespace, login }: Holder, uid: string): KubeObject[] {
+/** Its programs, and copies of the version's pull secrets. Kubernetes deletes them with the Pod of this UID. */
+export function holderParts({ name, namespace, node, login, form }: Holder, uid: string): KubeObject[] {
   const ownerReferences = [{ apiVersion: "v1", kind: "Pod", name, uid }];
-  return login.bundled.map(({ object, opened }, index) => ({
+  const secrets = login.bundled.map(({ object, opened }, index) => ({
     ...(opened?.reveal() ?? object),
     metadata: { name: `${name}-${index}`, namespace, ownerReferences },
   }));
+  if (form === "busybox") return secrets;
+  const metadata = { name, namespace, ownerReferences };
+  // The Pod starts once it has the ConfigMap, so the secrets come first.
+  return [...secrets, { apiVersion: "v1", kind: "ConfigMap", metadata, binaryData: holderPrograms(node.platform) }];
 }
 
 /** Why the kubelet could not pull an image. */
@@ -141,6 +159,10 @@ export interface PullError {
   message: string;
   /** The registry has answered, so a better link would not help. */
   isRefusal: boolean;
+  /** containerd has reported the answer of the agent, and not that of the registry. */
+  isHidden?: true;
+  /** A "not found" that another pull must confirm, with the kubelet's last state. */
+  unconfirmed?: "failed" | "backoff";
 }
 
 export interface LiveHolder {
@@ -153,8 +175,12 @@ export interface LiveHolder {
   isDeleting: boolean;
   /** Why the Pod has ended, as after a shutdown of its node; null where it has not. */
   ended: string | null;
-  /** The program is copied, and the pulls have begun. */
+  /** The pulls have begun. */
   hasStarted: boolean;
+  /** The agent's image, where the node has failed to pull it, and not succeeded since. */
+  lacksAgentImage: string | null;
+  /** Images whose twins it is still going to pull. */
+  twinsDue: readonly string[];
   /** Those that are on the node. */
   pulled: readonly string[];
   /** By image. */
@@ -173,23 +199,29 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
   const [spec, status] = [objectAt(pod, "spec"), objectAt(pod, "status")];
   const statuses = [...objectsAt(status, "initContainerStatuses"), ...objectsAt(status, "containerStatuses")];
   const statusOf = (container: string): JsonObject => statuses.find(({ name }) => name === container) ?? {};
+  const first = objectsAt(spec, "initContainers").map(({ name }) => name);
   const pulled: string[] = [];
+  const twinsDue: string[] = [];
   const errors = new Map<string, PullError>();
   const images = String(objectAt(pod.metadata, "annotations")[IMAGES_ANNOTATION]).split(" ");
   for (const [index, image] of images.entries()) {
     const [own, twin] = [statusOf(`image-${index}`), statusOf(`twin-${index}`)];
     const state = objectAt(own, "state");
     const ofTwin = objectAt(objectAt(twin, "state"), "waiting");
+    const isTried = "terminated" in objectAt(twin, "state") || String(ofTwin["reason"]).includes("Image");
+    if (first.includes(`twin-${index}`) && !isTried) twinsDue.push(image);
     const { reason = "", message = "" } = String(ofTwin["reason"]).includes("Image")
       ? ofTwin
       : objectAt(state, "waiting");
     if (String(reason).includes("Image")) {
-      const known = reason === "ImagePullBackOff" ? before?.errors.get(image) : undefined;
-      errors.set(image, known?.message ? known : pullError(String(reason), String(message)));
+      errors.set(image, nextError(image, String(reason), String(message), before?.errors.get(image)));
     } else if (own["imageID"] || "running" in state || AFTER_PULL.test(String(reason))) pulled.push(image);
   }
   const hasEnded = status["phase"] === "Failed" || status["phase"] === "Succeeded";
   const isDeleting = pod.metadata["deletionTimestamp"] !== undefined;
+  const [agentImage = ""] = images;
+  const isAgentLast = !first.includes("image-0");
+  const isBlocked = !isAgentLast && errors.has(agentImage);
   return {
     name: pod.metadata.name,
     namespace: String(pod.metadata["namespace"]),
@@ -198,12 +230,29 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
     seenAt: before?.seenAt ?? now,
     isDeleting,
     ended: hasEnded ? String(status["message"] ?? status["phase"]) : null,
+    // Another holder has come as far as a pull on this node, or this one would not have this form.
     hasStarted:
+      isAgentLast ||
       condition(status, "Initialized")?.["status"] === "True" ||
       objectAt(objectAt(statusOf("image-0"), "state"), "terminated")["exitCode"] === 0,
+    lacksAgentImage: isBlocked || (isAgentLast && !pulled.includes(agentImage)) ? agentImage : null,
+    twinsDue: hasEnded || isDeleting || isBlocked ? [] : twinsDue,
     pulled: hasEnded || isDeleting ? [] : pulled,
     errors,
   };
+}
+
+/**
+ * Where the request for the manifest of a digest fails, containerd asks for it as a blob. If the link
+ * returns in between, it reports "not found" for an image that the registry has.
+ */
+function nextError(image: string, reason: string, text: string, before: PullError | undefined): PullError {
+  const isBackoff = reason === "ImagePullBackOff";
+  if (isBackoff && before?.message) return { ...before, ...(before.unconfirmed && { unconfirmed: "backoff" }) };
+  const error = pullError(reason, text);
+  const isDoubtful = image.includes("@") && error.message.endsWith(": not found");
+  if (!isDoubtful || before?.isRefusal || before?.unconfirmed === "backoff") return error;
+  return { ...error, isRefusal: false, unconfirmed: isBackoff ? "backoff" : "failed" };
 }
 
 /** The cause comes last, after the name of the image in quotes, up to four times. */
@@ -213,6 +262,7 @@ function pullError(reason: string, text: string): PullError {
     return {
       message: "the registry does not answer or refuses the login, and the agent lacks the image",
       isRefusal: false,
+      isHidden: true,
     };
   // A port that changes with each try would cause a new report each time.
   return { message: message.replaceAll(/:\d+->/g, "->"), isRefusal: REFUSED.test(`${reason} ${message}`) };

@@ -18,6 +18,8 @@ export interface ImageRequest {
   /** A node lacks it. The others are downloaded for a rollback, and as the base of a delta. */
   isNeeded: boolean;
   isEmergency: boolean;
+  /** A holder is about to pull its twin. Until then, other Pods on that node ask for the original layers. */
+  isTwinDue?: boolean;
 }
 
 export interface ImageDownloaderDeps extends Pick<DownloadDeps, "store" | "room"> {
@@ -29,7 +31,7 @@ export interface ImageDownloaderDeps extends Pick<DownloadDeps, "store" | "room"
   onChange(): void;
 }
 
-interface Download extends WantedImage, Pick<ImageRequest, "isNeeded" | "isEmergency"> {
+interface Download extends WantedImage, Pick<ImageRequest, "isNeeded" | "isEmergency" | "isTwinDue"> {
   /** Null until a mirror has shown that it has the image. */
   progress: { done: number; total: number } | null;
   /** Of the last attempt. */
@@ -81,7 +83,9 @@ export class ImageDownloader {
       const isEmergency = same.some((request) => request.isEmergency);
       if ((isNeeded && !download.isNeeded) || (isEmergency && !download.isEmergency))
         Object.assign(download, { retryAt: 0, longPauses: 0 });
-      this.downloads.set(name, Object.assign(download, { isNeeded, isEmergency }));
+      const isTwinDue = same.some((request) => request.isTwinDue);
+      if (isTwinDue) download.askedForOriginal = 0;
+      this.downloads.set(name, Object.assign(download, { isNeeded, isEmergency, isTwinDue }));
     }
     this.startNext();
   }
@@ -99,7 +103,7 @@ export class ImageDownloader {
   onLacking(digest: string): void {
     for (const download of this.downloads.values()) {
       const layers = this.deps.store.completeImage(download)?.layers ?? [];
-      if (!download.isNeeded || !layers.some((layer) => layer.digest === digest)) continue;
+      if (!download.isNeeded || download.isTwinDue || !layers.some((layer) => layer.digest === digest)) continue;
       download.askedForOriginal += 1;
       if (download.askedForOriginal !== MOST_ASKS_FOR_ORIGINAL) continue;
       this.deps.log.warn({ image: download.repository }, "the runtime needs the original layers: downloading them");

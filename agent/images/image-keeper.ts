@@ -6,15 +6,18 @@ import { type Kube, KubeError, type KubeErrorClass } from "../kube/kube.ts";
 import {
   HOLDER_LABEL,
   type Holder,
+  type HolderForm,
+  holderParts,
   holderPod,
-  holderSecrets,
   holdersFor,
   type LiveHolder,
   liveHolder,
   withTwins,
 } from "./holder-pod.ts";
+import { hasPrograms } from "./holder-programs.ts";
 import {
   bypassState,
+  countsConfigMaps,
   countsHolders,
   holderState,
   type ImageState,
@@ -25,6 +28,7 @@ import {
 } from "./image-state.ts";
 import type { WorkloadImages } from "./needed-images.ts";
 import { type ClusterNode, clusterNode } from "./nodes.ts";
+import type { RegistryProbe } from "./registry-probe.ts";
 import type { SiteMirror } from "./site-mirror.ts";
 
 /** A revision whose images should be on the nodes. */
@@ -45,6 +49,7 @@ export interface ImageKeeperDeps {
   /** Name of the agent's own Deployment. */
   deployment: string;
   mirror: Pick<SiteMirror, "want" | "stateOf" | "wasAskedFor">;
+  registries: Pick<RegistryProbe, "isReachable">;
 }
 
 const POD = { apiVersion: "v1", kind: "Pod" };
@@ -58,8 +63,10 @@ const FULL_DISK_PAUSE_MS = 3_600_000;
 export class ImageKeeper {
   private readonly deps: ImageKeeperDeps;
   private live: LiveHolder[] = [];
-  /** UIDs of the holders for which this process has applied the pull secrets. */
+  /** UIDs of the holders for which this process has applied the ConfigMap and the pull secrets. */
   private complete = new Set<string>();
+  /** Namespaces in which a holder can have a ConfigMap. */
+  private readonly withConfigMaps = new Set<string>();
   /** By name of the holder that was deleted under disk pressure. */
   private readonly pauses = new Map<string, { until: number; ms: number }>();
 
@@ -75,14 +82,17 @@ export class ImageKeeper {
     const cluster = await this.readCluster().catch(unprotected);
     if ("state" in cluster) return new Map(wanted.map(({ key }) => [key, cluster]));
     const { nodes, agentImage } = cluster;
+    const used = [...wanted.flatMap(({ workloads }) => workloads), ...this.live].map(({ namespace }) => namespace);
+    const closed = await this.listHolders([...namespaces, ...used]);
+    const formOf = (namespace: string, node: ClusterNode): HolderForm => {
+      if (!this.withConfigMaps.has(namespace) || !hasPrograms(node.platform)) return "busybox";
+      const isLacking = this.live.some((pod) => pod.node === node.name && pod.lacksAgentImage === agentImage);
+      return isLacking ? "agent-last" : "agent-first";
+    };
     const planned = wanted.map((revision) => ({
       ...revision,
-      holders: holdersFor(revision.bundle, revision.workloads, nodes, agentImage),
+      holders: holdersFor(revision.bundle, revision.workloads, nodes, agentImage, formOf),
     }));
-    const closed = await this.listHolders([
-      ...namespaces,
-      ...[...planned.flatMap((revision) => revision.holders), ...this.live].map(({ namespace }) => namespace),
-    ]);
     this.wantFromMirror(planned);
     const revisions = planned.map((revision) => ({
       ...revision,
@@ -135,6 +145,8 @@ export class ImageKeeper {
       try {
         pods.push(...(await kube.list(POD, { namespace, labels: HOLDER_LABEL })).objects);
         const quotas = await kube.list({ apiVersion: "v1", kind: "ResourceQuota" }, { namespace });
+        if (quotas.objects.some(countsConfigMaps)) this.withConfigMaps.delete(namespace);
+        else if (!this.withConfigMaps.has(namespace)) await this.tryConfigMap(namespace);
         const name = quotas.objects.find(countsHolders)?.metadata.name;
         if (name === undefined) continue;
         const message = `ResourceQuota ${namespace}/${name} would count the Pods that keep them: give it a scopeSelector that leaves out the PriorityClass system-cluster-critical`;
@@ -149,14 +161,29 @@ export class ImageKeeper {
     return closed;
   }
 
+  /** A dry run, because an admission policy can refuse it as well as RBAC. */
+  private async tryConfigMap(namespace: string): Promise<void> {
+    const configMap = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "skerry-images", namespace } };
+    await this.deps.kube
+      .apply(configMap, { ...APPLY, dryRun: true })
+      .then(() => this.withConfigMaps.add(namespace), unprotected);
+  }
+
   private wantFromMirror(revisions: readonly (WantedImages & { holders: readonly Holder[] })[]): void {
     const requests = revisions.flatMap(({ holders, isEmergency = false }) =>
       holders
         .filter(({ node }) => node.asksAgent)
         .flatMap((holder) => {
           const missing = missingImages(holder, this.live);
-          const { platform } = holder.node;
-          return holder.images.map((image) => ({ image, platform, isEmergency, isNeeded: missing.includes(image) }));
+          const { name, platform, isReady } = holder.node;
+          const twinsDue = this.live.flatMap((pod) => (isReady && pod.node === name ? pod.twinsDue : []));
+          return holder.images.map((image) => ({
+            image,
+            platform,
+            isEmergency,
+            isNeeded: missing.includes(image),
+            ...(twinsDue.includes(image) && { isTwinDue: true }),
+          }));
         }),
     );
     this.deps.mirror.want(requests);
@@ -199,17 +226,23 @@ export class ImageKeeper {
   }
 
   private async apply(holder: Holder): Promise<ImageState> {
-    const { kube, clock, mirror } = this.deps;
+    const { kube, clock, mirror, registries } = this.deps;
     const existing = this.live.find(({ name }) => name === holder.name);
     const uid = existing?.uid ?? String((await kube.apply(holderPod(holder), APPLY)).object.metadata["uid"]);
-    if (!this.complete.has(uid)) for (const secret of holderSecrets(holder, uid)) await kube.apply(secret, APPLY);
+    for (const part of this.complete.has(uid) ? [] : holderParts(holder, uid)) {
+      await kube.apply(part, APPLY).catch((error: unknown) => {
+        if (part.kind === "ConfigMap") this.withConfigMaps.delete(holder.namespace);
+        throw error;
+      });
+    }
     this.complete.add(uid);
     const isBypassed = (image: string): boolean => {
       const asked = holder.twins?.get(image) ?? image;
       return this.sourceOf(holder, image).at === "agent" && !mirror.wasAskedFor(asked);
     };
     const failed = holder.images.filter((image) => existing?.errors.has(image));
-    return failed.some(isBypassed) ? bypassState(holder) : holderState(holder, this.live, clock.monotonic());
+    if (failed.some(isBypassed)) return bypassState(holder);
+    return holderState(holder, this.live, clock.monotonic(), (image) => registries.isReachable(image));
   }
 }
 

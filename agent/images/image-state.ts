@@ -34,6 +34,12 @@ export function describeNotAsking(names: readonly string[]): string {
 export const PRESENT: ImageState = { state: "present", message: "" };
 const WORST_FIRST: readonly ImageState["state"][] = ["refused", "downloading", "unprotected"];
 
+/** By whether the agent reaches the registry. That is a guess about the node, so it fails no site. */
+const HIDDEN_CAUSES: ReadonlyMap<boolean | null, string> = new Map([
+  [true, "the registry answers, and probably refuses the login: check the pull secret"],
+  [false, "the registry does not answer, and the agent lacks the image"],
+]);
+
 /** A version that repairs the network of the Pods must not wait for a Pod for ever. */
 const START_WITHIN_MS = 600_000;
 
@@ -47,8 +53,13 @@ export function worstOf(states: readonly ImageState[]): ImageState {
   return WORST_FIRST.flatMap((worst) => states.filter(({ state }) => state === worst))[0] ?? PRESENT;
 }
 
-/** `live`: all holders of the cluster. `now`: monotonic, ms. */
-export function holderState(holder: Holder, live: readonly LiveHolder[], now: number): ImageState {
+/** `live`: all holders of the cluster. `now`: monotonic, ms. `isReachable`: of an image's registry; null if unknown. */
+export function holderState(
+  holder: Holder,
+  live: readonly LiveHolder[],
+  now: number,
+  isReachable: (image: string) => boolean | null,
+): ImageState {
   const { name, namespace, node, agentImage } = holder;
   const missing = missingImages(holder, live);
   const [first] = missing;
@@ -62,7 +73,8 @@ export function holderState(holder: Holder, live: readonly LiveHolder[], now: nu
   if (refused !== undefined) {
     return { state: "refused", message: `the registry refuses ${shortName(refused.image)}: ${refused.message}` };
   }
-  const error = errors.find(({ message }) => message)?.message;
+  const failed = errors.find(({ message }) => message);
+  const error = (failed?.isHidden && HIDDEN_CAUSES.get(isReachable(failed.image))) || failed?.message;
   const lastTry = error === undefined ? "" : `; the last try failed: ${error}`;
   return {
     state: "downloading",
@@ -108,6 +120,10 @@ export function countsHolders(quota: KubeObject): boolean {
   const spec = objectAt(quota, "spec");
   const hasScope = "scopeSelector" in spec;
   return !hasScope && Object.keys(objectAt(spec, "hard")).some((resource) => /^limits\.|\bpods$/.test(resource));
+}
+
+export function countsConfigMaps(quota: KubeObject): boolean {
+  return Object.keys(objectAt(objectAt(quota, "spec"), "hard")).some((resource) => resource.endsWith("configmaps"));
 }
 
 /** With the start of its digest only. */

@@ -1,4 +1,5 @@
 import {
+  type DownNode,
   type Fingerprint,
   formatRef,
   type KubeObject,
@@ -52,6 +53,8 @@ export class LiveState {
   /** The Jobs that install charts, once a bundle has a HelmChart. */
   private helmJobs: LiveState | null = null;
   private readonly pods: LivePods;
+  private downNodes: readonly DownNode[] = [];
+  private nodeDownAt = Number.NEGATIVE_INFINITY;
   private closed = false;
   private readonly deps: LiveStateDeps;
 
@@ -113,6 +116,12 @@ export class LiveState {
     }
   }
 
+  setDownNodes(nodes: readonly DownNode[]): void {
+    if (nodes.length > 0) this.nodeDownAt = Number.POSITIVE_INFINITY;
+    else if (this.downNodes.length > 0) this.nodeDownAt = this.deps.clock.monotonic();
+    this.downNodes = nodes;
+  }
+
   view(): LiveView {
     const unseen = new Map<string, string>();
     for (const [kind, { watches }] of this.kinds) {
@@ -126,6 +135,8 @@ export class LiveState {
       unseen,
       pods: this.pods.byWorkload(),
       podsForbidden: this.pods.forbidden,
+      downNodes: this.downNodes,
+      nodeDownAt: this.nodeDownAt,
       ...(this.helmJobs !== null && { helmJobs: this.helmJobs.view() }),
     };
   }

@@ -20,7 +20,7 @@ import type { Fingerprinter } from "./fingerprint.ts";
 import { healthOf, mayLackStatus } from "./health.ts";
 import { helmJobHealth, helmJobOf } from "./helm-job.ts";
 import { mayBeInTheWay } from "./in-the-way.ts";
-import { podRevisionOf } from "./observe-pod.ts";
+import { podRevisionOf, waitsForOldPods } from "./observe-pod.ts";
 
 /**
  * How long a new custom object without a status is not healthy. After that, its kind probably has
@@ -68,6 +68,7 @@ export function observeObject(
     ...(keep !== undefined && { keep }),
     ...(replicas !== undefined && { replicas }),
     ...(podRevision !== undefined && { podRevision }),
+    ...(waitsForOldPods(object) && { waitsForOldPods: true }),
     ...(rule === undefined && helmJobOf(object, now, previous)),
     ...(hasGrace && { graceEnds: (previous?.uid === uid ? previous.graceEnds : undefined) ?? now + STATUS_GRACE_MS }),
   };

@@ -53,6 +53,13 @@ export function workloadOf(pod: KubeObject): string {
   return formatRef({ ...ref, apiVersion, kind: "Deployment", name: name.slice(0, -suffix.length) });
 }
 
+/** A Pod on a node that is down is never deleted, because only its kubelet can confirm its end. */
+export function waitsForOldPods(workload: KubeObject): boolean {
+  const kind = groupKindOf(workload);
+  if (kind === "Deployment.apps") return objectAt(objectAt(workload, "spec"), "strategy")["type"] === "Recreate";
+  return kind === "StatefulSet.apps" || kind === "DaemonSet.apps" || kind === "Pod";
+}
+
 /** The `revision` of the Pods with the workload's present template; undefined while unknown. */
 export function podRevisionOf(workload: KubeObject): string | undefined {
   if (!hasPods(workload)) return undefined;
@@ -110,7 +117,17 @@ export function observePod(
     createdAt,
     crashedAt: hasCrashed ? now : (previous?.crashedAt ?? Number.NEGATIVE_INFINITY),
     startingSince: isStarting ? (previous?.startingSince ?? now) : null,
+    ...placeOf(objectAt(pod, "spec"), status),
   };
+}
+
+/** In the words of the scheduler, a node that is not ready has a taint, unless it is cordoned too. */
+const LEFT_OUT = /untolerated taint|were unschedulable/;
+
+function placeOf(spec: JsonObject, status: JsonObject): Pick<ObservedPod, "node" | "reachedNodeAt" | "unscheduled"> {
+  const [node, startTime] = [textAt(spec, "nodeName"), textAt(status, "startTime")];
+  if (node) return { node, ...(startTime !== undefined && { reachedNodeAt: Date.parse(startTime) }) };
+  return LEFT_OUT.test(String(condition(status, "PodScheduled")?.["message"])) ? { unscheduled: spec } : {};
 }
 
 /** An application may exit until its database has started, or a Job has migrated it. */

@@ -3,6 +3,7 @@ import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import type { LiveView, ObservedObject, ObservedPod, PodProblem } from "../../shared/kubernetes/kube-object.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import { failed, progressing } from "./conditions.ts";
+import { awaitedNode } from "./down-nodes.ts";
 import { EVERY_REVISION, hasPods, isJob, LOOP_ENDS_MS } from "./observe-pod.ts";
 
 /** With the kubelet's back-off, a container that exits at once needs about 45 s for so many. */
@@ -31,6 +32,8 @@ export interface PodHealth {
   crashedAt: number;
   /** When a workload becomes healthy if nothing happens: monotonic ms. */
   recoveryTimes: number[];
+  /** By workload: the node that is down, where it waits for nothing else. */
+  awaited: ReadonlyMap<string, string>;
 }
 
 /**
@@ -45,12 +48,25 @@ export function withPodHealth(
 ): PodHealth {
   const recoveryTimes: number[] = [];
   const suspects: Suspect[] = [];
+  const awaited = new Map<string, string>();
+  const hasLostNode = Number.isFinite(startedAt) && (live.nodeDownAt ?? Number.NEGATIVE_INFINITY) >= startedAt;
   let crashedAt = Number.NEGATIVE_INFINITY;
-  const health = verdicts.map(([name, own]): NamedVerdict => {
+  const health = verdicts.map(([name, byStatus]): NamedVerdict => {
     const workload = live.objects.get(name);
-    if (workload === undefined || !hasPods(workload.ref)) return [name, own];
-    const pods = currentPods(workload, live.pods?.get(name) ?? [], startedAt);
+    if (workload === undefined || !hasPods(workload.ref)) return [name, byStatus];
+    const all = live.pods?.get(name) ?? [];
+    const pods = currentPods(workload, all, startedAt);
     const hasRule = rules.has(`${workload.ref.apiVersion} ${workload.ref.kind}`);
+    // The progress deadline of a Deployment runs on while a node is down. That of the bundle decides then.
+    const isLate = byStatus.health === "failed" && workload.ref.kind === "Deployment" && !hasRule;
+    const own = isLate && hasLostNode ? progressing(byStatus.reason) : byStatus;
+    // A new agent has to start where the old one runs.
+    const mayWait = (own.health === "progressing" || isLate) && !isAgentDeployment(workload.ref);
+    const node = mayWait ? awaitedNode(workload, { all, current: pods }, live.downNodes ?? []) : null;
+    if (node !== null) {
+      awaited.set(name, node);
+      return [name, progressing(`waits for node ${node}, which is not ready`)];
+    }
     // A Job has its own limit of attempts.
     const counted = hasRule || isJob(name) ? [] : pods;
     crashedAt = Math.max(crashedAt, ...counted.map((pod) => pod.crashedAt));
@@ -72,6 +88,7 @@ export function withPodHealth(
     suspects: suspects.toSorted((a, b) => severityOf(b) - severityOf(a) || byCause(a, b)),
     crashedAt,
     recoveryTimes,
+    awaited,
   };
 }
 

@@ -1,4 +1,10 @@
-import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import {
+  type DownNode,
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  objectsAt,
+} from "../../shared/kubernetes/kube-object.ts";
 import { POD_REASON_MAX_LENGTH, type SitePod } from "../../shared/messages/site-objects.ts";
 import { condition, numberAt } from "./conditions.ts";
 import { pod as podHealth, STARTING } from "./health-workloads.ts";
@@ -29,6 +35,20 @@ export function podStatus(pod: KubeObject): SitePod {
     ready: [ready.length, running.length],
     restarts: containers.reduce((sum, container) => sum + numberAt(container, "restartCount"), 0),
     ...(reason !== null && { reason: reason.slice(0, POD_REASON_MAX_LENGTH).toWellFormed() }),
+  };
+}
+
+/** On a node that is down, the status is the last word of a kubelet that no longer answers. */
+export function currentPodStatus(pod: KubeObject, downNodes: readonly DownNode[]): SitePod {
+  const last = podStatus(pod);
+  const down = downNodes.find(({ name }) => name === objectAt(pod, "spec")["nodeName"]);
+  if (down === undefined || last.phase === "Succeeded" || last.phase === "Failed") return last;
+  return {
+    ...last,
+    phase: last.phase === "Terminating" ? last.phase : "Unknown",
+    health: "progressing",
+    ready: [0, last.ready[1]],
+    reason: `node ${down.name} is not ready`.slice(0, POD_REASON_MAX_LENGTH),
   };
 }
 

@@ -14,6 +14,7 @@ import { siteObjects, workloadNamespaces } from "../hub-link/site-objects.ts";
 import { listWorkloadPods } from "../hub-link/workload-pods.ts";
 import { BackupSync } from "../identity/backup-sync.ts";
 import { ImageKeeper } from "../images/image-keeper.ts";
+import { RegistryProbe } from "../images/registry-probe.ts";
 import { SiteMirror } from "../images/site-mirror.ts";
 import { readLogs } from "../logs/read-logs.ts";
 import { siteFingerprinter } from "../observe/fingerprint.ts";
@@ -204,6 +205,7 @@ export class Agent {
       ...this.site,
       volumeFree: this.site.trial.deployment === null ? null : () => freeDiskPercent(this.config.dataDir),
       onChange: this.wake,
+      onDownNodes: (nodes) => this.live.setDownNodes(nodes),
       onClockJump: () => {
         this.hubSession.forgetReport();
         this.wake();
@@ -231,7 +233,8 @@ export class Agent {
         syncedTime: () => (this.time().synced ? this.site.clock.now() : null),
       },
       siteObjects: async () => {
-        const pods = await listWorkloadPods(workloadNamespaces(this.loop.views()), this.site);
+        const { downNodes } = this.live.view();
+        const pods = await listWorkloadPods(workloadNamespaces(this.loop.views()), { ...this.site, downNodes });
         return siteObjects(this.loop.views(), pods);
       },
     });
@@ -279,7 +282,8 @@ export class Agent {
     if (deployment === null) return undefined;
     const { dataDir, images: limits = {} } = this.config;
     const mirror = new SiteMirror({ ...this.site, dataDir, limits, onChange: () => loop.wake() });
-    const keeper = new ImageKeeper({ ...this.site, deployment, mirror });
+    const registries = new RegistryProbe(this.site.clock, process.env);
+    const keeper = new ImageKeeper({ ...this.site, deployment, mirror, registries });
     const loop: ImageLoop = new ImageLoop({ ...this.site, keeper, onChange: this.wake });
     return { mirror, loop };
   }

@@ -1,12 +1,14 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
+import type { DownNode, KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
 import { type Kube, KubeError, type Rights, type Servers, type WatchEvent } from "../kube/kube.ts";
 import { diskStep, freeInStats, type ObservedNode, observeNode, withNodes } from "../observe/node-facts.ts";
 import { GRANT_COMMAND } from "../rights/missing-rights.ts";
+import { asDownNode } from "./down-nodes.ts";
 
 const MINUTE_MS = 60_000;
 const DISKS_EVERY_MS = 10 * MINUTE_MS;
@@ -22,8 +24,18 @@ export interface FactsWatcherDeps {
   /** Percent that is free on the agent's volume. Null for an agent outside of the cluster. */
   volumeFree: (() => number | null) | null;
   onChange(): void;
+  /** Comes before `onChange`. Empty where no node is ready: the cause may be a version. */
+  onDownNodes?(nodes: readonly DownNode[]): void;
   /** The hub learns the error of the clock from the time in a report. */
   onClockJump(): void;
+}
+
+interface WatchedNode extends ObservedNode {
+  down: DownNode | null;
+}
+
+function watchedNode(node: KubeObject): WatchedNode {
+  return { ...observeNode(node), down: asDownNode(node) };
 }
 
 /** Keeps the facts of the machines up to date. Without the rights for some, it has the others. */
@@ -34,7 +46,7 @@ export class FactsWatcher {
   private cancelTick = () => {};
   private isWatching = false;
   /** By name; null until the API server has answered. */
-  private nodes: Map<string, ObservedNode> | null = null;
+  private nodes: Map<string, WatchedNode> | null = null;
   private readonly disks = new Map<string, number>();
   private disksReadAt = Number.NEGATIVE_INFINITY;
   private mayListNodes = true;
@@ -73,11 +85,11 @@ export class FactsWatcher {
 
   private async watchNodes(): Promise<void> {
     const { kube, log } = this.deps;
-    const nodes = new Map<string, ObservedNode>();
+    const nodes = new Map<string, WatchedNode>();
     const onEvent = (event: WatchEvent): void => {
       if (event.type === "synced") [this.nodes, this.mayListNodes] = [nodes, true];
       else if (event.type === "deleted") nodes.delete(event.object.metadata.name);
-      else if (event.type !== "bookmark") nodes.set(event.object.metadata.name, observeNode(event.object));
+      else if (event.type !== "bookmark") nodes.set(event.object.metadata.name, watchedNode(event.object));
       if (this.nodes === nodes) void this.refresh();
     };
     this.isWatching = true;
@@ -94,7 +106,9 @@ export class FactsWatcher {
   }
 
   private async refresh(): Promise<void> {
-    const { clock, volumeFree } = this.deps;
+    const { clock, volumeFree, onDownNodes } = this.deps;
+    const down = [...(this.nodes?.values() ?? [])].flatMap((node) => node.down ?? []);
+    onDownNodes?.(down.length === this.nodes?.size ? [] : down);
     if (volumeFree !== null && clock.monotonic() - this.disksReadAt >= DISKS_EVERY_MS) {
       this.disksReadAt = clock.monotonic();
       this.setDisk(VOLUME, volumeFree());

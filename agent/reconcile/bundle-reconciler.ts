@@ -230,6 +230,7 @@ export class BundleReconciler {
       drifted: evaluation?.plan.drifted.length ?? 0,
       healthyForMs: healthyForMs(this.progress, this.deps.clock.monotonic()),
       waitingOn: evaluation === null ? this.missingContent(bundleState, trust) : waitingReason(evaluation, decision),
+      awaitedNode: evaluation?.awaitedNode ?? null,
     };
   }
 

@@ -15,7 +15,7 @@ import type { BundleState, InventoryRow } from "../store/store.ts";
 import type { TrialState } from "./trial-state.ts";
 
 /** The running revision compared with the cluster. */
-export interface Evaluation extends Omit<PodHealth, "health"> {
+export interface Evaluation extends Omit<PodHealth, "health" | "awaited"> {
   manifest: BundleContent["manifest"];
   flags: BundleContent["flags"];
   plan: ApplyPlan;
@@ -24,6 +24,8 @@ export interface Evaluation extends Omit<PodHealth, "health"> {
   health: PlanInput["health"];
   /** Every object is as desired. */
   isApplied: boolean;
+  /** A node that is down, where the revision waits for nothing else. */
+  awaitedNode: string | null;
   /** The Deployment of another agent that the revision has; null for most bundles. */
   newAgent: string | null;
   /** The revision has the Deployment of this agent. */
@@ -63,7 +65,11 @@ export function evaluate(
   const jobs = { run: state.up === true, records: state.jobs ?? [] };
   const verdicts = healthOfObjects(desired, context.live, recordedJobHealth(desired, jobs), moves ? context.now : null);
   const startedAt = (moves ? context.updateBeganAt : undefined) ?? Number.POSITIVE_INFINITY;
-  const { health: observed, ...pods } = withPodHealth(verdicts, context.live, rendered.health, {
+  const {
+    health: observed,
+    awaited,
+    ...ofPods
+  } = withPodHealth(verdicts, context.live, rendered.health, {
     startedAt,
     now: context.now,
   });
@@ -86,7 +92,10 @@ export function evaluate(
   });
   const isApplied = result.notApplied === null;
   const health = isSettled(state) ? withUnapplied(observed, result) : observed;
-  const summary = summariseHealth(health);
+  const pods = { ...ofPods, awaitedNode: onlyAwaitedNode(awaited, health, result) };
+  // The summary names the first: a workload that waits for a node only where nothing else is wrong.
+  const rank = (name: string): number => (awaited.has(name) ? (pods.awaitedNode === null ? 1 : -1) : 0);
+  const summary = summariseHealth(awaited.size === 0 ? health : health.toSorted(([a], [b]) => rank(a) - rank(b)));
   if (newAgent === null)
     return { ...pods, manifest, flags, plan: result, summary, health, isApplied, newAgent, hasOwnAgent, refusal: null };
   return {
@@ -101,6 +110,20 @@ export function evaluate(
     hasOwnAgent,
     refusal: context.trial.deployment === null ? NOT_UPGRADABLE : null,
   };
+}
+
+function onlyAwaitedNode(
+  awaited: PodHealth["awaited"],
+  health: Evaluation["health"],
+  { waiting }: ApplyPlan,
+): string | null {
+  const [node] = awaited.values();
+  if (node === undefined || waiting.some(({ reason }) => reason !== "phase" && reason !== "order")) return null;
+  const isQueued = (name: string): boolean => waiting.some(({ object }) => object === name);
+  const isExplained = health.every(
+    ([name, verdict]) => verdict.health === "healthy" || awaited.has(name) || isQueued(name),
+  );
+  return isExplained ? node : null;
 }
 
 /** An object that the agent cannot put back is not healthy, whatever its status says. */

@@ -11,7 +11,7 @@ export const CONTENT_MISSING: HealthVerdict = { health: "progressing", reason: "
  */
 export interface Progress {
   readonly beganAt: number;
-  /** The deadline counts from here. A download is not part of it. */
+  /** The deadline counts from here. A download is not part of it, nor the wait for a node. */
   readonly deadlineFrom: number;
   readonly healthySince: number | null;
   readonly permanentFailure: UpdateProgress["permanentFailure"];
@@ -40,13 +40,13 @@ export function newProgress(now: number): Progress {
 /** `evaluation` is null where the version is not on disk. */
 export function afterEvaluation(
   progress: Progress,
-  evaluation: Pick<Evaluation, "isApplied" | "summary" | "crashedAt" | "recoveryTimes"> | null,
+  evaluation: Pick<Evaluation, "isApplied" | "summary" | "crashedAt" | "recoveryTimes" | "awaitedNode"> | null,
   { now, isDownloading }: { now: number; isDownloading: boolean },
 ): Progress {
   const isHealthy = evaluation?.isApplied === true && evaluation.summary.verdict.health === "healthy";
   return {
     ...progress,
-    deadlineFrom: isDownloading ? now : progress.deadlineFrom,
+    deadlineFrom: isDownloading || evaluation?.awaitedNode != null ? now : progress.deadlineFrom,
     healthySince: isHealthy ? Math.max(progress.healthySince ?? now, evaluation.crashedAt) : null,
     recoveryTimes: evaluation?.recoveryTimes ?? [],
     // The new plan has the steps that were left.

@@ -43,6 +43,7 @@ const STARTS_PODS = /^(?:\*|Pod|ReplicationController|[^.]+\.(?:apps|batch))$/;
  */
 const POD_RULES: readonly Rule[] = [
   rule("", ["pods"], MANAGE_VERBS),
+  rule("", ["configmaps"], ["create", "patch"]),
   rule("", ["pods/log"], ["get"]),
   rule("", ["events", "resourcequotas"], ["list"]),
 ];

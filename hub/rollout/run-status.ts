@@ -179,6 +179,7 @@ function describeWait(code: ErrorCode): string {
 const siteOnly = ({ site, note }: Failure) => (note === undefined ? site : `${site} (${note})`);
 const withOutcome = (site: Failure) => `${site.site} (${describeOutcome(site)})`;
 const describeOutcome = (site: Failure) => {
+  if (site.note === "node-down") return `its node ${site.node} is not ready`;
   if (site.note === "disconnected") return "not connected, soon counted as offline";
   return site.note ?? (downloadsImages(site) ? "downloading images" : site.outcome);
 };

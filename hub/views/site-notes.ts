@@ -5,13 +5,15 @@ import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 
 /** What people must know of a site in a run, and the gates do not need. */
-export type NoteOf = (site: Pick<Failure, "site" | "outcome">) => { note?: SiteNote };
+export type NoteOf = (site: Pick<Failure, "site" | "outcome">) => { note?: SiteNote; node?: string };
 
 export function siteNotes(bundle: string, members: ReadonlyMap<string, FleetMember>): NoteOf {
   const isTrue = (note: SiteNote, applies: boolean) => (applies ? { note } : {});
   return ({ site: id, outcome }) => {
     const site = members.get(id)?.site;
     if (site === undefined) return {};
+    const node = itemOf(site, bundle)?.awaitedNode;
+    if (node !== undefined && (outcome === "applying" || outcome === "verifying")) return { note: "node-down", node };
     switch (outcome) {
       case "held":
         return isTrue("suspended", holdReason(site) === null && suspensionsOf(site.report?.body, bundle).length > 0);

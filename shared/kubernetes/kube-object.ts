@@ -107,6 +107,8 @@ export interface ObservedObject extends Fingerprint {
   stale?: true;
   /** Of a workload: the `revision` of the Pods with its present template, where that is known. */
   podRevision?: string;
+  /** Of a workload: it starts no Pod in place of one that is still being deleted. */
+  waitsForOldPods?: true;
 }
 
 /** The summary of a live Pod. Times are monotonic ms; -Infinity: before this process saw it. */
@@ -130,6 +132,20 @@ export interface ObservedPod {
   crashedAt: number;
   /** Since when others may have to wait for it; null where it is ready or does not run. */
   startingSince: number | null;
+  node?: string;
+  /** When the kubelet took it, by the clock of its node: ms since 1970. */
+  reachedNodeAt?: number;
+  /** Its spec, where the scheduler finds no node and has left one out that takes no Pods now. */
+  unscheduled?: JsonObject;
+}
+
+/** A node that is not ready, while others are. */
+export interface DownNode {
+  name: string;
+  /** By the clock of the cluster: ms since 1970. */
+  since: number;
+  /** Whether a Pod with this spec could run there, if the node were ready and empty. */
+  hasRoomFor(spec: JsonObject): boolean;
 }
 
 export interface PodProblem {
@@ -155,6 +171,9 @@ export interface LiveView {
   pods?: ReadonlyMap<string, readonly ObservedPod[]>;
   /** Namespaces in which the agent may not watch Pods. */
   podsForbidden?: ReadonlySet<string>;
+  downNodes?: readonly DownNode[];
+  /** When a node was last down: monotonic ms. Infinity while one is. */
+  nodeDownAt?: number;
 }
 
 /** Why it is unknown whether an object exists; undefined where it is known. */

@@ -14,7 +14,7 @@ import {
 import { uniqueBy } from "../documents/unique.ts";
 import { ERROR_CODES } from "../errors.ts";
 import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
-import { siteFacts } from "./facts.ts";
+import { FACT_MAX_LENGTH, siteFacts } from "./facts.ts";
 import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
 
 /**
@@ -72,6 +72,8 @@ const reportItem = z.strictObject({
   ),
   /** For people: what is wrong with the running version, or else the text of `blocked`. */
   waitingOn: z.optional(z.string().check(z.maxLength(WAITING_MAX_LENGTH))),
+  /** A node that is not ready, where the version waits for nothing else. For hubs from 0.4.0 on. */
+  awaitedNode: z.optional(z.string().check(z.maxLength(FACT_MAX_LENGTH))),
   /**
    * Jobs that the last upgrade ran, with version and result. A rollback does not undo what they did
    * to data.

@@ -1,8 +1,7 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { noise } from "../support/oci-image.ts";
-import { CHECKOUT, pushAgent } from "./agent-image.ts";
+import { pushAgent } from "./agent-image.ts";
 import type { AppImage } from "./registry.ts";
 import { useShop } from "./shop.ts";
 import { eventually } from "./wait.ts";
@@ -40,15 +39,6 @@ test("a site that reaches no registry installs, and updates by a delta", async (
   expect(JSON.stringify(await shop.pods("app=till"))).toContain(`"image":"${current}"`);
   const doctor = await inAgent("skerry-agent", "doctor", "--config", "/etc/skerry/agent.yaml").catch(String);
   expect(doctor).toMatch(/^ok +images +2 stored for node box, \d MB, all verified$/m);
-});
-
-test("the holders allow the drain of the manual", async () => {
-  const page = readFileSync(join(CHECKOUT, "docs/sites/site-images.md"), "utf8");
-  const [, flags = ""] = /^kubectl drain NODE (.*)$/m.exec(page) ?? [];
-  const dryRun = ["--dry-run=server", "--pod-selector=skerry.dev/holder"];
-  expect(await node.kubectl("drain", "box", ...flags.split(" "), ...dryRun)).toMatch(
-    /evicting pod shop\/skerry-images-/,
-  );
 });
 
 test("it rolls back offline, after the old image was deleted from the node", async () => {

@@ -1,10 +1,93 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { noise } from "../support/oci-image.ts";
+import type { Machine } from "./machine.ts";
 import { useShop } from "./shop.ts";
+import { eventually } from "./wait.ts";
+import { webApp } from "./web-app.ts";
 
-const shop = useShop({ nodes: 3, quickEviction: true });
+const shop = useShop({ nodes: 3, quickEviction: true, install: false });
+const { node, fleet, registry } = shop;
 
-test("each node runs containerd 2, and the agent starts at the second", async () => {
-  expect((await shop.node.api("/api/v1/nodes")).match(/containerd:\/\/2\./g)).toHaveLength(3);
-  expect(await shop.pods("app=skerry-agent", "skerry-system")).toMatchObject([{ spec: { nodeName: "box2" } }]);
-  expect(await shop.box(3).kubectl("logs", "--namespace=skerry-system", "--selector=app=skerry-agent")).not.toBe("");
+const imageMirror = { platforms: ["linux/amd64"] };
+const library = noise("library", 1e6).toString("base64");
+/** By version. Their own layers differ in a few bytes. */
+const logImages = new Map<string, string>();
+async function logs(version: string): Promise<string> {
+  const image = await registry.pushApp(`logs:${version}`, { files: { library }, gzip: true });
+  logImages.set(version, image);
+  return webApp("logs", image, { kind: "DaemonSet" });
+}
+
+const setUp = (box: Machine) =>
+  box.skerryAgent("install", "--images", box.certsFolder, "--if-missing", "--image", shop.agentImage);
+const hubSays = (...command: string[]) => fleet.skerry(...command).catch(String);
+const untilHubSays = (text: RegExp, ...command: string[]) =>
+  eventually(async () => expect(await hubSays(...command)).toMatch(text));
+
+/** What the ready Pods of the DaemonSet answer: `box2 1.0.0`. */
+async function answers(): Promise<string[]> {
+  const found: string[] = [];
+  for (const pod of await shop.pods("app=logs")) {
+    const status = objectAt(pod, "status");
+    if (!objectsAt(status, "conditions").some((each) => each["type"] === "Ready" && each["status"] === "True"))
+      continue;
+    const answer = await node.run("curl", "-fsS", "-m", "30", `http://${String(status["podIP"])}:8080/`);
+    found.push(`${String(objectAt(pod, "spec")["nodeName"])} ${answer}`);
+  }
+  return found.toSorted();
+}
+
+test("`install --images` and `doctor` name each node that is not set up", async () => {
+  const doctor = "-n skerry-system exec svc/skerry-agent -- skerry-agent doctor --config /etc/skerry/agent.yaml";
+  expect(await shop.install("--images", node.certsFolder)).toContain("nodes box2, box3 do not ask the agent");
+  expect(await node.kubectl(...doctor.split(" ")).catch(String)).toContain("nodes box2, box3 do not ask the agent");
+  expect(await setUp(shop.box(2))).toContain("node box3 does not ask the agent");
+  expect(await setUp(shop.box(3))).not.toContain("not ask the agent");
+});
+
+test("a plain drain ends, and the images stay", async () => {
+  await shop.deploy("app-logs", "1.0.0", await logs("1.0.0"), { bundle: { imageMirror } });
+  const drained = await node.kubectl("drain", "box3", "--ignore-daemonsets", "--timeout=5m");
+  expect(drained).toMatch(/evicting pod shop\/skerry-images-.*node\/box3 drained/s);
+  await eventually(async () =>
+    expect(await shop.pods("skerry.dev/holder")).toMatchObject([1, 2, 3].map(() => ({ status: { phase: "Running" } }))),
+  );
+  await node.kubectl("uncordon", "box3");
+});
+
+test("while a node is dead, a good DaemonSet waits for it, and a bad version is rolled back", async () => {
+  const till = (image: string) => webApp("till", image, { spec: { strategy: { type: "Recreate" } } });
+  await shop.box(3).powerOff();
+  await shop.deploy("app-till", "1.0.0", till(await registry.pushApp("till:1.0.0")));
+  await untilHubSays(/logs-\w+ +Unknown, 0 of 1 ready.*node box3 is not ready/, "site", "show", "s-1");
+
+  const health = { holdFor: "2s", deadline: "1m" };
+  const rollout = { site: { deadline: "1m" } };
+  await fleet.release("app-logs", "1.1.0", await logs("1.1.0"), { bundle: { imageMirror, health }, rollout });
+  const waiting = { version: "1.1.0", waitingOn: expect.stringContaining("shop/logs waits for node box3"), failed: [] };
+  await shop.untilBundle("app-logs", waiting);
+  const deadlines = sleep(65_000);
+  const bad = await registry.pushApp("till:2.0.0", { script: "exec sleep inf" });
+  await fleet.release("app-till", "2.0.0", till(bad), { bundle: { health: { ...health, deadline: "30s" } } });
+  await shop.untilBundle("app-till", { version: "1.0.0", state: "reverted" });
+  await deadlines;
+  await shop.untilBundle("app-logs", { ...waiting, state: "verifying" });
+  expect(await hubSays("rollout", "status", "app-logs")).toContain("waiting for s-1 (its node box3 is not ready)");
+  expect(await answers()).toEqual(["box 1.0.0", "box2 1.0.0"]);
+
+  await node.kubectl("delete", "node", "box3");
+  await shop.untilBundle("app-logs", { version: "1.1.0", state: "committed", failed: [] });
+  expect(await answers()).toEqual(["box 1.1.0", "box2 1.1.0"]);
+  await untilHubSays(/completed/, "rollout", "status", "app-logs");
+});
+
+test("offline, a blank node gets each stored image with one command, also one that came as a delta", async () => {
+  expect(JSON.stringify(await shop.pods("skerry.dev/holder=app-logs"))).toContain('"name":"twin-1"');
+  await node.cut();
+  const blank = await shop.addNode(3);
+  await setUp(blank);
+  await eventually(async () => expect(await answers()).toEqual(["box 1.1.0", "box2 1.1.0", "box3 1.1.0"]));
+  await eventually(async () => expect(await blank.hasImage(logImages.get("1.0.0") ?? "")).toBe(true));
 });

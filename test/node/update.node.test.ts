@@ -34,6 +34,26 @@ test("a site installs and updates, rolls a bad version back offline, and tells t
   await eventually(async () => expect(await fleet.skerry("site", "show", "s-1")).toMatch(/reverted|rolled back/));
 });
 
+test("from the desk, a workload is restarted, and an emergency edit stays until the suspension ends", async () => {
+  const [released, edited] = await Promise.all([registry.pushApp("scale:1.0.0"), registry.pushApp("scale:edited")]);
+  const repair = { sites: {}, restart: true, suspendAtMost: "4h" };
+  await shop.deploy("app-scale", "1.0.0", webApp("scale", released), { bundle: { repair } });
+  const serving = async () =>
+    (await shop.pods("app=scale")).flatMap(({ metadata }) => (metadata["deletionTimestamp"] ? [] : metadata.name));
+  const before = await serving();
+  await eventually(async () => expect(await fleet.skerry("rollout", "status", "app-scale")).toContain("completed"));
+  await fleet.skerry("site", "restart", "s-1", "scale", "--reason", "it hangs");
+  const after = await serving();
+  expect([after.length, before.some((name) => after.includes(name))]).toEqual([1, false]);
+
+  await fleet.skerry("site", "suspend", "s-1", "app-scale", "--for", "1h", "--reason", "another scale");
+  await node.kubectl("-n", "shop", "set", "image", "deployment/scale", `scale=${edited}`);
+  await shop.untilBundle("app-scale", { objects: { total: 2, healthy: 2, drifted: 1 } });
+  await shop.untilAnswers("scale", "edited");
+  await fleet.skerry("site", "resume", "s-1", "--reason", "the scale is back");
+  await shop.untilAnswers("scale", "1.0.0");
+});
+
 // Tests that expect an image to stay would prove nothing without this.
 test("garbage collection deletes an image that no container uses, and Services have names", async () => {
   const image = await registry.pushApp("once:1", { script: "nslookup -type=a kubernetes.default.svc.cluster.local" });

@@ -10,11 +10,12 @@ const code = z.nullable(z.enum(ERROR_CODES));
 export const outcome = z.enum(SITE_OUTCOMES);
 /** More exact than an outcome. Later hubs may have more, so the schemas take any text. */
 export type SiteNote =
+  | "node-down" // it updates, and waits for `node`, which is not ready
   | "suspended" // `held` by a suspension of the bundle
   | "disconnected" // `notified` or `preparing`, and `offline` if it stays away for `offlineAfter`
   | "unhealthy"; // `verifying`, because the version is no longer healthy after its commit
 export const note = z.optional(z.string());
-const failure = z.object({ site: siteId, outcome, code, note });
+const failure = z.object({ site: siteId, outcome, code, note, node: z.optional(z.string()) });
 /** A number of sites, and the first few of them in the order of the plan. */
 const some = z.object({ count, first: ordered(failure) });
 

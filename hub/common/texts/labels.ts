@@ -69,6 +69,7 @@ export const CONNECTION: Readonly<Record<Connection, string>> = {
 };
 
 const NOTE: ReadonlyMap<string | undefined, Label> = new Map<SiteNote, Label>([
+  ["node-down", { text: "waits for a node", icon: "away", tone: "away" }],
   ["suspended", WARNING.suspended],
   ["disconnected", { text: "not connected", icon: "away", tone: "away" }],
   ["unhealthy", CONDITION.unhealthy],

@@ -188,10 +188,17 @@ function evaluateUpdate(
   context: SiteContext,
 ): SiteVerdict {
   const verdict = evaluateReport(member, assigned, context);
+  if (UPDATING.has(verdict.outcome) && awaitsNode(member, assigned, context)) return { ...verdict, awaitsNode: true };
   if (before.returnTo === undefined) return verdict;
   // A site that gives up its return is on the reverted version again.
   if (verdict.outcome === "reverted") return { ...verdict, outcome: "failed" };
   return verdict.outcome === "succeeded" ? { ...verdict, outcome: "reverted" } : verdict;
+}
+
+/** A site that falls silent no longer says so, and gets its deadline. */
+function awaitsNode(member: FleetMember, assigned: Assigned, context: SiteContext): boolean {
+  const item = itemOf(member.site, context.run.target.bundle);
+  return item?.awaitedNode !== undefined && isReportOf(item, assigned) && isReportValid(member, context);
 }
 
 /** Null where the site is ready and may get its assignment, or has it and may keep it. */
@@ -281,16 +288,16 @@ function evaluateReport(member: FleetMember, assigned: Assigned, context: SiteCo
 /**
  * The deadline starts with the assignment, and again when a site that was offline returns, when it
  * acknowledges, and with the last report of a site that was healthy and may not be so now. A
- * download of images has none.
+ * download of images has none, nor the wait for a node.
  */
 function deadlineOf(
   before: SiteProgress,
-  { outcome, code, isTakenOver }: SiteVerdict,
+  { outcome, code, isTakenOver, awaitsNode: isWaiting }: SiteVerdict,
   member: FleetMember | undefined,
   { now, timeouts }: SiteContext,
 ): number | null {
   if (!UPDATING.has(outcome)) return isTakenOver && outcome === "timedOut" ? before.dueAt : null;
-  if (code === DOWNLOADING) return null;
+  if (code === DOWNLOADING || isWaiting) return null;
   const isNotified = outcome === "notified";
   const isSameStep = before.outcome === "timedOut" || (before.outcome === "notified") === isNotified;
   if (before.dueAt !== null && isSameStep) return before.dueAt;

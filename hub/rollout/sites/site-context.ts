@@ -35,6 +35,8 @@ export interface SiteVerdict {
   notReady?: true;
   /** The site prepares the version, and was not assigned it. */
   isUnassigned?: true;
+  /** It updates, but waits for one of its nodes. */
+  awaitsNode?: true;
   /** Another rollout has the site: it keeps its outcome here. */
   isTakenOver?: true;
 }

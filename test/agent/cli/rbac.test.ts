@@ -87,12 +87,15 @@ describe("the rights of an agent", () => {
     expect(rights(workloads).filter((right) => !OWN.includes(right))).toEqual([
       `shop apps/deployments ${MANAGE}`,
       `shop /pods ${MANAGE}`,
+      "shop /configmaps create,patch",
       "shop /pods/log get",
       "shop /events list",
       "shop /resourcequotas list",
       "skerry-system apps/deployments get",
     ]);
-    expect(JSON.stringify(rbacFor([workloads], [], "required").objects)).not.toMatch(/pods|events|quotas|stats/);
+    expect(JSON.stringify(rbacFor([workloads], [], "required").objects)).not.toMatch(
+      /pods|configmaps|events|quotas|stats/,
+    );
   });
 
   it("let it create and delete only the named namespaces", () => {

@@ -43,6 +43,18 @@ it.each([
   expect([body.held, body.suspended?.length]).toEqual([held, entries]);
 });
 
+it.each([
+  ["0.4.0", "box3"],
+  ["0.3.0", undefined],
+])("hub %s learns which node a version waits for", async (hub, awaitedNode) => {
+  const site = await connectedTo(hub);
+  const running = { bundle: "pos", digest, values: "", record: 1, since: REPORT.at, healthyFor: 0 };
+  const waiting = { state: "verifying", waitingOn: "waits for node box3", awaitedNode: "box3" } as const;
+  await site.talk.sendReport(reportWith({ items: [{ ...running, ...waiting }] }), HOUR);
+  const [item] = validate(report, site.said("up/report")[0]?.body, "report").items;
+  expect([item?.waitingOn, item?.awaitedNode]).toEqual(["waits for node box3", awaitedNode]);
+});
+
 it("a site says hello again if its new fields get no answer: the hub behind a broker may be older now", async () => {
   const site = await connectedTo("0.4.0");
   const kinds: string[] = [];

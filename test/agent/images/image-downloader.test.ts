@@ -152,6 +152,10 @@ it("downloads the original layer for a runtime that keeps asking for it", async 
   const { attempt, downloader, store } = start();
   await attempt(request(V1));
   expect(await attempt(request(V2))).toEqual({ at: "agent", twin: expect.stringMatching(/^shop\/till@sha256:/) });
+  // On a new node, Pods of the application ask until a holder has pulled the twin.
+  downloader.want([{ ...request(V2), isTwinDue: true }]);
+  for (let asks = 0; asks < 9; asks += 1) downloader.onLacking(layerOf(V2));
+  downloader.want([request(V2)]);
   for (let asks = 0; asks < 3; asks += 1) {
     expect(downloader.stateOf(request(V2))).toMatchObject({ at: "agent" });
     downloader.onLacking(layerOf(V2));

@@ -30,7 +30,10 @@ const node = (name: string, conditions = ["Ready"], taints: JsonObject[] = []) =
   core("Node", name, {
     metadata: { name, uid: name, labels: { name, cores: "4" } },
     spec: { taints },
-    status: { conditions: conditions.map((type) => ({ type, status: "True" })) },
+    status: {
+      conditions: conditions.map((type) => ({ type, status: "True" })),
+      nodeInfo: { operatingSystem: "linux", architecture: "amd64" },
+    },
   });
 
 function revision(key: "old" | "next", ...objects: KubeObject[]): WantedImages {
@@ -46,21 +49,22 @@ function revision(key: "old" | "next", ...objects: KubeObject[]): WantedImages {
 /** Stores objects, and lets the test play the kubelet. `test/node` has the real one. */
 function cluster(...present: KubeObject[]) {
   const objects = new Map<string, KubeObject>();
-  const put = (object: KubeObject) => objects.set(object.metadata.name, object);
+  const put = (object: KubeObject) => objects.set(`${object.kind} ${object.metadata.name}`, object);
   const all = (kind: string) => [...objects.values()].filter((object) => object.kind === kind);
   const faults = new Map<string, Error>();
   const clock = new FakeClock(0);
   let uids = 0;
   const kube: ImageKeeperDeps["kube"] = {
-    get: async ({ name }) => objects.get(name) ?? null,
+    get: async ({ kind, name }) => objects.get(`${kind} ${name}`) ?? null,
     list: async ({ kind }) => ({ objects: all(kind), resourceVersion: "1" }),
-    apply: async (applied) => {
+    apply: async (applied, { dryRun }) => {
       if (faults.has(applied.kind)) throw faults.get(applied.kind);
+      if (dryRun) return { object: applied, created: true, warnings: [] };
       const object = { ...applied, metadata: { ...applied.metadata, uid: String(++uids) } };
       put(object);
       return { object, created: true, warnings: [] };
     },
-    remove: async ({ name }) => (objects.delete(name) ? "gone" : "deleting"),
+    remove: async ({ kind, name }) => (objects.delete(`${kind} ${name}`) ? "gone" : "deleting"),
   };
   const mirror = {
     images: new Map<string, MirroredImage>(),
@@ -70,7 +74,8 @@ function cluster(...present: KubeObject[]) {
     stateOf: ({ image }: { image: string }): MirroredImage => mirror.images.get(image) ?? { at: "registry" },
     wasAskedFor: (image: string): boolean => mirror.asked.includes(image),
   };
-  const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror });
+  const registries = { answer: null as boolean | null, isReachable: (): boolean | null => registries.answer };
+  const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries });
   let keeper = start();
   for (const object of [agentDeployment({ name: "skerry-agent", image: "agent:1" }), node("a"), ...present])
     put(object);
@@ -84,6 +89,7 @@ function cluster(...present: KubeObject[]) {
     all,
     faults,
     mirror,
+    registries,
     clock,
     restart: () => {
       keeper = start();
@@ -134,6 +140,18 @@ describe("a version", () => {
     expect(await site.sync(NEXT)).toBe(`${start}: ${cause}`);
     site.kubelet("a till:2", { waiting: { reason: "ImagePullBackOff", message: 'Back-off pulling image "till:2"' } });
     expect(await site.sync(NEXT)).toBe(`${start}: ${cause}`);
+  });
+
+  it("is refused for a digest only when a second pull does not find it either", async () => {
+    const site = cluster();
+    const pinned = revision("next", app("till@sha256:ab"));
+    const states: string[] = [];
+    await site.sync(pinned);
+    for (const reason of ["ErrImagePull", "ErrImagePull", "ImagePullBackOff", "ErrImagePull", "ErrImagePull"]) {
+      site.kubelet("a till@sha256:ab", { waiting: { reason, message: "r.test/till: not found" } });
+      states.push((await site.sync(pinned)).split(" ", 1).join());
+    }
+    expect(states).toEqual(["downloading", "downloading", "downloading", "refused", "refused"]);
   });
 
   it("gives its space back under disk pressure, and tries again later", async () => {
@@ -210,8 +228,31 @@ describe("a node that asks the agent", () => {
     const message = `failed to pull and unpack image "till:2": ${cause}`;
     site.kubelet("a till:2", { waiting: { reason: "ErrImagePull", message } });
     expect(await site.sync(NEXT)).toMatch(
-      /^downloading till:2 to node a; the last try failed: the registry does not answer/,
+      /^downloading till:2 to node a; the last try failed: the registry does not answer or refuses the login/,
     );
+    site.registries.answer = false;
+    expect(await site.sync(NEXT)).toMatch(/^downloading .*the registry does not answer, and/);
+    site.registries.answer = true;
+    expect(await site.sync(NEXT)).toMatch(/^downloading .*probably refuses the login/);
+  });
+
+  it("gets a twin without the agent's image, where it cannot pull that", async () => {
+    const site = cluster(asking);
+    site.mirror.images.set("till:1", { at: "agent", twin: "till@twin" });
+    await site.sync(OLD);
+    const waiting = { reason: "ErrImagePull", message: "no route to host" };
+    const [first] = site.all("Pod");
+    site.put({
+      ...(first as KubeObject),
+      status: { initContainerStatuses: [{ name: "image-0", state: { waiting } }] },
+    });
+    for (const _ of [1, 2]) {
+      expect(await site.sync(OLD)).toBe("downloading till:1 to node a");
+      expect(site.holders()).toEqual(["a till:1,agent:1"]);
+      site.restart();
+    }
+    expect(site.all("Pod")).toMatchObject([{ spec: { initContainers: [{ image: "till@twin" }] } }]);
+    expect(site.mirror.requests).toMatchObject([{ image: "till:1", isTwinDue: true }]);
   });
 
   it("is named where its settings are lost", async () => {
@@ -266,13 +307,37 @@ describe("a holder", () => {
     expect(site.holders()).toEqual([]);
   });
 
+  it.each<[string, (site: ReturnType<typeof cluster>) => unknown]>([
+    [
+      "the agent gets the right",
+      ({ faults }) => faults.set("ConfigMap", new KubeError("forbidden", "no", { status: 403, reason: "Forbidden" })),
+    ],
+    ["no quota counts them", ({ put }) => put(core("ResourceQuota", "few", { spec: { hard: { configmaps: "2" } } }))],
+  ])("has an emptyDir in place of a ConfigMap, until %s", async (_, forbid) => {
+    const site = cluster();
+    const volumes = () => site.all("Pod").flatMap((pod) => objectsAt(objectAt(pod, "spec"), "volumes"));
+    forbid(site);
+    await site.sync(OLD);
+    site.kubelet("a till:1", RUNS);
+    expect(await site.sync(OLD)).toBe("present");
+    expect([volumes(), site.all("ConfigMap")]).toMatchObject([[{ emptyDir: {} }], []]);
+
+    site.faults.clear();
+    site.put(core("ResourceQuota", "few", { spec: { hard: { services: "2" } } }));
+    expect(await site.sync(OLD)).toBe("present");
+    expect(volumes()).toHaveLength(2);
+    site.kubelet("a till:1", RUNS);
+    await site.sync(OLD);
+    expect(volumes()).toMatchObject([{ configMap: { name: site.all("ConfigMap")[0]?.metadata.name } }]);
+  });
+
   it("is made again after a shutdown of its node has ended it", async () => {
     const site = cluster();
     await site.sync(OLD);
     site.kubelet("a till:1", { terminated: {} }, "Failed");
     await site.sync(OLD);
     await site.sync(OLD);
-    expect(site.all("Pod").map(({ metadata }) => metadata["uid"])).toEqual(["2"]);
+    expect(site.all("Pod").map(({ metadata }) => metadata["uid"])).toEqual(["3"]);
   });
 
   it("gets a copy of the version's pull secret, also if the agent ends in between", async () => {

@@ -18,6 +18,7 @@ const HEALTHY: Seen = {
   summary: { total: 1, healthy: 1, verdict: { health: "healthy" } },
   crashedAt: Number.NEGATIVE_INFINITY,
   recoveryTimes: [],
+  awaitedNode: null,
 };
 const UNHEALTHY: Seen = {
   ...HEALTHY,

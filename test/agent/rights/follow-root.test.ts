@@ -18,6 +18,7 @@ it("names the rights that the agent lacks", async () => {
   };
   expect(await missingRights(objects, { mayI })).toEqual([
     "delete configmaps in shop",
+    "patch configmaps in shop",
     "watch leases.coordination.k8s.io in skerry-system",
   ]);
   expect(asked).toContainEqual({ group: "", resource: "nodes", verb: "watch" });

@@ -30,7 +30,7 @@ import { ScenarioSite } from "./scenario-site.ts";
  *  clock TIME               sets the hub's clock
  *  report ID STATE [vN] ... the site acknowledges its set, gets to this state as an agent does, and reports. Options:
  *                           healthy=SECONDS, down=N objects, values=N|none|HASH, failed=CODE (of the newest run's version),
- *                           failedValues=N, refused=CODE, floor=vN, job=NAME, held, irreversible (a phase was completed), unacknowledged
+ *                           failedValues=N, refused=CODE, floor=vN, job=NAME, node=AWAITED, held, irreversible (a phase was completed), unacknowledged
  *  prepared ID [CODE]       the site is ready, or why it is not
  *  downloading ID           the site acknowledges its set, and adds to its report that it waits for images
  *  disconnect ID            the broker reports that the site is gone
@@ -186,10 +186,11 @@ export class Scenario {
       site.fail(revisionOf(failing, member.record), code, to, "irreversible" in options);
     } else site.update(revision, oneOf(["applying", "verifying", "committed"], to));
     const jobs = job === undefined ? {} : { jobs: [`shop/${job} of 1.${versionNumber(version)}.0: complete`] };
+    const node = options["node"] === undefined ? {} : { awaitedNode: options["node"] };
     const items = site.item(Number(options["healthy"] ?? 0), Number(options["down"] ?? 0));
     const body: Report = {
       ...reportOf({}, "unacknowledged" in options ? before?.assignment : this.#setNumber(id)),
-      items: items.map((item) => ({ ...item, ...jobs })),
+      items: items.map((item) => ({ ...item, ...jobs, ...node })),
       record: member.record,
       ...(refused !== undefined && {
         refused: [{ bundle: "pos", digest: shortDigest(target.version), code: oneOf(ERROR_CODES, refused) }],

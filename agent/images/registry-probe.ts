@@ -1,0 +1,50 @@
+import { AppError } from "../../shared/errors.ts";
+import { HttpClient } from "../../shared/http/http-client.ts";
+import type { ProxyEnv } from "../../shared/http/proxy.ts";
+import type { Clock } from "../../shared/ports.ts";
+
+/** The kubelet's longest pause between two pulls. */
+const VALID_MS = 300_000;
+
+/**
+ * Tells a registry that cannot be reached from one that refuses a login. containerd 2 reports
+ * neither after it has asked the agent. The probe sends no login, and reads no content.
+ */
+export class RegistryProbe {
+  private readonly clock: Pick<Clock, "monotonic">;
+  private readonly proxy: ProxyEnv;
+  /** By host. */
+  private readonly results = new Map<string, { isReachable: boolean | null; until: number }>();
+
+  constructor(clock: Pick<Clock, "monotonic">, proxy: ProxyEnv) {
+    this.clock = clock;
+    this.proxy = proxy;
+  }
+
+  /** The last result for the registry of an image; null before the first. Starts a probe that is due. */
+  isReachable(image: string): boolean | null {
+    const [, host = "docker.io"] = /^([^/]*[.:][^/]*|localhost)\//.exec(image) ?? [];
+    const now = this.clock.monotonic();
+    const result = this.results.get(host) ?? { isReachable: null, until: now };
+    if (result.until <= now) {
+      this.results.set(host, Object.assign(result, { until: now + VALID_MS }));
+      void answers(host, this.proxy).then((isReachable) => Object.assign(result, { isReachable }));
+    }
+    return result.isReachable;
+  }
+}
+
+async function answers(host: string, proxy: ProxyEnv): Promise<boolean> {
+  const url = `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/`;
+  let client: HttpClient | undefined;
+  try {
+    client = new HttpClient({ url, proxy, idleTimeoutMs: 20_000 });
+    await client.request({ method: "HEAD", url, maxBytes: 0, expects: [401, 403] });
+    return true;
+  } catch (error) {
+    // The node may trust an authority that the agent does not know.
+    return error instanceof AppError && error.message.includes("certificate is not trusted");
+  } finally {
+    client?.close();
+  }
+}

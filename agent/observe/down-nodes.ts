@@ -1,0 +1,39 @@
+import type { DownNode, ObservedObject, ObservedPod } from "../../shared/kubernetes/kube-object.ts";
+
+/** A version can take a node down. Its Pod is a suspect if it came so shortly before. */
+const SUSPECT_FOR_MS = 300_000;
+/** One crash can come from a start before the database. */
+const TOLERATED_CRASHES = 1;
+
+export interface WorkloadPods {
+  all: readonly ObservedPod[];
+  /** Those with the present template that are not being deleted. */
+  current: readonly ObservedPod[];
+}
+
+/**
+ * The node for which a workload waits that is not healthy. Null where it needs no node that is down,
+ * or where something else is wrong with it, too.
+ */
+export function awaitedNode(
+  workload: ObservedObject,
+  { all, current }: WorkloadPods,
+  down: readonly DownNode[],
+): string | null {
+  if (down.length === 0) return null;
+  const nodeOf = (pod: ObservedPod): DownNode | undefined => {
+    const { node, unscheduled, hasEnded } = pod;
+    if (hasEnded) return undefined;
+    return down.find(({ name, hasRoomFor }) => (unscheduled === undefined ? name === node : hasRoomFor(unscheduled)));
+  };
+  const isWell = (pod: ObservedPod): boolean => {
+    const node = nodeOf(pod);
+    if (node !== undefined) return pod.reachedNodeAt === undefined || node.since - pod.reachedNodeAt > SUSPECT_FOR_MS;
+    return pod.hasEnded ? pod.problem === null : pod.isReady && pod.crashesAlone <= TOLERATED_CRASHES;
+  };
+  // Kubernetes evicts the Pod that took its node down, but it stays a suspect.
+  const evicted = all.filter((pod) => pod.deleting && pod.revision === workload.podRevision && nodeOf(pod));
+  if (![...current, ...evicted].every(isWell)) return null;
+  const needed = all.filter((pod) => !pod.deleting || workload.waitsForOldPods);
+  return needed.map(nodeOf).find((node) => node !== undefined)?.name ?? null;
+}
