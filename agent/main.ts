@@ -32,6 +32,7 @@ import { LiveState } from "./observe/live-state.ts";
 import { Agent } from "./process/agent.ts";
 import { type Site } from "./process/site.ts";
 import { newTrialState, type TrialState } from "./reconcile/trial-state.ts";
+import type { HubMirrorOptions } from "./sources/open-hub-mirror.ts";
 import { openSources } from "./sources/open-sources.ts";
 import { countRequests, newCounters } from "./status/counters.ts";
 import { openStore } from "./store/open-store.ts";
@@ -54,6 +55,7 @@ export async function runAgent(config: AgentConfig, deps: AgentDeps): Promise<Ag
   const site = await openSite(config, deps, {
     onBackupChange: () => agent?.syncBackup(),
     onUntrusted: (url) => agent?.hub.fetchRoots(url),
+    askForFile: (url, request) => agent?.hub.askForFile(url, request),
   });
   agent = new Agent(config, site);
   await agent.start();
@@ -113,10 +115,8 @@ async function joinAndRun(
   return { stop, ended };
 }
 
-interface SiteEvents {
+interface SiteEvents extends Pick<HubMirrorOptions, "onUntrusted" | "askForFile"> {
   onBackupChange(): void;
-  /** The mirror of the hub does not have the certificate of the hub. */
-  onUntrusted(url: string): void;
 }
 
 /** Connects to the cluster and opens the keys, the database and the sources of the site. */
@@ -145,6 +145,7 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
       return newest === undefined ? [] : hubWebAddresses(hubAddress(config, parseRoot(newest).document.hubs), ownCa());
     },
     onUntrusted: events.onUntrusted,
+    askForFile: (url, request) => events.askForFile?.(url, request),
     login: (nonce, host) => siteAuthorization({ fleet, site, host, nonce }, reportKey.key),
     proxy: process.env,
   });

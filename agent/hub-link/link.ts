@@ -1,3 +1,4 @@
+import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
 import type { TopicKind } from "../../shared/messages/protocol.ts";
 
 /** A connection to the broker that is opened again until `close`. See `test/contract/bus`. */
@@ -6,6 +7,8 @@ export interface Link {
    * Resolves when the broker has the message. Rejects with `unreachable` when the connection ends.
    */
   publish(kind: TopicKind, frame: Uint8Array, options?: { retain?: boolean }): Promise<void>;
+  /** For a file of the hub's mirror. Never rejects. */
+  askForFile?(request: FileRequest): Promise<FileAnswer>;
   readonly connected: boolean;
   /** Bytes on the socket since the start. */
   readonly bytes: { up: number; down: number };

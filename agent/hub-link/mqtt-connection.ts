@@ -83,6 +83,10 @@ export class MqttConnection implements Connection {
     return this.transport?.proxyIssuer;
   }
 
+  get offersFiles(): boolean {
+    return this.transport?.offersFiles === true;
+  }
+
   publish(topic: string, frame: Uint8Array, retain: boolean): Promise<void> {
     const { client } = this;
     if (client === null || this.endReason !== null) return Promise.reject(this.unreachable());

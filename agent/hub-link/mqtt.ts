@@ -31,6 +31,11 @@ export interface MqttOptions extends ReconnectOptions, Omit<HubEndpoint, "url" |
 const WEB_SOCKET_KEEPALIVE_SECONDS = 45;
 /** An agent on trial has used higher numbers with the same boot nonce. */
 const RAISE = 1_000_000;
+/**
+ * After a connection over a WebSocket, so many attempts at that hub try nothing else. A hub that
+ * starts again would spend a handshake on each other one, and refuse it.
+ */
+const WEB_SOCKET_ATTEMPTS = 8;
 
 /**
  * `close` sends no DISCONNECT, so that the broker publishes the will. Throws `config` for a bad
@@ -39,15 +44,18 @@ const RAISE = 1_000_000;
 export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
   const urls = [options.url].flat().flatMap((hub) => addressesOf(hub).map((url) => ({ hub, url })));
   let current = 0;
+  let lastUp = { url: "", attemptsSince: 0 };
   let number = options.lastNumber ?? 0;
   return keepConnected(
     options,
     (on) => {
       let wasUp = false;
-      let step = 1;
       // Programs of 0.2.0 take the number from the clock, and its hub compares those of all starts.
       number = Math.max(number + 1, options.clock.now());
       const { hub = "", url = "" } = urls[current] ?? {};
+      const isKnownWebSocket = url === lastUp.url && url.startsWith("wss:");
+      if (isKnownWebSocket) lastUp.attemptsSince += 1;
+      let step = isKnownWebSocket && lastUp.attemptsSince < WEB_SOCKET_ATTEMPTS ? 2 : 1;
       const password = options.password?.(number);
       const keepaliveSeconds = url.startsWith("wss:")
         ? Math.min(options.keepaliveSeconds, WEB_SOCKET_KEEPALIVE_SECONDS)
@@ -58,6 +66,7 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
       return new MqttConnection(attempt, {
         onUp: () => {
           wasUp = true;
+          lastUp = { url, attemptsSince: 0 };
           on.onUp();
         },
         onMessage: on.onMessage,

@@ -1,7 +1,9 @@
 import { AppError, messageOf } from "../../shared/errors.ts";
+import { USE_HTTPS } from "../../shared/messages/mirror-file.ts";
 import { PACKET_MAX_BYTES, parseTopic, type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Random } from "../../shared/ports.ts";
 import { nextDelay, type ReconnectDelays } from "./backoff.ts";
+import { FileRequests } from "./file-requests.ts";
 import type { Link, LinkEvents } from "./link.ts";
 
 /** One attempt at a connection, from the first packet to its end. */
@@ -10,6 +12,8 @@ export interface Connection {
   publish(topic: string, frame: Uint8Array, retain: boolean): Promise<void>;
   readonly bytes: { up: number; down: number };
   readonly proxyIssuer?: string | undefined;
+  /** The hub has said that it takes `up/file` here. */
+  readonly offersFiles?: boolean;
   /** Ends it at once. `onEnd` follows with this reason. */
   drop(reason: string): void;
   /**
@@ -54,6 +58,7 @@ export function keepConnected(
   const { fleet, site, clock, random } = options;
   const pastBytes = { up: 0, down: 0 };
   let current: Connection | undefined;
+  let files: FileRequests | undefined;
   let upSince: number | undefined;
   let failures = 0;
   let closing: { promise: Promise<void>; resolve: () => void } | undefined;
@@ -65,6 +70,9 @@ export function keepConnected(
 
   function onUp(): void {
     upSince = clock.monotonic();
+    const connection = current;
+    if (connection?.offersFiles === true)
+      files = new FileRequests(clock, (frame) => connection.publish(topicOf(fleet, site, "up/file"), frame, false));
     events.onConnect();
   }
 
@@ -72,7 +80,8 @@ export function keepConnected(
     const kind = kindOf(topic);
     if (kind === undefined || closing !== undefined) return;
     try {
-      events.onMessage(kind, frame, topic);
+      if (kind === "down/file") files?.onAnswer(frame);
+      else events.onMessage(kind, frame, topic);
     } catch (error) {
       // The process must not end here: after a restart, the broker would send the same retained
       // frame.
@@ -93,6 +102,8 @@ export function keepConnected(
     pastBytes.up += current?.bytes.up ?? 0;
     pastBytes.down += current?.bytes.down ?? 0;
     current = undefined;
+    files?.end();
+    files = undefined;
     const wasUp = upSince !== undefined;
     // A broker may accept connections and drop them at once, which must not reset the backoff.
     const wasStable = upSince !== undefined && clock.monotonic() - upSince > nextDelay(failures, 1, options.backoff);
@@ -125,7 +136,9 @@ export function keepConnected(
         throw new AppError("unreachable", "not connected to the hub", { where: topic });
       }
       await current.publish(topic, frame, retain);
+      files?.onAcknowledged();
     },
+    askForFile: async (request) => files?.ask(request) ?? USE_HTTPS,
     get connected() {
       return upSince !== undefined;
     },

@@ -1,3 +1,4 @@
+import type { IncomingMessage } from "node:http";
 import { connect as connectTcp, isIP, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectTls, type TLSSocket } from "node:tls";
@@ -8,7 +9,8 @@ import { oneLine, peerChain } from "../../shared/http/pinned-certificate.ts";
 import { type ProxyEnv, proxyFor, TunnelAgent } from "../../shared/http/proxy.ts";
 import { USER_AGENT } from "../../shared/http/user-agent.ts";
 import { serverError } from "../../shared/http/verified-connection.ts";
-import { ISSUER_MAX_LENGTH, PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
+import { FILES_HEADER } from "../../shared/messages/mirror-file.ts";
+import { ISSUER_MAX_LENGTH, PACKET_MAX_BYTES, WEB_SOCKET_ALPN } from "../../shared/messages/protocol.ts";
 
 /** How bytes reach the hub. */
 export interface Transport {
@@ -17,6 +19,8 @@ export interface Transport {
   socket: Pick<Socket, "bytesRead" | "bytesWritten">;
   /** Who issued the certificate, where it is not that of the hub. */
   proxyIssuer?: string | undefined;
+  /** The hub takes `up/file` on this connection. */
+  offersFiles?: boolean;
 }
 
 export interface HubEndpoint {
@@ -70,7 +74,7 @@ async function openWebSocket(
   // Loaded only where it is used: it costs a small machine memory.
   const { createWebSocketStream, WebSocket } = await import("ws");
   signal.throwIfAborted();
-  const secure = { rejectUnauthorized: false };
+  const secure = { rejectUnauthorized: false, ALPNProtocols: WEB_SOCKET_ALPN };
   const through = proxyFor(new URL(url.href.replace(/^wss:/, "https:")), proxy);
   const agent = through && new TunnelAgent({ ...secure, proxy: through, silenceMs: PROXY_TIMEOUT_MS });
   const webSocket = new WebSocket(url, "mqtt", {
@@ -79,9 +83,7 @@ async function openWebSocket(
     headers: USER_AGENT,
     perMessageDeflate: false,
   });
-  const upgraded = new Promise<TLSSocket>((resolve) =>
-    webSocket.once("upgrade", ({ socket }) => resolve(socket as TLSSocket)),
-  );
+  const upgraded = new Promise<IncomingMessage>((resolve) => webSocket.once("upgrade", resolve));
   const stream = createWebSocketStream(webSocket, {
     // The parts of a packet are sent in one message, and not each in its own.
     writev: (parts, done) => sendJoined(webSocket, Buffer.concat(parts.map(({ chunk }) => chunk as Buffer)), done),
@@ -102,10 +104,10 @@ async function openWebSocket(
     stream.destroy();
   });
   await opened(stream, "open", signal, webSocket);
-  const socket = await upgraded;
-  const proxyIssuer = requireHub(socket, { ca, hubCa }, hostOf(url));
+  const { socket, headers } = await upgraded;
+  const proxyIssuer = requireHub(socket as TLSSocket, { ca, hubCa }, hostOf(url));
   onWebServer?.();
-  return { stream, socket, proxyIssuer };
+  return { stream, socket, proxyIssuer, offersFiles: headers[FILES_HEADER] === "1" };
 }
 
 /** The hub takes no message that is much longer than a packet. */

@@ -2,6 +2,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { hubWebAddress } from "../../shared/documents/join-file.ts";
 import { webAddressOf } from "../../shared/documents/root.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
+import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { AgentConfig } from "../config.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
@@ -69,6 +70,12 @@ export class HubAccess {
   /** Call it when a server does not have the certificate of the hub. */
   fetchRoots(webAddress: string): void {
     this.rootFetcher.fetch(webAddress);
+  }
+
+  /** Undefined where the site is not connected to the hub at this `https://host:port`. */
+  askForFile(webAddress: string, request: FileRequest): Promise<FileAnswer> | undefined {
+    const { url, link } = this;
+    return url !== null && webAddressOf({ url }) === webAddress ? link?.askForFile?.(request) : undefined;
   }
 
   get bytes(): Link["bytes"] {

@@ -1,6 +1,7 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { ProxyEnv } from "../../shared/http/proxy.ts";
+import { type FileAnswer, type FileRequest, USE_HTTPS } from "../../shared/messages/mirror-file.ts";
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";
 import type { Source } from "../../shared/source/source.ts";
 
@@ -18,11 +19,13 @@ export interface HubMirrorOptions {
   /** The server shows another certificate than the pinned one. */
   onUntrusted(url: string): void;
   login(nonce: string, host: string): string;
+  /** Over the connection to the hub at `url`. Undefined where the site has none. */
+  askForFile?(url: string, request: FileRequest): Promise<FileAnswer> | undefined;
   proxy: ProxyEnv;
 }
 
 /** Port `source` over the hub's own mirror. A poll tries each hub until one answers. */
-export function openHubMirror({ hubs, onUntrusted, login, proxy }: HubMirrorOptions): Source {
+export function openHubMirror({ hubs, onUntrusted, login, askForFile, proxy }: HubMirrorOptions): Source {
   let current: { address: HubWebAddress; source: Source } | null = null;
   const source = (): Source => {
     if (current !== null) return current.source;
@@ -34,7 +37,8 @@ export function openHubMirror({ hubs, onUntrusted, login, proxy }: HubMirrorOpti
     if (equalJson(address, current?.address)) return;
     await current?.source.close();
     const { url, pins } = address;
-    current = { address, source: httpMirrorSource({ url: `${url}/mirror`, pins, login, proxy }) };
+    const ask = async (request: FileRequest) => askForFile?.(url, request) ?? USE_HTTPS;
+    current = { address, source: httpMirrorSource({ url: `${url}/mirror`, pins, login, proxy, askForFile: ask }) };
   };
   return {
     get address() {

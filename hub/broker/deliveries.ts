@@ -21,8 +21,8 @@ export class Deliveries {
   }
 
   /** With QoS 0: for messages that are neither retained nor repeated, QoS 1 brings no more. */
-  sendOnce(client: Client, message: Pick<PublishPacket, "topic" | "payload">): void {
-    client.publish({ cmd: "publish", qos: 0, dup: false, retain: false, ...message }, () => {});
+  sendOnce(client: Client, message: Pick<PublishPacket, "topic" | "payload">, onSent = (): void => {}): void {
+    client.publish({ cmd: "publish", qos: 0, dup: false, retain: false, ...message }, onSent);
   }
 
   /** Resolves when the client has acknowledged all that was sent to it, or is too slow, or ends. */

@@ -4,7 +4,14 @@ import type { Duplex } from "node:stream";
 import type { AuthenticateError, Client, PublishPacket } from "aedes";
 import { AppError, formatError, type RefusalCode } from "../../shared/errors.ts";
 import "../../shared/messages/packet-numbers.ts";
-import { PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
+import {
+  encodeFileAnswer,
+  type FileAnswer,
+  type FileRequest,
+  readFileRequest,
+  USE_HTTPS,
+} from "../../shared/messages/mirror-file.ts";
+import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
 import type { Log } from "../../shared/ports.ts";
 import { listen } from "../tls/listen.ts";
 import { Admission } from "./admission.ts";
@@ -29,6 +36,8 @@ export interface BrokerOptions {
   proofs?: ConnectionProofs;
   /** Sites of 0.1.0 send no password, and are then refused at `port`. */
   requiresProof?: boolean;
+  /** Reads a file of the mirror for a site. Left out: sites use HTTPS. */
+  readFile?(request: FileRequest): FileAnswer;
   /** While it is false, connections are refused. Left out: always true. */
   isLeading?(): boolean;
   log: Log;
@@ -47,12 +56,16 @@ const ID_REJECTED = 2;
 const NOT_AUTHORIZED = 5;
 /** After so many messages, other work gets its turn. */
 const PUBLISHED_PER_TURN = 500;
+/** An agent asks for one after the other, but may be faster than the callback of the last one. */
+const MAX_WAITING_FILES = 8;
 
 export interface Broker extends Bus {
   /** Ends the connections of all sites. */
   disconnect(): void;
+  /** Calls `begin` when the hub has time for the TLS handshake of a site. */
+  admitHandshake(socket: Duplex, begin: () => void): void;
   /** Takes a connection from a listener with TLS. Its sites must prove themselves. */
-  accept(stream: Duplex, remote: string, requiresProof?: boolean): void;
+  accept(stream: Duplex, remote: string, hasTls?: boolean): void;
   /** By site: null where the site has not proved who it is. */
   connections(): ReadonlyMap<string, SiteConnection | null>;
 }
@@ -63,7 +76,9 @@ interface Session {
   client: string;
   /** Why CONNECT is refused. */
   refused?: string;
-  requiresProof: boolean;
+  hasTls: boolean;
+  /** Files of the mirror that have not left the hub yet. */
+  waitingFiles: number;
   /** Null where it was let in without a proof; undefined before. */
   connection?: SiteConnection | null;
   /** Open until a site that has sent a valid password answers it. */
@@ -143,6 +158,18 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     });
   }
 
+  function sendFile(session: Session, client: Client, packet: PublishPacket, done: (error?: Error) => void): void {
+    if (session.waitingFiles === MAX_WAITING_FILES)
+      return done(reportViolation(session, "too-large", "asks for files faster than it reads them"));
+    const request = session.hasTls && session.connection ? readFileRequest(messageOf(packet).frame) : null;
+    const payload = encodeFileAnswer((request && options.readFile?.(request)) ?? USE_HTTPS);
+    session.waitingFiles += 1;
+    deliveries.sendOnce(client, { topic: topicOf(fleet, session.client, "down/file"), payload }, () => {
+      session.waitingFiles -= 1;
+      done();
+    });
+  }
+
   const broker = new UnroutedAedes({
     heartbeatInterval: HEARTBEAT_MS,
     connectTimeout: options.connectTimeoutMs ?? 10_000,
@@ -171,7 +198,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
         session.question = new OpenQuestion(session.client, proofs, () => session.socket.destroy());
       }
       // Where no proof is required, a bad password counts as none.
-      if (session.refused === undefined && session.requiresProof && problem !== null) {
+      if (session.refused === undefined && (session.hasTls || options.requiresProof === true) && problem !== null) {
         [session.refused, returnCode] = [problem, BAD_PASSWORD];
       }
       if (session.refused === undefined && options.mustWait?.(session.client) === true) {
@@ -203,6 +230,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
       const isWill = packet === session.will;
       // The site may be online: it has not proved this connection, or has a newer one.
       if (isWill && (question !== undefined || subscriptions.isReplaced(session.client, client))) return done();
+      if (client !== null && packet.topic.endsWith("/up/file")) return sendFile(session, client, packet, done);
       if (question === undefined) return deliver(session, packet, done);
       const answer = question.readAnswer(messageOf(packet));
       if (answer === null) question.postpone(() => deliver(session, packet, done));
@@ -244,19 +272,20 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     if (filters.includes(siteFilter(fleet, site))) subscriptions.unsubscribe(site, client);
   });
 
-  function accept(stream: Duplex, remote: string, requiresProof = true): void {
+  function accept(stream: Duplex, remote: string, hasTls = true): void {
     // A handshake can end after the hub has begun to stop.
     if (closing || options.isLeading?.() === false) stream.destroy();
-    else admission.admit(stream, () => begin(stream, remote, requiresProof));
+    else admission.admit(stream, () => begin(stream, remote, hasTls));
   }
 
-  function begin(stream: Duplex, remote: string, requiresProof: boolean): void {
+  function begin(stream: Duplex, remote: string, hasTls: boolean): void {
     const socket = new GuardedSocket(stream, remote, (words) => reportViolation(session, "too-large", words));
     const session: Session = {
       socket,
       client: remote,
-      requiresProof,
+      hasTls,
       waitingBytes: 0,
+      waitingFiles: 0,
       failed: false,
     };
     sessions.set(socket, session);
@@ -267,13 +296,12 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     });
     broker.handle(socket);
   }
-  const server = createServer({ noDelay: true }, (tcp) =>
-    accept(tcp, `${tcp.remoteAddress}:${tcp.remotePort}`, options.requiresProof === true),
-  );
+  const server = createServer({ noDelay: true }, (tcp) => accept(tcp, `${tcp.remoteAddress}:${tcp.remotePort}`, false));
   const port = options.port === null ? null : await listen(server, { host, port: options.port, key: "mqtt" }, log);
 
   return {
     accept,
+    admitHandshake: (socket, begin) => admission.admitHandshake(socket, begin),
     disconnect() {
       for (const socket of open) socket.destroy();
     },

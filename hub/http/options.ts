@@ -19,6 +19,8 @@ export interface SecureOptions {
   names: readonly string[];
   certificate: ServerCertificate;
   siteLogin: SiteLogin;
+  /** Calls `begin` when the hub has time for this site, or closes the connection. */
+  admitHandshake(socket: Duplex, begin: () => void): void;
   /** A site that connected at `/mqtt`. */
   onSite(stream: Duplex, remote: string): void;
 }

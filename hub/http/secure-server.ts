@@ -2,8 +2,10 @@ import type { IncomingMessage, RequestListener } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { Duplex } from "node:stream";
 import { createWebSocketStream, WebSocketServer } from "ws";
+import { FILES_HEADER } from "../../shared/messages/mirror-file.ts";
 import { PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
 import type { SecureOptions } from "./options.ts";
+import { paceHandshakes } from "./pace-handshakes.ts";
 
 const MQTT_PATH = "/mqtt";
 /** Above the largest packet, with its header. */
@@ -11,12 +13,13 @@ const MESSAGE_MAX_BYTES = PACKET_MAX_BYTES + 1024;
 
 /** HTTPS, with MQTT over WebSocket (OASIS MQTT 3.1.1, section 6) at `/mqtt`. */
 export function secureServer(
-  { certificate, onSite }: Pick<SecureOptions, "certificate" | "onSite">,
+  { certificate, admitHandshake, onSite }: Pick<SecureOptions, "certificate" | "admitHandshake" | "onSite">,
   listener: RequestListener,
 ): Server {
   // With Node's list of protocols, each connection has a copy that keeps 64 KB of the Buffer pool.
   const server = createServer({ ...certificate.current, ALPNCallback: chooseProtocol }, listener);
   certificate.keepCurrent(server);
+  paceHandshakes(server, admitHandshake);
   // Closing misses connections in their handshake. A site would go on polling a hub that stands by.
   server.on("secureConnection", (socket) => {
     if (!server.listening) socket.destroy();
@@ -27,6 +30,7 @@ export function secureServer(
     perMessageDeflate: false,
     handleProtocols: (offered) => (offered.has("mqtt") ? "mqtt" : false),
   });
+  webSockets.on("headers", (headers) => headers.push(`${FILES_HEADER}: 1`));
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     if (request.url !== MQTT_PATH) {
       socket.end("HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n", () => socket.destroy());

@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 import { followFile, followFiles } from "../../shared/files/follow-files.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
+import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
 import type { BrokerQuestions, Bus, BusEvents, ConnectionProofs, SiteConnection } from "../broker/bus.ts";
 import { type Broker, embeddedBroker } from "../broker/embedded-broker.ts";
 import type { ExternalBroker } from "../broker/external-broker.ts";
@@ -19,11 +20,12 @@ interface BrokerParts {
   proofs: ConnectionProofs;
   certificate: ServerCertificate | undefined;
   environment: HubEnvironment;
+  readFile(request: FileRequest): FileAnswer;
   isLeading(): boolean;
 }
 
 /** All ways by which sites reach this hub over MQTT. */
-interface SiteBus extends Bus {
+interface SiteBus extends Bus, Pick<Broker, "admitHandshake"> {
   /** Lets all sites go, so that they find the hub that leads. */
   disconnect(): void;
   /** Takes a connection from a listener with TLS. */
@@ -41,6 +43,7 @@ export async function openBroker(config: HubConfig, parts: BrokerParts): Promise
   return {
     url: all.map(({ url }) => url).join(" "),
     accept: embedded?.accept ?? ((stream) => stream.destroy()),
+    admitHandshake: embedded?.admitHandshake ?? ((_socket, begin) => begin()),
     connections: () => new Map(all.flatMap((each) => [...each.connections()])),
     disconnect: () => {
       for (const each of all) each.disconnect();
@@ -54,12 +57,12 @@ export async function openBroker(config: HubConfig, parts: BrokerParts): Promise
 /** The embedded broker with all its ports. */
 async function openEmbeddedBroker(
   { fleet, mqtt, tls }: HubConfig,
-  { engine, state, proofs, certificate, isLeading, environment: { log, clock } }: BrokerParts,
+  { engine, state, proofs, certificate, readFile, isLeading, environment: { log, clock } }: BrokerParts,
 ): Promise<Broker> {
   const isKnownSite = (site: string) => engine.isKnownSite(site);
   const plain = { host: mqtt?.host ?? "", port: mqtt?.port ?? null, requiresProof: mqtt?.proof === "required" };
   const mustWait = (site: string) => mustWaitToConnect(state.site(site), clock.now());
-  const options = { ...plain, fleet, isKnownSite, mustWait, proofs, isLeading, log };
+  const options = { ...plain, fleet, isKnownSite, mustWait, proofs, readFile, isLeading, log };
   const broker = await embeddedBroker(options, engine);
   if (certificate === undefined || tls?.mqtts === undefined) return broker;
   try {

@@ -16,6 +16,7 @@ import { HubCounters } from "../metrics/counters.ts";
 import { hubMetrics } from "../metrics/hub-metrics.ts";
 import { MirrorGuard } from "../mirror/mirror-guard.ts";
 import { RepositoryMirror, withMirror } from "../mirror/repository-mirror.ts";
+import { readSmallFile } from "../mirror/small-file.ts";
 import { RecordProofs } from "../repository/record-proof.ts";
 import { RepositoryReader } from "../repository/repository-reader.ts";
 import { verifyStoredDocuments } from "../repository/verify-stored-documents.ts";
@@ -147,6 +148,10 @@ export async function runHub(
       state,
       proofs,
       certificate,
+      readFile: (request) => {
+        void guard.onRequest(request.path);
+        return readSmallFile(mirrorFolder, request);
+      },
       environment,
     });
     cleanups.push(() => bus.close());
@@ -187,7 +192,16 @@ export async function runHub(
       audit: (entry) => leaderLease.commit("images", { audit: [entry] }),
       metrics: () => hubMetrics(sources),
       ...(tls &&
-        certificate && { https: { ...tls.https, names: tls.names, certificate, siteLogin, onSite: bus.accept } }),
+        certificate && {
+          https: {
+            ...tls.https,
+            names: tls.names,
+            certificate,
+            siteLogin,
+            admitHandshake: bus.admitHandshake,
+            onSite: bus.accept,
+          },
+        }),
       clock,
       log,
     });

@@ -21,6 +21,7 @@ export const TOPIC_KINDS = [
   "up/report",
   "up/event",
   "up/answer",
+  "up/file",
   "presence",
   "down/assign",
   "down/ack",
@@ -29,6 +30,7 @@ export const TOPIC_KINDS = [
   "down/identify",
   "down/hello",
   "down/news",
+  "down/file",
 ] as const;
 export type TopicKind = (typeof TOPIC_KINDS)[number];
 
@@ -50,7 +52,17 @@ export const FRAME_NAMESPACE: Readonly<Record<TopicKind, string>> = {
   "down/hello": "skerry-hello@v1",
   // Not signed, and empty: it only keeps a site from skipping its next poll.
   "down/news": "skerry-news@v1",
+  // Not signed: see `mirror-file.ts`.
+  "up/file": "skerry-file@v1",
+  "down/file": "skerry-file@v1",
 };
+
+/**
+ * What an agent offers in the TLS handshake for its WebSocket. No server chooses the second name:
+ * it tells a busy hub that this client can wait.
+ */
+export const SITE_ALPN = "skerry-site";
+export const WEB_SOCKET_ALPN = ["http/1.1", SITE_ALPN];
 
 /** Limits in bytes, before and after the sender is authenticated. */
 export const UNAUTHENTICATED_PACKET_MAX_BYTES = 1024;

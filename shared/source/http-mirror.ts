@@ -12,8 +12,10 @@ import type { ProxyEnv } from "../http/proxy.ts";
 import { retryAfterOf } from "../http/retry-after.ts";
 import { authorizationHeader, type HttpAuth, splitCredentials } from "../http/source-address.ts";
 import { VERSION } from "../version.ts";
+import type { MirrorFiles } from "./mirror-files.ts";
 import { INDEX_MAX_BYTES, type MirrorIndex, mirrorPath, readIndex } from "./mirror-layout.ts";
 import { mirrorSource } from "./mirror-source.ts";
+import { type AskForFile, smallFilesFirst } from "./small-files-first.ts";
 import type { Source } from "./source.ts";
 
 export interface HttpMirrorOptions {
@@ -32,6 +34,8 @@ export interface HttpMirrorOptions {
    * until the hub asks again.
    */
   login?(nonce: string, host: string): string;
+  /** Another way to the same files, which is tried first. */
+  askForFile?: AskForFile;
   proxy?: ProxyEnv;
   /** Milliseconds without a byte after which a connection counts as lost. Default 30 s. */
   idleTimeoutMs?: number;
@@ -54,7 +58,7 @@ const DRAIN_MAX_BYTES = 64 * 1024;
  */
 export function httpMirrorSource(options: HttpMirrorOptions): Source {
   const { url, auth = options.auth } = splitCredentials(options.url);
-  const { ca, pins, login, proxy, minimumRate, idleTimeoutMs = 30_000 } = options;
+  const { ca, pins, login, askForFile, proxy, minimumRate, idleTimeoutMs = 30_000 } = options;
   const client = new HttpClient({
     url,
     idleTimeoutMs,
@@ -65,12 +69,13 @@ export function httpMirrorSource(options: HttpMirrorOptions): Source {
     ...(minimumRate !== undefined && { minimumRate }),
   });
   const files = new HttpFiles(client, url, login);
-  return mirrorSource({
+  const byHttp: MirrorFiles = {
     address: url,
     index: () => files.index(),
     open: (path, maxBytes, start) => files.open(path, maxBytes, start),
     close: async () => client.close(),
-  });
+  };
+  return mirrorSource(askForFile === undefined ? byHttp : smallFilesFirst(byHttp, askForFile));
 }
 
 class HttpFiles {

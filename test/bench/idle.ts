@@ -24,8 +24,7 @@ A day is the sum of two parts:
   pings      They follow the real clock. The bench waits for ${PINGS} of them, and multiplies the bytes of one
              by a day over their interval.
   the rest   The clock of agent and hub goes through N days, a minute at a time. It stops until each
-             exchange has ended, and the hub has closed the connection of a poll. A ping in this time
-             counts twice.
+             exchange has ended. A ping in this time counts twice.
 `;
 
 /** The measurements that `IDLE_HELP` names. */
@@ -42,7 +41,7 @@ export async function idle(args: string[]): Promise<BenchResult> {
     const days: Exchange[][] = [];
     while (days.length < runs) days.push(await passTime(line, clock, DAY_MS));
     const sum = (exchanges: readonly Exchange[]) => exchanges.reduce((total, { bytes }) => total + bytes, 0);
-    const polls = days.map((day) => day.filter(({ isPoll }) => isPoll));
+    const apart = days.map((day) => day.filter(({ hasConnection }) => hasConnection));
     return {
       name: "idle",
       machine: before,
@@ -55,16 +54,11 @@ export async function idle(args: string[]): Promise<BenchResult> {
           { limit: { name: "pings alone", value: pings }, goal: { of: "max", atMost: GOAL_BYTES } },
         ),
         figureOf(`  pings: ${ping.bytes} B every ${Math.round(ping.everyMs / 1000)} s`, "B", [pings]),
-        figureOf("  polls, each with its own TLS connection", "B", polls.map(sum)),
+        figureOf("  in connections of their own", "B", apart.map(sum)),
         figureOf(
-          "    their number",
-          "requests",
-          polls.map(({ length }) => length),
-        ),
-        figureOf(
-          "  reports, and all else",
+          "  polls, reports and all else over MQTT",
           "B",
-          days.map((day) => sum(day.filter(({ isPoll }) => !isPoll))),
+          days.map((day) => sum(day.filter(({ hasConnection }) => !hasConnection))),
         ),
       ],
     };
@@ -109,8 +103,8 @@ async function measurePings(line: Line): Promise<{ bytes: number; everyMs: numbe
 
 interface Exchange {
   bytes: number;
-  /** It had a connection of its own. */
-  isPoll: boolean;
+  /** Of its own. */
+  hasConnection: boolean;
 }
 
 async function passTime(line: Line, clock: JumpingClock, ms: number): Promise<Exchange[]> {
@@ -122,7 +116,7 @@ async function passTime(line: Line, clock: JumpingClock, ms: number): Promise<Ex
     for (let turn = 0; turn < 10; turn += 1) await setTimeout(1);
     if (bytesOf(line) === bytes && line.counted.connections === connections) continue;
     await silence(line);
-    exchanges.push({ bytes: bytesOf(line) - bytes, isPoll: line.counted.connections > connections });
+    exchanges.push({ bytes: bytesOf(line) - bytes, hasConnection: line.counted.connections > connections });
   }
   return exchanges;
 }

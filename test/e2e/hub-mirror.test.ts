@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -9,6 +10,7 @@ import { statusText } from "../../agent/status/text.ts";
 import { type KeyAndCertificate, selfSigned } from "../../hub/common/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { createAuthority } from "../lab/git/certificates.ts";
+import { openLine } from "../lab/git/line.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";
 import { freePort } from "../support/free-port.ts";
 import { jumpingClock } from "../support/jumping-clock.ts";
@@ -137,6 +139,32 @@ test("a proxy that opens TLS is named by its issuer, and `hub.caFile` admits it 
   await waitFor(() =>
     expect(admitted.status()).toMatchObject({ hub: { connected: true }, sources: [{ state: "well" }] }),
   );
+});
+
+test("a small update needs no second connection, and a large one comes over HTTPS", async () => {
+  const fleet = await tlsFleet(undo);
+  const line = await openLine({ port: fleet.hubPort });
+  undo.add(() => line.stop());
+  const own = selfSigned(["localhost"], Date.now());
+  const root = fleet.publishRoot(1, { url: `mqtts://localhost:${line.port}`, ca: own.cert });
+  await fleet.startHub(own, root);
+  const first = await fleet.startAgent(root, { sources: `[{ git: "${fleet.gitUrl}" }]` });
+  await waitUntil(() => first.status().hub?.connected);
+  await first.stop();
+  const agent = await fleet.startAgent(root, { sources: "[{ mirror: hub }]" });
+  // The poll at the start comes before the WebSocket, and has a connection of its own.
+  await waitUntil(() => agent.status().hub?.connected === true && line.openConnections() === 1);
+  const { connections } = line.counted;
+  for (const seq of [1, 2]) {
+    fleet.rollOut(seq);
+    await waitUntil(async () => (await fleet.greeting()) === `v${seq}`);
+  }
+  expect(line.counted.connections).toBe(connections);
+
+  const large = createHash("shake256", { outputLength: 20_000 }).digest("base64");
+  fleet.rollOut(3, large);
+  await waitUntil(async () => (await fleet.greeting()) === large);
+  expect(line.counted.connections).toBeGreaterThan(connections);
 });
 
 /** Shows a certificate of its own, and passes everything on. Returns its port. */

@@ -11,8 +11,8 @@ import { type FleetStage, fleetStage, PROCESSES, type RunningHub } from "./stage
 const REPORTS = 3;
 const PATIENCE_MS = 900_000;
 
-export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--rollout] [--json]   10000 sites and 3 runs by default
-npm run bench -- fleet --simulated [--sites N] [--json]              100000 sites by default
+export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--rollout | --joined] [--json]   10000 sites and 3 runs by default
+npm run bench -- fleet --simulated [--sites N] [--json]                         100000 sites by default
 
 Runs the built hub with a Git server and N sites on this machine. Each site has an MQTT connection and
 a key of its own, signs what it says, and connects and reports as an agent does; it has no cluster, and
@@ -31,10 +31,12 @@ and the medians at the end. Each run measures, with plain MQTT and sites that do
   a restart                    from SIGKILL until 99% of the sites are back; then without the sites
 
 Then it measures rollout and restart with a new hub and joined sites: they use MQTT over WebSocket with
-TLS, poll the hub's mirror when they connect, and download the whole version from it when it is assigned.
+TLS, poll the hub's mirror when they start and when they connect, and download the whole version from it
+when it is assigned. Their memory is compared with as many connections to a bare TLS server of Node.
 The last figure is the hub's time for each site, with 1,000 and with 30,000 simulated sites.
 
 --rollout measures only the two rollouts.
+--joined measures only what compares joined sites with plain ones: rollouts, memory and restarts.
 --simulated measures the hub's engine and database alone, without sockets, so that one machine can play
 a fleet of any size: its network and clock are simulated.
 `;
@@ -47,6 +49,7 @@ export async function fleet(args: string[]): Promise<BenchResult> {
       sites: { type: "string" },
       runs: { type: "string", default: "3" },
       rollout: { type: "boolean", default: false },
+      joined: { type: "boolean", default: false },
       simulated: { type: "boolean", default: false },
     },
   });
@@ -61,19 +64,20 @@ export async function fleet(args: string[]): Promise<BenchResult> {
       try {
         const hub = await measureRollout(stage, kind, samples);
         if (values.rollout) continue;
-        if (kind === "plain") {
+        if (kind === "plain" && !values.joined) {
           await measureReports(stage, hub, count, samples);
           await measurePages(stage, hub, samples);
           samples.add("late", await begunAfterPause(stage, hub, "pos-2"));
           samples.add("peak", memoryOf(hub.program.pid).peak);
         }
         await measureRestart(stage, hub, kind, samples);
+        if (kind === "joined") await compareMemory(stage, count, samples);
       } finally {
         await stage.stop();
       }
     }
   }
-  if (!values.rollout) samples.add("growth", await growth());
+  if (!values.rollout && !values.joined) samples.add("growth", await growth());
   return { name: `fleet (${count} sites)`, machine: before, runs, figures: samples.figures() };
 }
 
@@ -129,10 +133,21 @@ async function measureRestart(stage: FleetStage, hub: RunningHub, kind: SiteKind
   const next = await stage.startHub();
   await stage.sites({ do: "joined", times: 2, share: 0.99 });
   samples.add(`${kind}Back`, performance.now() - start);
+  samples.add(`${kind}BackCpu`, cpuOf(next.program.pid));
+  await atRest(next);
+  samples.add(`${kind}RestAgain`, memoryOf(next.program.pid).now);
   if (kind === "joined") return;
   stage.endSites();
   await next.program.kill();
   samples.add("ready", await timed(() => stage.startHub()));
+}
+
+async function compareMemory(stage: FleetStage, count: number, samples: Samples): Promise<void> {
+  const bytesOfSite = (when: "Rest" | "RestAgain") =>
+    (1e6 * (samples.last(`joined${when}`) - samples.last(`plain${when}`))) / count;
+  samples.add("joinedSite", bytesOfSite("Rest"));
+  samples.add("joinedSiteAgain", bytesOfSite("RestAgain"));
+  samples.add("bareTls", await stage.bareTlsMemory());
 }
 
 /** Milliseconds of one core. */

@@ -46,6 +46,10 @@ export class RawConnection implements Connection {
     });
   }
 
+  get offersFiles(): boolean {
+    return "offersFiles" in this.#socket && this.#socket.offersFiles === true;
+  }
+
   publish(topic: string, frame: Uint8Array): Promise<void> {
     this.#packetId = (this.#packetId % 65_535) + 1;
     const id = this.#packetId;

@@ -2,12 +2,14 @@ import { type Figure, figureOf, percentile } from "../figures.ts";
 
 /** What a joined site may cost, as a multiple of one with plain MQTT. */
 const JOINED_GOAL = 1.5;
+/** The memory that it may take above that, as a multiple of a bare TLS connection. */
+const TLS_MEMORY_GOAL = 1.15;
 
 interface Definition {
   name: string;
   unit: Figure["unit"];
   goal?: Figure["goal"];
-  /** The same with plain MQTT. */
+  /** The key of the figure that it is compared with. */
   peer?: string;
   /** The goal, as a multiple of the peer. */
   times?: number;
@@ -21,10 +23,20 @@ const FIGURES = {
   plainRollout: { name: "plain MQTT: a first rollout in one wave", unit: "ms", goal: atMost(30_000) },
   plainCpu: { name: "plain MQTT: processor time of the hub in it", unit: "ms" },
   plainPeak: { name: "plain MQTT: highest memory until its end", unit: "MB" },
-  joinedRest: { name: "joined: memory of the hub at rest", unit: "MB", peer: "plainRest", times: JOINED_GOAL },
+  joinedRest: { name: "joined: memory of the hub at rest", unit: "MB", peer: "plainRest" },
+  bareTls: { name: "memory of a bare TLS connection of Node", unit: "B" },
+  joinedSite: { name: "joined: memory for each site, above plain", unit: "B", peer: "bareTls", times: TLS_MEMORY_GOAL },
+  plainRestAgain: { name: "plain MQTT: memory at rest after a restart", unit: "MB" },
+  joinedRestAgain: { name: "joined: memory at rest after a restart", unit: "MB", peer: "plainRestAgain" },
+  joinedSiteAgain: {
+    name: "joined: for each site then, above plain",
+    unit: "B",
+    peer: "bareTls",
+    times: TLS_MEMORY_GOAL,
+  },
   joinedRollout: { name: "joined: a first rollout in one wave", unit: "ms", peer: "plainRollout", times: JOINED_GOAL },
-  joinedCpu: { name: "joined: processor time of the hub in it", unit: "ms", peer: "plainCpu" },
-  joinedPeak: { name: "joined: highest memory until its end", unit: "MB", peer: "plainPeak", times: JOINED_GOAL },
+  joinedCpu: { name: "joined: processor time of the hub in it", unit: "ms", peer: "plainCpu", times: JOINED_GOAL },
+  joinedPeak: { name: "joined: highest memory until its end", unit: "MB", peer: "plainPeak" },
   reports: { name: "reports, share of the bare ed25519 rate", unit: "%", goal: { of: "median", atLeast: 60 } },
   broker100: { name: "100 senders: the broker's acknowledgement, 99th percentile", unit: "ms", goal: atMost(250) },
   signed100: { name: "100 senders: the signed acknowledgement, 99th percentile", unit: "ms" },
@@ -37,7 +49,19 @@ const FIGURES = {
   late: { name: "sites that begin after `pause` has answered", unit: "sites", goal: { of: "max", atMost: 50 } },
   peak: { name: "highest memory over all", unit: "MB", goal: { of: "max", atMost: 600 } },
   plainBack: { name: "plain MQTT: after a kill, 99% of the sites are back", unit: "ms", goal: atMost(60_000) },
-  joinedBack: { name: "joined: after a kill, 99% of the sites are back", unit: "ms", peer: "plainBack" },
+  joinedBack: {
+    name: "joined: after a kill, 99% of the sites are back",
+    unit: "ms",
+    peer: "plainBack",
+    times: JOINED_GOAL,
+  },
+  plainBackCpu: { name: "plain MQTT: processor time of the hub until then", unit: "ms" },
+  joinedBackCpu: {
+    name: "joined: processor time of the hub until then",
+    unit: "ms",
+    peer: "plainBackCpu",
+    times: JOINED_GOAL,
+  },
   ready: { name: "start until ready, with the stored fleet", unit: "ms", goal: atMost(1_500) },
   growth: { name: "the hub's time for a site: 30,000 sites over 1,000", unit: "%", goal: atMost(120) },
 } as const satisfies Record<string, Definition>;
@@ -54,13 +78,20 @@ export class Samples {
     process.stderr.write(`after ${seconds} s: ${name}: ${value.toFixed(value < 10 ? 1 : 0)} ${unit}\n`);
   }
 
+  last(key: keyof typeof FIGURES): number {
+    return this.values.get(key)?.at(-1) ?? Number.NaN;
+  }
+
   figures(): Figure[] {
     return Object.entries<Definition>(FIGURES).flatMap(([key, { name, unit, goal, peer, times }]) => {
       const samples = this.values.get(key);
       if (samples === undefined) return [];
       if (peer === undefined) return [figureOf(name, unit, samples, goal && { goal })];
       const value = percentile(this.values.get(peer) ?? [], 0.5);
-      const against = { peer: { name: "plain MQTT", value }, ...(times && { goal: atMost(times * value) }) };
+      const against = {
+        peer: { name: peer === "bareTls" ? "bare TLS" : "plain MQTT", value },
+        ...(times && { goal: atMost(times * value) }),
+      };
       return [figureOf(name, unit, samples, against)];
     });
   }

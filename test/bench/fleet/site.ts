@@ -6,6 +6,7 @@ import { ed25519FromSeed } from "../../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Assignment, AssignmentSet } from "../../../shared/messages/assignment.ts";
+import { type FileAnswer, type FileRequest, USE_HTTPS } from "../../../shared/messages/mirror-file.ts";
 import {
   type Ack,
   BODY_MAX_BYTES,
@@ -17,6 +18,7 @@ import {
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
+import { VERSION } from "../../../shared/version.ts";
 
 export const FLEET = "shops";
 /** The address in the root of `test/support/fleet.ts`. */
@@ -105,6 +107,10 @@ export class FleetSite {
     return siteAuthorization({ fleet: FLEET, site: this.id, host, nonce }, this.#key);
   }
 
+  async askForFile(request: FileRequest): Promise<FileAnswer> {
+    return this.#link?.askForFile?.(request) ?? USE_HTTPS;
+  }
+
   signReports(count: number): void {
     for (let made = 0; made < count; made += 1) {
       const frame = this.#frame("up/report", this.#reportBody());
@@ -140,7 +146,7 @@ export class FleetSite {
     };
     const hello = {
       boot: this.#boot,
-      agent: "0.2.0",
+      agent: VERSION,
       ...(this.#assignment && { assignment: this.#assignment }),
       report: acked?.report ?? 0,
       event: acked?.event ?? 0,

@@ -5,12 +5,14 @@
 import { setTimeout } from "node:timers/promises";
 import { keepConnected } from "../../../agent/hub-link/reconnect.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
-import { openWebSocket, siteMirror } from "./joined-site.ts";
+import { openBareTls, openWebSocket, siteMirror } from "./joined-site.ts";
 import { RawConnection } from "./raw-connection.ts";
 import { AGENT_BACKOFF, FLEET, FleetSite, type SiteKind } from "./site.ts";
 
 export type Order =
   | { do: "connect"; port: number; kind: SiteKind }
+  /** Opens a TLS connection for each site, one after the other. */
+  | { do: "connectBare"; port: number }
   /** Waits until this share of the sites has connected so many times. */
   | { do: "joined"; times: number; share: number }
   /** Signs so many reports of each site, for the next order. */
@@ -34,6 +36,9 @@ async function follow(order: Order): Promise<number[]> {
   switch (order.do) {
     case "connect":
       for (const site of sites) connect(site, order);
+      return [];
+    case "connectBare":
+      for (const _ of sites) await openBareTls(order.port);
       return [];
     case "joined":
       while (sites.filter(({ joined }) => joined >= order.times).length < order.share * sites.length) {
@@ -82,6 +87,8 @@ function connect(site: FleetSite, { port, kind }: Order & { do: "connect" }): vo
       keepConnected(
         options,
         (on) => {
+          // An agent polls when it starts, before it is connected.
+          if (number === 0) void mirror?.poll();
           number = Math.max(number + 1, Date.now());
           const to = kind === "joined" ? openWebSocket(port) : port;
           return new RawConnection(to, { id: site.id, will: site.will(), password: site.password(number) }, on);

@@ -14,6 +14,7 @@ import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { startGitServer } from "../../lab/git/server.ts";
 import { filesOfBundle, keys, line, signedBundle, signedFiles, signedRoot, signedSite } from "../../support/fleet.ts";
 import { freePort } from "../../support/free-port.ts";
+import { memoryOf } from "../solo-site.ts";
 import { FLEET, reportKeyOf, type SiteKind, siteId } from "./site.ts";
 import type { Order } from "./sites.ts";
 
@@ -43,6 +44,8 @@ export interface FleetStage {
   deploy(version: "1.0.0" | "1.1.0", waves: string): void;
   /** Resolves when all sites have done it, with their answers. */
   sites(order: Order): Promise<number[]>;
+  /** What one connection to a bare TLS server of Node takes there, with one for each site: bytes. */
+  bareTlsMemory(): Promise<number>;
   endSites(): void;
   stop(): Promise<void>;
 }
@@ -118,6 +121,17 @@ export async function fleetStage(count: number, kind: SiteKind = "plain"): Promi
       commitFiles(bare, "main", { "rollouts/pos.yaml": file }, `Deploy pos ${version}`);
     },
     sites,
+    bareTlsMemory: async () => {
+      const server = fork(join(import.meta.dirname, "bare-tls.ts"), [join(dir, "hub.pem")]);
+      try {
+        const [barePort] = await once(server, "message");
+        const before = memoryOf(server.pid ?? 0).now;
+        await sites({ do: "connectBare", port: barePort });
+        return (1e6 * (memoryOf(server.pid ?? 0).now - before)) / count;
+      } finally {
+        server.kill();
+      }
+    },
     endSites,
     stop: async () => {
       endSites();

@@ -65,7 +65,7 @@ for (const kind of ["MQTT over WebSocket", "MQTT with TLS"] as const) {
         const server =
           kind === "MQTT with TLS"
             ? await mqttsServer(address, certificate, onSite, quiet)
-            : secureServer({ certificate, onSite }, () => {});
+            : secureServer({ certificate, onSite, admitHandshake: broker.admitHandshake }, () => {});
         if (!server.listening) await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
         port = (server.address() as AddressInfo).port;
         return {

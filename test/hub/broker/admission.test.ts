@@ -30,6 +30,15 @@ test("a connection begins at once while the hub has time", () => {
   expect(begun).toEqual([1]);
 });
 
+test("a handshake waits for the connections that have had theirs", () => {
+  busyWith(101);
+  admission.admitHandshake(new PassThrough(), () => begun.push(1));
+  connect(2);
+  expect(begun).toEqual([]);
+  admission.messageStored();
+  expect(begun).toEqual([2, 1]);
+});
+
 test("connections wait for a busy hub, and begin in the order in which they came", () => {
   busyWith(101);
   for (const site of [1, 2, 3]) connect(site);

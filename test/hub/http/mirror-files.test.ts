@@ -39,7 +39,7 @@ beforeAll(async () => {
     token: TOKEN,
     mirror: folder,
     assets: folder,
-    https: { ...address, names: [], certificate, siteLogin, onSite: () => {} },
+    https: { ...address, names: [], certificate, siteLogin, admitHandshake: () => {}, onSite: () => {} },
     clock: systemClock,
     log: quiet,
   });

@@ -42,7 +42,7 @@ export interface TlsFleet {
   /** Publishes version `seq` of `pos`. */
   publish(seq: number): void;
   /** Publishes version `seq` of `pos`, and rolls it out to all sites. */
-  rollOut(seq: number): void;
+  rollOut(seq: number, greeting?: string): void;
   /** Starts the hub of this fleet, after the last one has stopped. */
   startHub(certificate: KeyAndCertificate, root: SignedDocument, dataDir?: string, port?: number): Promise<RunningHub>;
   /** `sources`: YAML. `now`: the site's wrong clock. */
@@ -92,9 +92,9 @@ export async function tlsFleet(
   commitFiles(bare, recordBranch(sha256Hex(Buffer.from("s-1"))), signedFiles("sites/s-1.json", signedSite()), "s-1");
   const roots: Record<string, string | Uint8Array> = {};
   const world = { journal: noJournal, clock, random: Math.random, gitChild: GIT_CHILD };
-  const publish = (seq: number) => {
+  const publish = (seq: number, greeting = `v${seq}`) => {
     const version = `1.${seq}.0`;
-    const bundle: SignedBundle = signedBundle({ seq, version }, [configMap("till", { greeting: `v${seq}` })]);
+    const bundle: SignedBundle = signedBundle({ seq, version }, [configMap("till", { greeting })]);
     commitFiles(bare, "bundles/pos", filesOfBundle(bundle), version);
   };
   return {
@@ -109,8 +109,8 @@ export async function tlsFleet(
       return root;
     },
     publish,
-    rollOut: (seq) => {
-      publish(seq);
+    rollOut: (seq, greeting) => {
+      publish(seq, greeting);
       const version = `1.${seq}.0`;
       const rollout = `kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: {}\nwaves: [{ name: all, soak: 1s }]\n`;
       commitFiles(bare, "main", { "rollouts/pos.yaml": rollout }, version);

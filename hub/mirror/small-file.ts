@@ -1,0 +1,27 @@
+import { readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import {
+  contentId,
+  type FileAnswer,
+  type FileRequest,
+  SMALL_FILE_MAX_BYTES,
+  USE_HTTPS,
+} from "../../shared/messages/mirror-file.ts";
+
+/**
+ * Reads in this thread: all sites want the same few files, so they are in the cache of the system,
+ * and the threads of Node's pool verify messages.
+ */
+export function readSmallFile(folder: string, { path, has }: FileRequest): FileAnswer {
+  const file = join(folder, path);
+  try {
+    const found = statSync(file, { throwIfNoEntry: false });
+    if (found === undefined) return { kind: "missing" };
+    if (!found.isFile() || found.size > SMALL_FILE_MAX_BYTES) return USE_HTTPS;
+    const bytes = readFileSync(file);
+    return has !== undefined && has === contentId(bytes) ? { kind: "unchanged" } : { kind: "content", bytes };
+  } catch {
+    // There, the site learns what is wrong.
+    return USE_HTTPS;
+  }
+}

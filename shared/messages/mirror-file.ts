@@ -1,0 +1,57 @@
+import * as z from "zod/mini";
+import { sha256Hex } from "../crypto/sha256.ts";
+import { shortDigest, shortenDigest, textPattern } from "../documents/schema-types.ts";
+
+/**
+ * A site reads small files of the hub's mirror over its MQTT connection, which saves a second TLS
+ * handshake and a login. Nothing here is signed: the connection has proved its site, and the site
+ * verifies the files like those of any source.
+ */
+
+/** In the answer to the WebSocket handshake, where the hub takes `up/file`. */
+export const FILES_HEADER = "skerry-files";
+/** Pings wait behind a file, and the slowest lines carry 100 bytes a second. */
+export const SMALL_FILE_MAX_BYTES = 4 * 1024;
+
+const fileRequest = z.object({
+  path: textPattern("must be the path of a file for sites", /^(?:\w[\w.+-]*\/)*\w[\w.+-]*\.zst$/),
+  /** The `contentId` of the copy that the site has. */
+  has: z.optional(shortDigest),
+});
+export type FileRequest = z.infer<typeof fileRequest>;
+
+/** `use-https`: the file is too large, or cannot come this way for another reason. */
+export type FileAnswer = { kind: "content"; bytes: Uint8Array } | { kind: "unchanged" | "missing" | "use-https" };
+export const USE_HTTPS: FileAnswer = { kind: "use-https" };
+
+/** The first byte of an answer is the position in this list. The content follows. */
+const ANSWER_KINDS = ["content", "unchanged", "missing", "use-https"] as const;
+
+export function contentId(bytes: Uint8Array): string {
+  return shortenDigest(sha256Hex(bytes));
+}
+
+export function encodeFileRequest(request: FileRequest): Buffer {
+  return Buffer.from(JSON.stringify(request));
+}
+
+/** Null for anything else. */
+export function readFileRequest(frame: Uint8Array): FileRequest | null {
+  try {
+    return fileRequest.parse(JSON.parse(Buffer.from(frame).toString()));
+  } catch {
+    return null;
+  }
+}
+
+export function encodeFileAnswer(answer: FileAnswer): Buffer {
+  const first = Buffer.of(ANSWER_KINDS.indexOf(answer.kind));
+  return answer.kind === "content" ? Buffer.concat([first, answer.bytes]) : first;
+}
+
+/** What it does not understand counts as `use-https`. */
+export function readFileAnswer(frame: Uint8Array): FileAnswer {
+  const kind = ANSWER_KINDS[frame[0] ?? -1];
+  if (kind === undefined || frame.length > 1 + SMALL_FILE_MAX_BYTES) return USE_HTTPS;
+  return kind === "content" ? { kind, bytes: frame.subarray(1) } : { kind };
+}

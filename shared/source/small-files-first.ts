@@ -1,0 +1,29 @@
+import { contentId, type FileAnswer, type FileRequest } from "../messages/mirror-file.ts";
+import type { MirrorFiles } from "./mirror-files.ts";
+import { type MirrorIndex, mirrorPath, readIndex } from "./mirror-layout.ts";
+
+/** Over the connection to the hub. Never rejects. */
+export type AskForFile = (request: FileRequest) => Promise<FileAnswer>;
+
+/** Uses `files` only for what `ask` does not bring. */
+export function smallFilesFirst(files: MirrorFiles, ask: AskForFile): MirrorFiles {
+  let last: { id: string; index: MirrorIndex } | null = null;
+  return {
+    ...files,
+    index: async () => {
+      const answer = await ask({ path: mirrorPath.index, ...(last && { has: last.id }) });
+      if (answer.kind === "content") last = { id: contentId(answer.bytes), index: readIndex(answer.bytes) };
+      else if (answer.kind !== "unchanged" || last === null) return files.index();
+      return last.index;
+    },
+    open: async (path, maxBytes, start = 0) => {
+      // Images are large, so asking would only take time.
+      const answer = start > 0 || path.startsWith("images/") ? null : await ask({ path });
+      if (answer?.kind === "missing") return null;
+      if (answer?.kind !== "content") return files.open(path, maxBytes, start);
+      return (async function* () {
+        yield answer.bytes;
+      })();
+    },
+  };
+}
