@@ -32,6 +32,24 @@ describe("the tree", () => {
   });
 });
 
+describe("the built programs", () => {
+  /** The sources of all files that a program can load. Programs share such files. */
+  function sourcesOf(program: string): string[] {
+    const read = (file: string) => readFileSync(join(ROOT, "dist", file), "utf8");
+    const files = new Set([program]);
+    for (const file of files)
+      for (const [, next = ""] of read(file).matchAll(/"\.\/([\w.-]+-[A-Z\d]{8}\.js)"/g)) files.add(next);
+    return [...files].flatMap((file): string[] => JSON.parse(read(`${file}.map`)).sources);
+  }
+
+  it("have the code that signs content only in skerry", () => {
+    const hub = sourcesOf("skerry-hub.js");
+    expect(sourcesOf("skerry.js")).toContain("../cli/sign/sign-ssh.ts");
+    expect(hub).toContain("../shared/crypto/sshsig.ts");
+    expect(hub.filter((source) => source.startsWith("../cli/"))).toEqual([]);
+  });
+});
+
 /** One violation of each rule. */
 const VIOLATIONS: Readonly<Record<keyof typeof WHY, Source[]>> = {
   "two-programs": [{ path: "agent/plan/plan.ts", text: 'import type { Run } from "../../hub/rollout/run.ts";\n' }],
@@ -64,6 +82,9 @@ describe("a violation", () => {
     ["a multi-line import", "agent/plan/plan.ts", 'import {\n  begin,\n  type Hold,\n} from "../hold/hold.ts";\n'],
     ["the wiring", "agent/plan/plan.ts", 'import type { Agent } from "../main.ts";\n'],
     ["a lazy import", "agent/plan/plan.ts", 'const late = () => import("../hub-link/report.ts");\n'],
+    ["in the command line", "cli/build/file.ts", 'import { draft } from "../release/draft.ts";\n'],
+    ["of a listed file", "cli/git/file.ts", 'import { HubClient } from "../hub-client.ts";\n'],
+    ["in hub/common", "hub/common/contract/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
     ["a file outside of the rooms", "agent/file.ts", "export const a = 1;\n"],
     ["a room that has no place yet", "agent/new-room/file.ts", "export const a = 1;\n"],
   ])("of layers is found: %s", (_title, path, text) => {
@@ -80,6 +101,11 @@ describe("a violation", () => {
     ["a Node module", 'import { x } from "node:fs";\n'],
   ])("of pure-is-pure is found: %s", (_title, text) => {
     expect(breaches([{ path: "shared/verify/root.ts", text }]).map((breach) => breach.rule)).toContain("pure-is-pure");
+  });
+
+  it("of common-only is found in hub/common, too", () => {
+    const source = { path: "hub/common/waves/plan.ts", text: 'import type { Site } from "../../fleet/site.ts";\n' };
+    expect(breaches([source]).map((breach) => breach.rule)).toEqual(["common-only"]);
   });
 
   it("is not reported for allowed code", () => {

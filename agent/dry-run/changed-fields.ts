@@ -1,6 +1,13 @@
 import { equalJson, stringifySorted } from "../../shared/documents/canonical-json.ts";
 import { jsonPointer } from "../../shared/documents/validate.ts";
-import { FIELD_MANAGER, isJsonObject, type Json, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
+import {
+  FIELD_MANAGER,
+  isJsonObject,
+  isSecret,
+  type Json,
+  type KubeObject,
+  refOf,
+} from "../../shared/kubernetes/kube-object.ts";
 import {
   appliedFields,
   type FieldPath,
@@ -14,7 +21,7 @@ import {
 import type { FieldChange } from "../../shared/messages/diff.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { Ownership } from "../kube/kube.ts";
-import { formatValue, isSecret, redactValue } from "./redact.ts";
+import { formatValue, redactValue } from "./redact.ts";
 
 /** `shown`: as a diff shows it, with `${NAME}` in place of the site's own values. */
 export interface DisplayedObject {

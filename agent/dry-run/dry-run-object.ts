@@ -2,6 +2,7 @@ import { AppError } from "../../shared/errors.ts";
 import {
   FIELD_MANAGER,
   formatRef,
+  isSecret,
   type KubeObject,
   type LiveView,
   type ObjectRef,
@@ -28,7 +29,7 @@ import { changedFields, type DisplayedObject, declaredFields } from "./changed-f
 import { schemaProblem } from "./crd-schemas.ts";
 import type { ObjectChange } from "./diff.ts";
 import { classifyDryRunError } from "./dry-run-error.ts";
-import { formatValue, isSecret } from "./redact.ts";
+import { formatValue } from "./redact.ts";
 
 export interface DryRunContext {
   desired: RenderedBundle;

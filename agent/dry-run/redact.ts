@@ -1,6 +1,6 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { type Json, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import { type Json } from "../../shared/kubernetes/kube-object.ts";
 
 const MAX_LENGTH = 200;
 const SEALED = /^sealed:[0-9a-f]{16}$/;
@@ -12,10 +12,6 @@ export function formatValue(value: Json): string {
   const text = typeof value === "string" && value.startsWith("${") ? value : stringifySorted(value);
   if (text.length <= MAX_LENGTH) return text;
   return `${text.slice(0, MAX_LENGTH).toWellFormed()}... (${text.length} characters, ${hashOf(text)})`;
-}
-
-export function isSecret({ apiVersion, kind }: Pick<ObjectRef, "apiVersion" | "kind">): boolean {
-  return apiVersion === "v1" && kind === "Secret";
 }
 
 /**

@@ -2,16 +2,14 @@ import { basename } from "node:path";
 import { Command } from "commander";
 import { type FleetExport, fleetExport } from "../../hub/common/contract/fleet-export.ts";
 import { openRolloutFile, withLocation } from "../../hub/common/repository/open-rollout-file.ts";
-import type { FleetMember } from "../../hub/fleet/site.ts";
-import { jobsOfDowngrades } from "../../hub/rollout/finished-jobs.ts";
-import { approvalsAfter, approvalWarnings } from "../../hub/rollout/plan/approvals.ts";
-import { checkHubValues } from "../../hub/rollout/plan/hub-values.ts";
-import { createPlan } from "../../hub/rollout/plan/plan.ts";
-import type { Plan, Target } from "../../hub/rollout/run.ts";
+import { approvalsAfter, approvalWarnings } from "../../hub/common/waves/approvals.ts";
+import { createPlan } from "../../hub/common/waves/create-plan.ts";
+import { jobsOfDowngrades } from "../../hub/common/waves/finished-jobs.ts";
+import { checkHubValues } from "../../hub/common/waves/hub-values.ts";
+import type { Plan, Target } from "../../hub/common/waves/plan.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
@@ -39,7 +37,10 @@ export function rolloutPlanCommand(context: CliContext): Command {
       const published = fleet.versions.find(
         ({ bundle, version }) => bundle === spec.bundle && version === spec.version,
       );
-      const members = fleet.sites.map((site) => memberOf(site, Date.parse(fleet.at)));
+      const members = fleet.sites.map(({ runs, ...site }) => ({
+        ...site,
+        site: { report: { body: { items: runs } } },
+      }));
       const target = targetOf(spec, published);
       let plan: Plan;
       try {
@@ -134,21 +135,4 @@ function planLines({ waves, left, doubly, own = [] }: Plan, spec: Rollout, isPub
     ...left.map(({ site, why }) => `left out ${site}: ${why}`),
     ...doubly.map(({ site, waves: matching }) => `${site} matches ${matching.join(" and ")}: the first wave has it`),
   ];
-}
-
-/** A site of an export for the planner. Reports are made up, because an export has none. */
-function memberOf({ runs, barred, sets, ...site }: FleetExport["sites"][number], at: number): FleetMember {
-  const boot = "0".repeat(16);
-  const since = formatTimestamp(at);
-  const settled = { values: "", record: 1, state: "committed", since, healthyFor: 0 } as const;
-  const items = runs.map((item) => ({ ...settled, ...item }));
-  const body = { number: 1, boot, root: 1, record: 1, at: since, synced: true, items };
-  return {
-    ...site,
-    ...(barred !== undefined && { barred }),
-    ...(sets !== undefined && { sets }),
-    record: 1,
-    site: { id: site.id, boot, agent: null, heardAt: at, presence: "unknown", report: { body, at }, event: 0 },
-    assigned: {},
-  };
 }

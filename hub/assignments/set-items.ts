@@ -4,12 +4,13 @@ import type { Assignment } from "../../shared/messages/assignment.ts";
 import { isReportOf, isSettled } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { isAtLeast } from "../../shared/semver.ts";
+import type { Target } from "../common/waves/plan.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Assigned, Commit, FleetMember } from "../fleet/site.ts";
 import type { AnyRun, ArchivedRun } from "../rollout/archived-run.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
 import { isOver } from "../rollout/phase.ts";
-import type { Effect, Run, Target } from "../rollout/run.ts";
+import type { Effect, Run } from "../rollout/run.ts";
 import { highestVersionOrder, itemOf } from "../rollout/sites/evidence.ts";
 
 /** The items of a site's set, and by bundle which run and set introduced the one that runs. */

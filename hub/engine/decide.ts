@@ -3,13 +3,13 @@ import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts"
 import type { AuditEntry } from "../common/audit/entry.ts";
 import { type RunStatus } from "../common/contract/run-status.ts";
 import { withLocation } from "../common/repository/open-rollout-file.ts";
+import { approvalWarnings } from "../common/waves/approvals.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { pauseInputs, suspendSettled } from "../rollout/after-restore.ts";
 import { type AnyRun, type ArchivedRun, runLookup, runsToArchive } from "../rollout/archived-run.ts";
 import { fleetPauseInputs, pausesOf } from "../rollout/fleet-pause.ts";
 import { inheritedPause, startNextRun } from "../rollout/next-run.ts";
 import { isOver } from "../rollout/phase.ts";
-import { approvalWarnings } from "../rollout/plan/approvals.ts";
 import { promotionInputs } from "../rollout/promotions.ts";
 import type { ReconnectStatus } from "../rollout/reconnect-status.ts";
 import { withoutFinishedRollback } from "../rollout/rollback.ts";

@@ -1,6 +1,6 @@
-import type { Labels, VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { SiteDescription } from "../../shared/documents/site-details.ts";
 import type { Report } from "../../shared/messages/report.ts";
+import { type PlanSite } from "../common/waves/plan.ts";
 
 /**
  * What a site has reported in signed messages, and whether people hold it. Times are in ms of the
@@ -61,23 +61,14 @@ export interface Refusal {
 export type Fleet = ReadonlyMap<string, FleetMember>;
 
 /** A site with a signed record, what it reported, and what is assigned to it. */
-export interface FleetMember {
-  id: string;
+export interface FleetMember extends PlanSite {
   description?: SiteDescription;
-  labels: Labels;
   /** Number of its record. */
   record: number;
-  /** Patterns of the bundles that the record allows. */
-  bundles: readonly string[];
-  floors: Readonly<Record<string, VersionOrder>>;
   /**
    * By bundle: once the site runs a record from this number on, it may not return to a lower one.
    */
   recordFloors?: Readonly<Record<string, number>>;
-  /** By bundle: the variables that the record sets. They take precedence over values of the hub. */
-  sets?: Readonly<Record<string, readonly string[]>>;
-  /** Why it gets no new assignments: it is retired, or its record is no longer valid. */
-  barred?: string;
   /** By its record. It keeps what it runs. */
   retired?: true;
   site: Site;

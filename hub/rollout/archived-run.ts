@@ -1,6 +1,7 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
+import type { PlannedWave } from "../common/waves/plan.ts";
 import { isRollback } from "./phase.ts";
-import type { Phase, PlannedWave, Run } from "./run.ts";
+import type { Phase, Run } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 
 /** Of each rollout. Most sites go back to the run before the last one, if that one is stopped. */

@@ -1,9 +1,9 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
+import type { Target } from "../common/waves/plan.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "./archived-run.ts";
-import type { Target } from "./run.ts";
 import { itemOf } from "./sites/evidence.ts";
 
 const RECENT_TARGETS = 20;

@@ -1,5 +1,6 @@
 import { SITE_OUTCOMES } from "../../shared/documents/rollout.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
+import { exceeds } from "../common/waves/percent.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { isPausedWithFleet } from "./fleet-pause.ts";
 import { readyGate } from "./gates/ready-gate.ts";
@@ -12,7 +13,6 @@ import {
   tooManyOffline,
   waveGate,
 } from "./gates/wave-gate.ts";
-import { exceeds } from "./percent.ts";
 import { enterWave, pauseRun } from "./phase.ts";
 import { mostCommonTarget, startRollback } from "./rollback.ts";
 import type { Phase, Run } from "./run.ts";

@@ -1,9 +1,10 @@
 import type { FinishedJob } from "../common/contract/run-status.ts";
+import { finishedJobsAt } from "../common/waves/finished-jobs.ts";
+import type { ExcludedSite } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
-import { finishedJobsAt } from "./finished-jobs.ts";
 import { isAutomatic, rollbackOf } from "./phase.ts";
-import type { ExcludedSite, Phase, Rollback, Run } from "./run.ts";
+import type { Phase, Rollback, Run } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 import { itemOf } from "./sites/evidence.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";

@@ -1,5 +1,6 @@
 import { downloadsImages } from "../../shared/documents/rollout.ts";
 import { assertNever, type ErrorCode } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { Failure, FinishedJob, PauseReason } from "../common/contract/run-status.ts";
 import { type NotCounted, type RunStatus, type SiteSample, type WaveProgress } from "../common/contract/run-status.ts";
 import type { Rollback, Run } from "./run.ts";
@@ -192,12 +193,8 @@ function list(label: string, { count, first }: SiteSample, describe: (site: Fail
   return count === 0 ? "" : `; ${label} ${firstOf(first.map(describe), count)}`;
 }
 
-const SHOWN = 3;
-
 function firstOf(items: readonly string[], count: number = items.length): string {
-  const shown = items.slice(0, SHOWN);
-  const more = count - shown.length;
-  return shown.join(", ") + (more === 0 ? "" : ` and ${more} more`);
+  return listFirst(items, 3, count);
 }
 
 /** Both in the unit that suits the longer one, rounded down: `6 of 10 s`. */

@@ -1,9 +1,9 @@
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
-import type { VariableValues, VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { RunVerb } from "../../shared/run-verbs.ts";
 import { type BlockingRun, type FinishedJob, type PauseReason } from "../common/contract/run-status.ts";
+import { type Plan, type Target } from "../common/waves/plan.ts";
 import type { Assigned } from "../fleet/site.ts";
 import type { ProgressMap } from "./sites/progress-map.ts";
 
@@ -90,57 +90,6 @@ export interface Approval {
   aliases?: readonly string[];
   reason: string;
   at: number;
-}
-
-/** A version, with the values that the hub sets for it. */
-export interface Target {
-  bundle: string;
-  version: string;
-  digest: string;
-  pair: VersionOrder;
-  floor: VersionOrder;
-  /** The values of the rollout file. */
-  given: VariableValues;
-  /** The hash of these values. */
-  values: string;
-  /** The version has a phase with `noReturn`. */
-  noReturn?: true;
-  /** As it is signed. Left out where it includes all sites, and by hubs before 0.4.0. */
-  scope?: BundleManifest["scope"];
-}
-
-/** Does not change during the run. Each site that the file selects is in one wave, or in `left`. */
-export interface Plan {
-  seed: string;
-  waves: readonly PlannedWave[];
-  left: readonly ExcludedSite[];
-  /** Sites that match the labels of several waves. They are in the first of these. */
-  doubly: readonly { site: string; waves: readonly string[] }[];
-  /**
-   * Sites whose own record sets some of the variables that the file sets. There the record wins.
-   */
-  own?: readonly { site: string; names: readonly string[] }[];
-  /** Sites that had committed the target before this change began, each with its record then. */
-  had?: Readonly<Record<string, number>>;
-}
-
-export interface PlannedWave {
-  name: string;
-  sites: readonly string[];
-  soakSeconds: number;
-  /** A percentage, as in the file. */
-  success: string;
-}
-
-/** A selected site that cannot have the target. */
-export interface ExcludedSite {
-  site: string;
-  /**
-   * `record`: its site record forbids it. `floor`: the target is too old. `not-found`: its old
-   * version is unknown. `scope`: the target is not signed for it.
-   */
-  code: "record" | "floor" | "not-found" | "scope";
-  why: string;
 }
 
 export type Phase =

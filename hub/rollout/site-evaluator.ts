@@ -1,6 +1,7 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
+import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { isPausedWithFleet } from "./fleet-pause.ts";
 import { soakOf } from "./gates/wave-gate.ts";
@@ -8,7 +9,6 @@ import { freeSlots, recordAssignments } from "./pace.ts";
 import { isOver, isRollback, openWave, rollbackOf } from "./phase.ts";
 import { isUnselected } from "./rollback.ts";
 import type { Phase, Run } from "./run.ts";
-import { ineligibleReason } from "./sites/eligibility.ts";
 import { itemOf } from "./sites/evidence.ts";
 import { isAssigning, nextProgress, takenOverSinceStart } from "./sites/outcome.ts";
 import { canPrepare, preparesFirst } from "./sites/readiness.ts";

@@ -1,10 +1,11 @@
+import { createPlan } from "../common/waves/create-plan.ts";
+import { jobsOfDowngrades } from "../common/waves/finished-jobs.ts";
+import type { Plan } from "../common/waves/plan.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { jobsOfDowngrades } from "./finished-jobs.ts";
-import { firstUnchangedWave } from "./plan/approvals.ts";
-import { createPlan } from "./plan/plan.ts";
-import type { Plan, Run } from "./run.ts";
+import type { Run } from "./run.ts";
 import { ProgressMap } from "./sites/progress-map.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
+import { firstUnchangedWave } from "./unchanged-waves.ts";
 
 type Given =
   | "id"

@@ -1,7 +1,7 @@
 import { isVerbAllowed, RESULTING_PHASE, type RunVerb, VERBS, type Verb, WAVE_VERBS } from "../../shared/run-verbs.ts";
+import { approvalsAfter } from "../common/waves/approvals.ts";
 import { isPausedWithFleet } from "./fleet-pause.ts";
 import { isAutomatic, openWave, rollbackOf } from "./phase.ts";
-import { approvalsAfter } from "./plan/approvals.ts";
 import type { Approval, Run, RunAction } from "./run.ts";
 import { FAILURES } from "./sites/outcome.ts";
 import type { SiteProgress } from "./sites/site-progress.ts";

@@ -1,8 +1,8 @@
 import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "./archived-run.ts";
 import { phaseBeforeRestore } from "./phase.ts";
-import type { Target } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 
 /** What a rollout has done with the versions of a bundle. Keys are those of `versionKey`. */

@@ -1,18 +1,7 @@
-import { type Cron, isTimeZone, lastOccurrence, parseCron } from "../../shared/cron.ts";
+import { type Cron, lastOccurrence, parseCron } from "../../shared/cron.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { durationMs, type Labels } from "../../shared/documents/schema-types.ts";
-
-/**
- * The label with a site's time zone. Labels have no slash, so `Europe/Berlin` is written
- * `Europe.Berlin`.
- */
-export const ZONE_LABEL = "zone";
-
-/** Undefined if the site has no such label, or an unknown zone. */
-export function timeZoneOf(labels: Labels): string | undefined {
-  const zone = labels[ZONE_LABEL]?.replaceAll(".", "/");
-  return zone !== undefined && isTimeZone(zone) ? zone : undefined;
-}
+import { timeZoneOf, ZONE_LABEL } from "../common/waves/time-zone.ts";
 
 /** Which windows are open at one moment. */
 export interface WindowStates {

@@ -1,11 +1,11 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
+import { ineligibleReason, isAllowedByRecord } from "../common/waves/eligibility.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import type { Run } from "../rollout/run.ts";
 import { isFinal } from "../rollout/run-order.ts";
-import { ineligibleReason, isAllowedByRecord } from "../rollout/sites/eligibility.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import { scopeCheck } from "./left-behind.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";

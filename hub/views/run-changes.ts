@@ -3,7 +3,8 @@ import { jsonPointer } from "../../shared/documents/validate.ts";
 import { formatValue } from "../../shared/kubernetes/json-differences.ts";
 import type { RunChanges } from "../common/contract/rollout.ts";
 import { compareVersions, type ObjectChange, type VersionContent } from "../common/mirror/compare-versions.ts";
-import type { Run, Target } from "../rollout/run.ts";
+import type { Target } from "../common/waves/plan.ts";
+import type { Run } from "../rollout/run.ts";
 import { runNumber } from "../rollout/run-id.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 

@@ -182,3 +182,7 @@ export function unseenReason({ unseen }: LiveView, ref: ObjectRef): string | und
   const kind = `${ref.apiVersion} ${ref.kind}`;
   return unseen.get(kind) ?? unseen.get(`${kind} ${ref.namespace}`);
 }
+
+export function isSecret({ apiVersion, kind }: Pick<ObjectRef, "apiVersion" | "kind">): boolean {
+  return apiVersion === "v1" && kind === "Secret";
+}

@@ -1,11 +1,12 @@
 /** Variables whose values are encrypted in the site record. They may stand only in Secrets. */
+
 import { sha256Hex } from "../crypto/sha256.ts";
 import type { BundleManifest } from "../documents/bundle-manifest.ts";
 import type { SiteRecord } from "../documents/site-record.ts";
 import { sealedValuesOf } from "../documents/site-secrets.ts";
 import { jsonPointer } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
-import { type Json, type KubeObject, objectAt } from "../kubernetes/kube-object.ts";
+import { isSecret, type Json, type KubeObject, objectAt } from "../kubernetes/kube-object.ts";
 import { placeholderOf } from "./encrypted-secret.ts";
 
 type Variables = NonNullable<BundleManifest["variables"]>;
@@ -20,10 +21,6 @@ export function variablesIn(text: Json, names: readonly string[]): string[] {
   if (typeof text !== "string" || !text.includes("${")) return [];
   const used = new Set(text.match(/\$?\$\{[^}]*\}/g));
   return names.filter((name) => used.has(`\${${name}}`));
-}
-
-export function isSecret({ apiVersion, kind }: KubeObject): boolean {
-  return apiVersion === "v1" && kind === "Secret";
 }
 
 /** The keys of a Secret whose values use one of these variables. */

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
+import { createPlan } from "../../hub/common/waves/create-plan.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
-import { createPlan } from "../../hub/rollout/plan/plan.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { memberOf, specOf, targetOf } from "../hub/rollout/samples.ts";
 import { type BenchResult, figureOf, machine } from "./figures.ts";

@@ -12,7 +12,7 @@ export interface Breach {
 }
 
 export const WHY = {
-  "two-programs": "agent and hub share only protocols; common code is in shared/",
+  "two-programs": "the agent shares only protocols with the others; common code is in shared/",
   "hub-never-signs": "cli/ holds the signer, and the hub cannot author content",
   "common-only": "cli/ and hub/common/ know nothing of the hub but hub/common/",
   "shared-alone": "shared/ is used by both programs and depends on neither",
@@ -26,7 +26,10 @@ export const WHY = {
   "no-cycles": "files in a cycle cannot be read one after the other",
 } as const;
 
-/** The rooms of each program. A room imports only rooms before it, types included. */
+/**
+ * The rooms of each program. A room imports only rooms before it, types included. A single file
+ * that is listed counts as a room.
+ */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   shared: "files documents process database yaml kubernetes messages http crypto verify source images render".split(
     " ",
@@ -35,8 +38,13 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "kube rights secrets store adopt observe checks logs images sources plan hold identity apply target dry-run hub-link status " +
     "join repair reconcile process failover upgrade install cli"
   ).split(" "),
+  "hub/common": "audit grants contract texts repository waves tls mirror".split(" "),
+  cli: (
+    "bundle-version.ts error-details.ts examples.ts run-process.ts output context.ts private-folder.ts git sign login " +
+    "hub-client.ts build images inspect publish join release init secrets completion commands program.ts"
+  ).split(" "),
   hub: (
-    "common tls broker fleet joins preview rollout audit people store sending commit-status admin repository " +
+    "tls broker fleet joins preview rollout audit people store sending commit-status admin repository " +
     "mirror assignments views messages metrics engine alerts http process ui"
   ).split(" "),
 };
@@ -44,8 +52,6 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 /** Adapters of the ports: database, API server, broker, Git. */
 const ADAPTER =
   /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!(?:store|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
-
-const NOT_YET_COMMON = /^hub\/(?:repository|rollout|fleet\/site|tls\/certificate|views\/fleet-export)/;
 
 /** Files that connect ports with adapters. */
 const WIRING = /^(?:(?:agent|hub)\/main\.ts$|(?:agent\/)?cli\/|hub\/process\/|agent\/[^/]+\/open-[^/]+$)/;
@@ -55,7 +61,7 @@ const BROWSER_SAFE = /^shared\/(?:[^/]+\.ts$|documents\/|messages\/|kubernetes\/
 
 /** Files whose functions depend on their arguments only. */
 const PURE =
-  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/claim-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|registry-probe|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|delivery)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
+  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/claim-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|registry-probe|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/|tls\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|delivery)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],
@@ -84,11 +90,10 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     }
     const other = placeOf(to);
     if (program === "shared" && other.program !== "shared") say("shared-alone", to);
-    if ([program, other.program].toSorted().join() === "agent,hub") say("two-programs", to);
+    if (program !== other.program && [program, other.program].includes("agent") && other.program !== "shared")
+      say("two-programs", to);
     if (other.program === "cli" && program !== "cli") say("hub-never-signs", to);
-    if (program === "cli" && other.program === "agent") say("two-programs", to);
-    if (program === "cli" && other.program === "hub" && other.room !== "common" && !NOT_YET_COMMON.test(to))
-      say("common-only", to);
+    if ((program === "cli" || program === "hub/common") && other.program === "hub") say("common-only", to);
     if (BROWSER_SAFE.test(path) && !BROWSER_SAFE.test(to)) say("browser-safe", to);
     if ((room === "ui" || path.startsWith("hub/common/texts/")) && !isForPage(to)) say("ui-is-light", to);
     if (ADAPTER.test(to) && !WIRING.test(path) && folderOf(path) !== folderOf(to)) say("adapters-at-the-edge", to);
@@ -98,7 +103,7 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     }
   }
   const isTopFile = program === "shared" || /\/(?:start|main|config)\.ts$/.test(path);
-  if (program !== "cli" && (room === "" ? !isTopFile : !layers.includes(room))) say("layers", "in no room of LAYERS");
+  if (room === "" ? !isTopFile : !layers.includes(room)) say("layers", "in no room of LAYERS");
   if (PURE.test(path)) {
     const code = withoutComments(text);
     for (const [pattern, words] of IMPURE) if (pattern.test(code)) say("pure-is-pure", words);
@@ -108,10 +113,10 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
   return found;
 }
 
-/** The room is empty for a file directly in the folder of its program. */
+/** The room is empty for a file directly in the folder of its program, unless it is listed. */
 function placeOf(path: string): { program: string; room: string } {
-  const [program = "", room = "", ...rest] = path.split("/");
-  return { program, room: rest.length === 0 ? "" : room };
+  const [, program = "", room = "", slash] = /^(hub\/common|[^/]+)\/([^/]+)(\/)?/.exec(path) ?? [];
+  return { program, room: slash !== undefined || LAYERS[program]?.includes(room) ? room : "" };
 }
 
 function isForPage(to: string): boolean {

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
-import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
-import { isSecret, variablesIn } from "../../../shared/render/secret-variables.ts";
+import { isSecret, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import { variablesIn } from "../../../shared/render/secret-variables.ts";
 import type { ObjectFile } from "../content/manifests.ts";
 
 /**

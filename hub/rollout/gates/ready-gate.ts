@@ -1,6 +1,6 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { PauseReason, RunStatus } from "../../common/contract/run-status.ts";
-import { minCount } from "../percent.ts";
+import { minCount } from "../../common/waves/percent.ts";
 import type { Run } from "../run.ts";
 import type { SiteCounts } from "../sites/site-counts.ts";
 import { NEVER_COUNTED, notCounted, UNAVAILABLE } from "./wave-gate.ts";

@@ -1,7 +1,8 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { NotCounted, PauseReason, RunStatus } from "../../common/contract/run-status.ts";
-import { exceeds, minCount } from "../percent.ts";
-import type { PlannedWave, Run } from "../run.ts";
+import { exceeds, minCount } from "../../common/waves/percent.ts";
+import type { PlannedWave } from "../../common/waves/plan.ts";
+import type { Run } from "../run.ts";
 import { FAILURES, UPDATING } from "../sites/outcome.ts";
 import type { SiteCounts } from "../sites/site-counts.ts";
 

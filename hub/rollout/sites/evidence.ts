@@ -71,17 +71,3 @@ export function failureOf(
   const isSame = (failed.values ?? "") === values && (failed.record ?? record) === record;
   return isSame ? failed.code : null;
 }
-
-/**
- * All objects are healthy. A report that does not count objects must say that the bundle was
- * healthy for a second.
- */
-export function isHealthy({
-  objects,
-  healthyFor,
-}: {
-  objects?: ReportItem["objects"] | null;
-  healthyFor: number;
-}): boolean {
-  return objects == null ? healthyFor > 0 : objects.healthy === objects.total;
-}

@@ -1,25 +1,17 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { isReportOf, isSettled } from "../../../shared/messages/report.ts";
+import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { isAllowedByRecord, isOutOfScope } from "../../common/waves/eligibility.ts";
+import type { Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import type { Assigned, FleetMember } from "../../fleet/site.ts";
 import { isPausedWithFleet } from "../fleet-pause.ts";
 import { isAutomatic, isRollback, rollbackOf } from "../phase.ts";
-import type { Run, Target } from "../run.ts";
+import type { Run } from "../run.ts";
 import { rolloutOf, runNumber } from "../run-id.ts";
 import { directionOf } from "./direction.ts";
-import { isAllowedByRecord, isOutOfScope } from "./eligibility.ts";
-import {
-  failureOf,
-  hasAcknowledged,
-  holdOfBundle,
-  isDownloading,
-  isFresh,
-  isHealthy,
-  itemOf,
-  refusalCode,
-} from "./evidence.ts";
+import { failureOf, hasAcknowledged, holdOfBundle, isDownloading, isFresh, itemOf, refusalCode } from "./evidence.ts";
 import { canPrepareOrPaused, preparesFirst, readiness } from "./readiness.ts";
 import type { SiteContext, SiteVerdict } from "./site-context.ts";
 import { pendingProgress, type SiteProgress } from "./site-progress.ts";

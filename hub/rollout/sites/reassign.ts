@@ -1,13 +1,14 @@
 import { isReportOf } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
+import { ineligibleReason } from "../../common/waves/eligibility.ts";
+import type { Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { commitsOf, versionKey } from "../../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../../fleet/site.ts";
 import type { AnyRun, RunLookup } from "../archived-run.ts";
 import { isPausedWithFleet } from "../fleet-pause.ts";
-import type { Effect, Run, Target } from "../run.ts";
-import { ineligibleReason } from "./eligibility.ts";
+import type { Effect, Run } from "../run.ts";
 import { failureOf, holdOfBundle, itemOf, refusalCode } from "./evidence.ts";
 
 /**

@@ -1,7 +1,8 @@
 import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
+import type { PlannedWave } from "../../common/waves/plan.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import type { PlannedWave, Run } from "../run.ts";
+import type { Run } from "../run.ts";
 import type { WindowStates } from "../windows.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
 import { itemOf } from "./evidence.ts";

@@ -2,13 +2,14 @@ import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { BlockReason } from "../../../shared/messages/blocked.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { ineligibleReason } from "../../common/waves/eligibility.ts";
+import type { ExcludedSite, Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { commitsOf, isUpToDate, versionKey } from "../../fleet/commits.ts";
 import type { Commit, FleetMember } from "../../fleet/site.ts";
 import { isAutomatic } from "../phase.ts";
-import type { ExcludedSite, Rollback, Run, Target } from "../run.ts";
+import type { Rollback, Run } from "../run.ts";
 import { rolloutOf, runNumber } from "../run-id.ts";
-import { ineligibleReason } from "./eligibility.ts";
 import { hasAcknowledged, itemOf } from "./evidence.ts";
 import { pendingProgress, type SiteProgress } from "./site-progress.ts";
 

@@ -1,8 +1,9 @@
 import type { NotCounted, SiteSample } from "../../../hub/common/contract/run-status.ts";
+import type { Target } from "../../../hub/common/waves/plan.ts";
 import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import { rememberCommits } from "../../../hub/fleet/commits.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import type { Run, Target } from "../../../hub/rollout/run.ts";
+import type { Run } from "../../../hub/rollout/run.ts";
 import { type NewRun, startRun } from "../../../hub/rollout/start-run.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { type Rollout, rolloutFile, type SiteOutcome, withRolloutDefaults } from "../../../shared/documents/rollout.ts";

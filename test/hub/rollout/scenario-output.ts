@@ -1,5 +1,6 @@
 import type { ChangedSet } from "../../../hub/assignments/assignment-sets.ts";
-import type { Effect, Plan, Run } from "../../../hub/rollout/run.ts";
+import type { Plan } from "../../../hub/common/waves/plan.ts";
+import type { Effect, Run } from "../../../hub/rollout/run.ts";
 import { describeStatus } from "../../../hub/rollout/run-status.ts";
 import type { RunTurn } from "./fake-hub.ts";
 

@@ -1,8 +1,9 @@
 import { load } from "js-yaml";
 import type { Revision } from "../../../agent/store/store.ts";
+import type { Target } from "../../../hub/common/waves/plan.ts";
 import { rollbackPreview } from "../../../hub/rollout/available-verbs.ts";
 import { isLowerThan, startNextRun } from "../../../hub/rollout/next-run.ts";
-import type { Run, RunInput, Target } from "../../../hub/rollout/run.ts";
+import type { Run, RunInput } from "../../../hub/rollout/run.ts";
 import { isFinal } from "../../../hub/rollout/run-order.ts";
 import { refusalReason, runAction } from "../../../hub/rollout/verb-rules.ts";
 import { durationMs, type VariableValues } from "../../../shared/documents/schema-types.ts";

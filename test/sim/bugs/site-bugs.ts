@@ -3,8 +3,8 @@ import type { BundleState } from "../../../agent/store/store.ts";
 import type * as holdOf from "../../../agent/target/bundle-state.ts";
 import type * as wantedOf from "../../../agent/target/desired-state.ts";
 import type * as mayStart from "../../../agent/target/start-checks.ts";
+import type * as eligible from "../../../hub/common/waves/eligibility.ts";
 import type * as effects from "../../../hub/rollout/effects.ts";
-import type * as eligible from "../../../hub/rollout/sites/eligibility.ts";
 import type * as outcome from "../../../hub/rollout/sites/outcome.ts";
 import type * as verifyAssignment from "../../../shared/verify/assignment.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
@@ -37,7 +37,7 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     name: "hub and sites ignore floors",
     breaks: ["floor"],
     functions: {
-      "hub/rollout/sites/eligibility.ts ineligibleReason":
+      "hub/common/waves/eligibility.ts ineligibleReason":
         (real: typeof eligible.ineligibleReason): typeof eligible.ineligibleReason =>
         (...args) => {
           const why = real(...args);

@@ -1,7 +1,7 @@
+import type * as planOf from "../../../hub/common/waves/create-plan.ts";
 import type * as effects from "../../../hub/rollout/effects.ts";
 import type * as gateOf from "../../../hub/rollout/gates/wave-gate.ts";
 import type * as pace from "../../../hub/rollout/pace.ts";
-import type * as planOf from "../../../hub/rollout/plan/plan.ts";
 import type * as evidence from "../../../hub/rollout/sites/evidence.ts";
 import type * as outcome from "../../../hub/rollout/sites/outcome.ts";
 import type * as wake from "../../../hub/rollout/sites/site-next-check.ts";
@@ -88,7 +88,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     name: "a site is in two waves",
     breaks: ["oneWave"],
     functions: {
-      "hub/rollout/plan/plan.ts createPlan":
+      "hub/common/waves/create-plan.ts createPlan":
         (real: typeof planOf.createPlan): typeof planOf.createPlan =>
         (...args) => {
           const plan = real(...args);

@@ -1,4 +1,4 @@
-import { minCount } from "../../../hub/rollout/percent.ts";
+import { minCount } from "../../../hub/common/waves/percent.ts";
 import type { Phase } from "../../../hub/rollout/run.ts";
 import { compareVersionOrder, durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Report } from "../../../shared/messages/report.ts";

@@ -1,4 +1,4 @@
-import { exceeds, minCount } from "../../../hub/rollout/percent.ts";
+import { exceeds, minCount } from "../../../hub/common/waves/percent.ts";
 import type { Phase } from "../../../hub/rollout/run.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { type Facts, hasAccepted, isCurrent, isWaiting, mayBeAhead, type ObservedRun, verdictOf } from "./facts.ts";

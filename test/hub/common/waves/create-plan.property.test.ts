@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { createPlan } from "../../../hub/rollout/plan/plan.ts";
-import type { Plan } from "../../../hub/rollout/run.ts";
-import { fc } from "../../support/property.ts";
-import { memberOf, specOf, targetOf } from "./samples.ts";
+import { createPlan } from "../../../../hub/common/waves/create-plan.ts";
+import type { Plan } from "../../../../hub/common/waves/plan.ts";
+import type { FleetMember } from "../../../../hub/fleet/site.ts";
+import { fc } from "../../../support/property.ts";
+import { memberOf, specOf, targetOf } from "../../rollout/samples.ts";
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9999 }), { minLength: 20, maxLength: 60 });
 const seeds = fc.string({ minLength: 1, maxLength: 8 });

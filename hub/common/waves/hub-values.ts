@@ -2,8 +2,8 @@ import type { Rollout } from "../../../shared/documents/rollout.ts";
 import { hubValueProblem, type VariableDeclaration } from "../../../shared/documents/variable.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import type { FleetMember } from "../../fleet/site.ts";
-import type { Plan } from "../run.ts";
+import type { Plan } from "./plan.ts";
+import { type PlanSite } from "./plan.ts";
 
 /**
  * Refuses values that sites would refuse. Throws an `AppError` with the code `variable`, and a JSON
@@ -28,7 +28,7 @@ export function checkHubValues(
 /** Sites whose own record sets some of the rollout's values, by id. There the record wins. */
 export function sitesWithOwnValues(
   { bundle, values }: Pick<Rollout, "bundle" | "values">,
-  fleet: readonly FleetMember[],
+  fleet: readonly PlanSite[],
 ): NonNullable<Plan["own"]> {
   const names = Object.keys(values);
   return fleet

@@ -6,22 +6,21 @@ import {
 } from "../../../shared/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isInScope } from "../../../shared/verify/bundle.ts";
-import type { FleetMember } from "../../fleet/site.ts";
-import type { ExcludedSite, Target } from "../run.ts";
-import { highestVersionOrder, itemOf } from "./evidence.ts";
+import type { ExcludedSite, Target } from "./plan.ts";
+import { type PlanSite, runningAt } from "./plan.ts";
 
 /**
  * Why the site cannot have the target; null if it can. The site checks this again, by the signed
  * documents.
  */
-export function ineligibleReason(member: FleetMember, target: Target): Omit<ExcludedSite, "site"> | null {
+export function ineligibleReason(member: PlanSite, target: Target): Omit<ExcludedSite, "site"> | null {
   const { bundle, version, pair } = target;
   if (member.barred !== undefined) return { code: "record", why: member.barred };
   if (!isAllowedByRecord(member, bundle)) {
     return { code: "record", why: `its site record does not list the bundle ${bundle}` };
   }
   if (isOutOfScope(member, target)) return { code: "scope", why: `it is outside the signed scope of ${version}` };
-  const { marks, flags, digest } = itemOf(member.site, bundle) ?? {};
+  const { marks, flags, digest } = runningAt(member, bundle) ?? {};
   const isOther = digest !== shortenDigest(target.digest);
   const isOlder = marks === undefined || compareVersionOrder(pair, marks[0]) <= 0;
   if (flags?.includes("no-return") && isOther && isOlder) {
@@ -32,24 +31,25 @@ export function ineligibleReason(member: FleetMember, target: Target): Omit<Excl
   return { code: "floor", why: `its floor is pair ${floor.join(".")}, and ${version} is pair ${pair.join(".")}` };
 }
 
-export function isOutOfScope(member: FleetMember, { scope }: Pick<Target, "scope">): boolean {
+export function isOutOfScope(member: PlanSite, { scope }: Pick<Target, "scope">): boolean {
   return scope !== undefined && !isInScope({ scope }, member);
 }
 
-export function isAllowedByRecord(member: FleetMember, bundle: string): boolean {
+export function isAllowedByRecord(member: PlanSite, bundle: string): boolean {
   return member.barred === undefined && matchesAnyPattern(member.bundles, bundle);
 }
 
 /** The site has committed a newer version before, and does not run the target. */
-export function isDowngrade({ site }: FleetMember, { bundle, pair, digest }: Target): boolean {
-  const highest = highestVersionOrder(site, bundle);
+export function isDowngrade(member: PlanSite, { bundle, pair, digest }: Target): boolean {
+  const running = runningAt(member, bundle);
+  const highest = running?.marks?.[0];
   if (highest === undefined || compareVersionOrder(highest, pair) <= 0) return false;
-  return itemOf(site, bundle)?.digest !== shortenDigest(digest);
+  return running?.digest !== shortenDigest(digest);
 }
 
 /** The site refuses versions below this; undefined: there is no limit for this target. */
-function floorOf(member: FleetMember, target: Target): VersionOrder | undefined {
-  const item = itemOf(member.site, target.bundle);
+function floorOf(member: PlanSite, target: Target): VersionOrder | undefined {
+  const item = runningAt(member, target.bundle);
   const digest = shortenDigest(target.digest);
   if (item?.digest === digest) return undefined;
   if (item?.marks === undefined) return ownValue(member.floors, target.bundle);

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { exceeds, minCount } from "../../../hub/rollout/percent.ts";
+import { exceeds, minCount } from "../../../../hub/common/waves/percent.ts";
 
 it("percentages of sites are exact where floating point is not", () => {
   expect(0.29 * 100).toBeLessThan(29);

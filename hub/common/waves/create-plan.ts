@@ -3,14 +3,15 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import type { Rollout, RolloutWave } from "../../../shared/documents/rollout.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { listFirst } from "../../../shared/list-first.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import type { FleetMember } from "../../fleet/site.ts";
-import { minCount } from "../percent.ts";
-import type { ExcludedSite, Plan, PlannedWave, Target } from "../run.ts";
-import { ineligibleReason, isOutOfScope } from "../sites/eligibility.ts";
-import { timeZoneOf, ZONE_LABEL } from "../windows.ts";
+import { ineligibleReason, isOutOfScope } from "./eligibility.ts";
 import { sitesWithOwnValues } from "./hub-values.ts";
+import { minCount } from "./percent.ts";
+import type { ExcludedSite, Plan, PlannedWave, Target } from "./plan.ts";
+import { type PlanSite } from "./plan.ts";
 import { stratify } from "./stratify.ts";
+import { timeZoneOf, ZONE_LABEL } from "./time-zone.ts";
 
 /**
  * Assigns the selected sites to waves, in the order of a hash of the seed and the site's id. So the
@@ -21,7 +22,7 @@ import { stratify } from "./stratify.ts";
  * if the selection or a wave matches no site, and `record`, `scope` or `floor` if no selected site
  * can have the target.
  */
-export function createPlan(spec: Rollout, target: Target, fleet: readonly FleetMember[], seed: string): Plan {
+export function createPlan(spec: Rollout, target: Target, fleet: readonly PlanSite[], seed: string): Plan {
   if (fleet.length === 0) {
     throw new AppError("schema", "the fleet has no site yet", {
       where: "/sites",
@@ -58,7 +59,7 @@ export function createPlan(spec: Rollout, target: Target, fleet: readonly FleetM
 }
 
 /** Without such a wave, the later ones would get a version that it has not tested. */
-function checkWavesCanTest({ waves }: Rollout, target: Target, selected: readonly FleetMember[]): void {
+function checkWavesCanTest({ waves }: Rollout, target: Target, selected: readonly PlanSite[]): void {
   for (const [index, { name, sites }] of waves.entries()) {
     const members = sites === undefined ? [] : selected.filter(({ labels }) => matchesLabels(sites, labels));
     const [first] = members;
@@ -84,20 +85,19 @@ function checkWavesCanTest({ waves }: Rollout, target: Target, selected: readonl
 }
 
 /** A site without a known time zone would never have an open window. */
-function checkTimeZones(spec: Rollout, eligible: readonly FleetMember[]): void {
+function checkTimeZones(spec: Rollout, eligible: readonly PlanSite[]): void {
   const index = (spec.windows ?? []).findIndex(({ zone }) => zone === "site");
   if (index === -1) return;
   const without = eligible.filter(({ labels }) => timeZoneOf(labels) === undefined).map(({ id }) => id);
   if (without.length === 0) return;
-  const more = without.length > 3 ? ` and ${without.length - 3} more` : "";
-  const sites = `${without.toSorted().slice(0, 3).join(", ")}${more}`;
+  const sites = listFirst(without.toSorted(), 3);
   throw new AppError("schema", `no known time zone in the label ${ZONE_LABEL} of ${sites}`, {
     where: `/windows/${index}/zone`,
     fix: `add a label such as \`${ZONE_LABEL}: Europe.Berlin\` to these sites, or name one time zone here for all`,
   });
 }
 
-function shuffle(members: readonly FleetMember[], seed: string): FleetMember[] {
+function shuffle(members: readonly PlanSite[], seed: string): PlanSite[] {
   return members
     .map((member) => {
       const hash = sha256Hex(`${seed}\n${member.id}`);
@@ -108,7 +108,7 @@ function shuffle(members: readonly FleetMember[], seed: string): FleetMember[] {
     .map(({ member }) => member);
 }
 
-function planWaves(spec: Rollout, eligible: readonly FleetMember[]): PlannedWave[] {
+function planWaves(spec: Rollout, eligible: readonly PlanSite[]): PlannedWave[] {
   const waves: PlannedWave[] = [];
   let remaining = eligible;
   for (const [index, wave] of spec.waves.entries()) {
@@ -126,7 +126,7 @@ function planWaves(spec: Rollout, eligible: readonly FleetMember[]): PlannedWave
 
 function plannedWave(
   { name, soak, success }: Pick<RolloutWave, "name" | "soak" | "success">,
-  members: readonly FleetMember[],
+  members: readonly PlanSite[],
 ): PlannedWave {
   return { name, sites: members.map(({ id }) => id), soakSeconds: durationMs(soak) / 1000, success };
 }
@@ -134,9 +134,9 @@ function plannedWave(
 function membersOf(
   wave: RolloutWave,
   index: number,
-  remaining: readonly FleetMember[],
+  remaining: readonly PlanSite[],
   total: number,
-): readonly FleetMember[] {
+): readonly PlanSite[] {
   const { sites, take, upTo, spread = [] } = wave;
   const matching = sites === undefined ? remaining : remaining.filter((member) => matchesLabels(sites, member.labels));
   for (const [position, label] of spread.entries()) {
@@ -155,7 +155,7 @@ function toCount(amount: number | string, of: number): number {
   return typeof amount === "number" ? amount : minCount(amount, of);
 }
 
-function sitesOfSeveralWaves(spec: Rollout, eligible: readonly FleetMember[]): Plan["doubly"] {
+function sitesOfSeveralWaves(spec: Rollout, eligible: readonly PlanSite[]): Plan["doubly"] {
   const selective = spec.waves.filter(({ sites }) => sites !== undefined);
   if (selective.length < 2) return [];
   return eligible
@@ -170,8 +170,8 @@ function sitesOfSeveralWaves(spec: Rollout, eligible: readonly FleetMember[]): P
 function emptyWave(
   { name, sites, upTo }: RolloutWave,
   index: number,
-  eligible: readonly FleetMember[],
-  remaining: readonly FleetMember[],
+  eligible: readonly PlanSite[],
+  remaining: readonly PlanSite[],
 ): AppError {
   const error = (message: string, key: string) =>
     new AppError("schema", message, { where: `/waves/${index}/${key}`, fix: "correct the wave, or remove it" });

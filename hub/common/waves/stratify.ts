@@ -1,18 +1,14 @@
 import { ownValue } from "../../../shared/own-value.ts";
-import type { FleetMember } from "../../fleet/site.ts";
+import { type PlanSite } from "./plan.ts";
 
 /**
  * Takes `count` members so that each combination of the labels has its proportional share, to
  * within one site (largest remainder method). If remainders are equal, the combination that comes
  * first in `members` gets the site.
  */
-export function stratify(
-  labels: readonly string[],
-  members: readonly FleetMember[],
-  count: number,
-): readonly FleetMember[] {
+export function stratify(labels: readonly string[], members: readonly PlanSite[], count: number): readonly PlanSite[] {
   if (labels.length === 0 || count >= members.length) return members.slice(0, count);
-  const groups = new Map<string, FleetMember[]>();
+  const groups = new Map<string, PlanSite[]>();
   for (const member of members) {
     const key = JSON.stringify(labels.map((label) => ownValue(member.labels, label) ?? null));
     const group = groups.get(key);
