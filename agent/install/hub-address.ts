@@ -3,6 +3,7 @@ import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { fromRelay } from "../../shared/messages/relayed-documents.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
 import { HUB_ANNOTATION, ownerOf, parseSecret, SECRET } from "../identity/backup-secret.ts";
+import type { BackupReading } from "../identity/site-backup.ts";
 import type { Kube } from "../kube/kube.ts";
 
 /** What tells the agent of a site where its hub is now; none where its root names this address. */
@@ -10,10 +11,17 @@ export async function hubAddressObjects(kube: Pick<Kube, "get">, hub: string): P
   const secret = await kube.get(SECRET);
   const owner = ownerOf(secret);
   if (owner === null) return [];
-  const backup = parseSecret(secret, owner);
-  const newest = "kept" in backup ? backup.kept.roots?.at(-1) : undefined;
-  // Older agents store no roots.
-  if (newest !== undefined && parseRoot(fromRelay(newest)).document.hubs.map(webAddressOf).includes(hub)) return [];
+  if (knownHubs(parseSecret(secret, owner)).includes(hub)) return [];
   const { apiVersion, kind, namespace, name } = SECRET;
   return [{ apiVersion, kind, metadata: { name, namespace, annotations: { [HUB_ANNOTATION]: hub } } }];
+}
+
+/** Older agents store no roots, and a damaged one must not stop a repair. */
+function knownHubs(backup: BackupReading): (string | null)[] {
+  const newest = "kept" in backup ? backup.kept.roots?.at(-1) : undefined;
+  try {
+    return newest === undefined ? [] : parseRoot(fromRelay(newest)).document.hubs.map(webAddressOf);
+  } catch {
+    return [];
+  }
 }

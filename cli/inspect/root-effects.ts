@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { parseDocument } from "yaml";
 import type { RootDocument } from "../../shared/documents/root.ts";
-import { AppError } from "../../shared/errors.ts";
+import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
@@ -22,7 +22,10 @@ export async function rootWarnings(context: CliContext, roots: RootChain, next: 
   const sites = (await readSiteRecords(folder)).flatMap(({ id, retired }) => (retired === true ? [] : id));
   return [
     ...(await lostAddresses(context, roots, next.document, sites)),
-    ...(await endedVersions(folder, roots.newest, next)),
+    // Anyone who can push can damage a branch, and that must not stop a change of keys.
+    ...(await endedVersions(folder, roots.newest, next).catch((error: unknown) => [
+      `the deployed versions cannot be checked: ${formatError(error)}`,
+    ])),
     ...(await endedRecords(folder, roots.newest, next, sites)),
   ];
 }

@@ -133,6 +133,27 @@ test("--new-hub waits for the second root key", async () => {
   expect([newest.document.number, isOk, git(clone, "status", "--porcelain")]).toEqual([3, true, ""]);
 });
 
+test("`root rotate` names the sites that a new site key or a new address would leave behind", async () => {
+  await skerry(INIT);
+  const reportKeys = [readFileSync(join(clone, "keys/hub.pub"), "utf8").split(" ").slice(0, 2).join(" ")];
+  mkdirSync(join(clone, "sites"));
+  writeFileSync(join(clone, "sites/s-1.yaml"), JSON.stringify({ id: "s-1", labels: {}, bundles: ["*"], reportKeys }));
+  expect(await skerry(["site", "sign", "sites/s-1.yaml"])).toMatchObject({ code: 0 });
+  // Without a token, the command does not ask the hub.
+  rmSync(join(secrets, "hub"), { recursive: true });
+  rmSync(join(secrets, "../../tokens"), { recursive: true });
+  const draft = readFileSync(join(clone, "root.yaml"), "utf8");
+  const rotate = async (from: string, to: string) => {
+    writeFileSync(join(clone, "root.yaml"), draft.replace(from, to));
+    return (await skerry(["root", "rotate", "--from", "root.yaml"])).text;
+  };
+  expect(await rotate("[site]", "[site, release]")).not.toContain("warning");
+  expect(await rotate("[site]", "[release]")).toContain("get no new versions: s-1");
+  expect(await rotate("hub.example", "new.example")).toMatch(
+    /may know no other address: s-1.*old and the new address/s,
+  );
+});
+
 test("a dry run shows the root, and writes nothing", async () => {
   const { code, text } = await skerry([...INIT, "--rights", "fixed", "--dry-run"]);
   expect(code).toBe(0);
