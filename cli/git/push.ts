@@ -1,4 +1,5 @@
 import { AppError } from "../../shared/errors.ts";
+import type { Journal } from "../../shared/ports.ts";
 import type { WorkTree } from "./repository.ts";
 import { runGit } from "./run-git.ts";
 
@@ -11,8 +12,10 @@ const LOST_RACE = /\[rejected\]|cannot lock ref|incorrect old value/;
 export async function pushToOrigin(
   { folder, origin }: WorkTree,
   args: readonly string[],
+  journal: Journal,
   fixes: Readonly<Record<"busy" | "config", string>>,
 ): Promise<void> {
+  journal("publish.push", "before");
   try {
     await runGit(folder, ["push", "--quiet", ...args], { failure: "unreachable" });
   } catch (cause) {
@@ -23,4 +26,5 @@ export async function pushToOrigin(
     if (cause.message.includes("[remote rejected]")) throw error("config", cause.message, fixes.config);
     throw error("unreachable", cause.message, "run this command again");
   }
+  journal("publish.push", "after");
 }

@@ -60,10 +60,8 @@ async function pushOnce(
 ): Promise<void> {
   const leases = updates.map(({ branch, expected }) => `--force-with-lease=refs/heads/${branch}:${expected ?? ""}`);
   const refspecs = updates.map(({ branch, commit }) => `${commit}:refs/heads/${branch}`);
-  journal("publish.push", "before");
-  await pushToOrigin(repository, [...options, "--no-verify", ...leases, "origin", ...refspecs], {
+  await pushToOrigin(repository, [...options, "--no-verify", ...leases, "origin", ...refspecs], journal, {
     busy: "run this command again",
     config: `at the Git server, allow pushes to ${updates.map(({ branch }) => branch).join(", ")}`,
   });
-  journal("publish.push", "after");
 }

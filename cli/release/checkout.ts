@@ -129,13 +129,12 @@ export class Checkout {
     if (remote !== null && (await this.#isPushed(remote))) return;
     if (review !== undefined && remote !== null) await this.#requireReplaceable(remote, `origin/${review}`);
     const lease = review === undefined ? [] : [`--force-with-lease=refs/heads/${review}:${remote ?? ""}`];
-    this.#context.journal("publish.push", "before");
     const head = await gitText(folder, ["rev-parse", "HEAD"]);
-    await pushToOrigin(repository, [...lease, "origin", `HEAD:refs/heads/${branch}`], {
+    await pushToOrigin(repository, [...lease, "origin", `HEAD:refs/heads/${branch}`], this.#context.journal, {
       busy: `run \`git pull --rebase --autostash origin ${branch}\`, and this command again`,
       config: `if ${branch} is protected, run this command again with --branch NAME`,
     }).catch(async (error: unknown) => {
-      const isRefused = error instanceof AppError && error.code !== "unreachable";
+      const isRefused = error instanceof AppError && (error.code === "busy" || error.code === "config");
       if (isRefused && unpushed > 0) {
         await runGit(folder, ["reset", "--quiet", "--soft", `HEAD~${unpushed}`]);
         this.#context.print("took the commits back; their changes stay in this checkout");
@@ -144,7 +143,6 @@ export class Checkout {
     });
     // A clone of a single branch does not do this for other branches.
     await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);
-    this.#context.journal("publish.push", "after");
     this.#context.print(`pushed ${branch}`);
   }
 
