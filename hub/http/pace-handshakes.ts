@@ -15,17 +15,18 @@ export function paceHandshakes(server: Server, admitHandshake: SecureOptions["ad
   server.removeAllListeners("connection");
   server.on("connection", (socket: Socket) => {
     const end = () => void socket.destroy();
-    const begin = () => {
-      socket.setTimeout(0, end);
-      for (const handshake of handshakes) handshake.call(server, socket);
-    };
-    socket.on("error", end).setTimeout(SILENCE_MS, end);
+    socket.on("error", end).on("end", end).setTimeout(SILENCE_MS, end);
     socket.once("readable", () => {
+      // While it is out of the socket, the end of the connection is noticed.
       const hello: Buffer | null = socket.read();
       if (hello === null) return end();
-      socket.unshift(hello);
-      if (hello.includes(SITE_ALPN)) admitHandshake(socket, begin);
-      else begin();
+      const begin = () => {
+        socket.off("end", end).setTimeout(0, end).unshift(hello);
+        for (const handshake of handshakes) handshake.call(server, socket);
+      };
+      if (!hello.includes(SITE_ALPN)) return begin();
+      // A site may have given up in the queue of the system. The next turn reads that.
+      setImmediate(() => setImmediate(() => admitHandshake(socket, begin)));
     });
   });
 }

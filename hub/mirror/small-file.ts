@@ -1,12 +1,12 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import {
-  contentId,
   type FileAnswer,
   type FileRequest,
   SMALL_FILE_MAX_BYTES,
   USE_HTTPS,
 } from "../../shared/messages/mirror-file.ts";
+import { fileId } from "../../shared/source/mirror-layout.ts";
 
 /**
  * Reads in this thread: all sites want the same few files, so they are in the cache of the system,
@@ -19,7 +19,7 @@ export function readSmallFile(folder: string, { path, has }: FileRequest): FileA
     if (found === undefined) return { kind: "missing" };
     if (!found.isFile() || found.size > SMALL_FILE_MAX_BYTES) return USE_HTTPS;
     const bytes = readFileSync(file);
-    return has !== undefined && has === contentId(bytes) ? { kind: "unchanged" } : { kind: "content", bytes };
+    return has !== undefined && has === fileId(bytes) ? { kind: "unchanged" } : { kind: "content", bytes };
   } catch {
     // There, the site learns what is wrong.
     return USE_HTTPS;

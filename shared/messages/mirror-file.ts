@@ -1,6 +1,5 @@
 import * as z from "zod/mini";
-import { sha256Hex } from "../crypto/sha256.ts";
-import { shortDigest, shortenDigest, textPattern } from "../documents/schema-types.ts";
+import { shortDigest, textPattern } from "../documents/schema-types.ts";
 
 /**
  * A site reads small files of the hub's mirror over its MQTT connection, which saves a second TLS
@@ -15,7 +14,7 @@ export const SMALL_FILE_MAX_BYTES = 4 * 1024;
 
 const fileRequest = z.object({
   path: textPattern("must be the path of a file for sites", /^(?:\w[\w.+-]*\/)*\w[\w.+-]*\.zst$/),
-  /** The `contentId` of the copy that the site has. */
+  /** The `fileId` of the copy that the site has. */
   has: z.optional(shortDigest),
 });
 export type FileRequest = z.infer<typeof fileRequest>;
@@ -26,10 +25,6 @@ export const USE_HTTPS: FileAnswer = { kind: "use-https" };
 
 /** The first byte of an answer is the position in this list. The content follows. */
 const ANSWER_KINDS = ["content", "unchanged", "missing", "use-https"] as const;
-
-export function contentId(bytes: Uint8Array): string {
-  return shortenDigest(sha256Hex(bytes));
-}
 
 export function encodeFileRequest(request: FileRequest): Buffer {
   return Buffer.from(JSON.stringify(request));

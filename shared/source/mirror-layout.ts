@@ -1,10 +1,12 @@
 import * as z from "zod/mini";
+import { sha256Hex } from "../crypto/sha256.ts";
 import { parseCanonicalJson } from "../documents/canonical-json.ts";
 import {
   count,
   dnsLabel,
   sha256,
   shortDigest,
+  shortenDigest,
   siteId,
   textPattern,
   version,
@@ -67,6 +69,11 @@ function pathPart<T>(kind: z.ZodMiniType<T>, value: T): T {
 /** The copy for people of a file for programs. */
 export function humanReadablePath(path: string): string {
   return path.replace(/\.zst$/, ".json");
+}
+
+/** Tells one content of a file from another. */
+export function fileId(bytes: Uint8Array): string {
+  return shortenDigest(sha256Hex(bytes));
 }
 
 /** Throws `malformed`. */

@@ -1,6 +1,6 @@
-import { contentId, type FileAnswer, type FileRequest } from "../messages/mirror-file.ts";
+import type { FileAnswer, FileRequest } from "../messages/mirror-file.ts";
 import type { MirrorFiles } from "./mirror-files.ts";
-import { type MirrorIndex, mirrorPath, readIndex } from "./mirror-layout.ts";
+import { fileId, type MirrorIndex, mirrorPath, readIndex } from "./mirror-layout.ts";
 
 /** Over the connection to the hub. Never rejects. */
 export type AskForFile = (request: FileRequest) => Promise<FileAnswer>;
@@ -12,7 +12,7 @@ export function smallFilesFirst(files: MirrorFiles, ask: AskForFile): MirrorFile
     ...files,
     index: async () => {
       const answer = await ask({ path: mirrorPath.index, ...(last && { has: last.id }) });
-      if (answer.kind === "content") last = { id: contentId(answer.bytes), index: readIndex(answer.bytes) };
+      if (answer.kind === "content") last = { id: fileId(answer.bytes), index: readIndex(answer.bytes) };
       else if (answer.kind !== "unchanged" || last === null) return files.index();
       return last.index;
     },

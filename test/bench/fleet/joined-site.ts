@@ -11,9 +11,9 @@ import { setTimeout } from "node:timers/promises";
 import { connect, createSecureContext } from "node:tls";
 import { createWebSocketStream, WebSocket } from "ws";
 import { challengeNonce } from "../../../shared/crypto/site-login.ts";
-import { contentId, FILES_HEADER } from "../../../shared/messages/mirror-file.ts";
+import { FILES_HEADER } from "../../../shared/messages/mirror-file.ts";
 import { WEB_SOCKET_ALPN } from "../../../shared/messages/protocol.ts";
-import { mirrorPath } from "../../../shared/source/mirror-layout.ts";
+import { fileId, mirrorPath } from "../../../shared/source/mirror-layout.ts";
 import type { FleetSite, SiteMirror } from "./site.ts";
 
 const HOST = "127.0.0.1";
@@ -60,7 +60,7 @@ export function siteMirror(site: FleetSite, port: number): SiteMirror {
   const read = async (path: string): Promise<void> => {
     const isIndex = path === mirrorPath.index;
     const answer = await site.askForFile({ path, ...(isIndex && index) });
-    if (answer.kind === "content" && isIndex) index = { has: contentId(answer.bytes) };
+    if (answer.kind === "content" && isIndex) index = { has: fileId(answer.bytes) };
     if (answer.kind !== "content" && answer.kind !== "unchanged") await readByHttps(path);
   };
   return {

@@ -6,7 +6,8 @@ import { afterEach, expect, test } from "vitest";
 import type { ConnectionProofs } from "../../../hub/broker/bus.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
 import { readSmallFile } from "../../../hub/mirror/small-file.ts";
-import { contentId, type FileRequest, SMALL_FILE_MAX_BYTES } from "../../../shared/messages/mirror-file.ts";
+import { type FileRequest, SMALL_FILE_MAX_BYTES } from "../../../shared/messages/mirror-file.ts";
+import { fileId } from "../../../shared/source/mirror-layout.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { waitUntil } from "../../support/wait.ts";
@@ -59,8 +60,8 @@ async function connectedSite({ hasTls = true, isProved = true } = {}) {
 
 test.each([
   [INDEX, `${CONTENT}the index`],
-  [{ ...INDEX, has: contentId(Buffer.from("an older index")) }, `${CONTENT}the index`],
-  [{ ...INDEX, has: contentId(Buffer.from("the index")) }, UNCHANGED],
+  [{ ...INDEX, has: fileId(Buffer.from("an older index")) }, `${CONTENT}the index`],
+  [{ ...INDEX, has: fileId(Buffer.from("the index")) }, UNCHANGED],
   [{ path: "bundles/pos/1.0.0+7/all.zst" }, MISSING],
   [{ path: "large.zst" }, USE_HTTPS],
   [{ path: "folder.zst" }, USE_HTTPS],

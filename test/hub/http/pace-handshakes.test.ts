@@ -1,11 +1,13 @@
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { createServer } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { openTransport } from "../../../agent/hub-link/transport.ts";
+import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { paceHandshakes } from "../../../hub/http/pace-handshakes.ts";
-import { selfSigned } from "../../../hub/tls/certificate.ts";
 import { HttpClient } from "../../../shared/http/http-client.ts";
+import { SITE_ALPN } from "../../../shared/messages/protocol.ts";
 import { waitUntil } from "../../support/wait.ts";
 
 test("a site waits before its handshake, and people pass it", async () => {
@@ -35,4 +37,17 @@ test("a site waits before its handshake, and people pass it", async () => {
   begin();
   await expect(site).rejects.toThrow("status 204");
   expect(requests).toEqual(["/api", "/mqtt"]);
+});
+
+test("a site that gave up before the hub took its connection is known to be gone", async () => {
+  const server = createServer();
+  const areGone: boolean[] = [];
+  paceHandshakes(server, (socket) => areGone.push(socket.destroyed));
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  // This process takes no connection until the other one has ended.
+  execFileSync(process.execPath, ["-e", `net.connect(${port}, "127.0.0.1").end("${SITE_ALPN}", () => process.exit())`]);
+  await waitUntil(() => areGone.length > 0);
+  expect(areGone).toEqual([true]);
 });
