@@ -47,7 +47,7 @@ export function observeNode(node: KubeObject): ObservedNode {
 }
 
 /** The hub would refuse the whole report for one text that is not valid. */
-function factText(value: Json | undefined): string {
+export function factText(value: Json | undefined): string {
   return typeof value === "string" ? value.replaceAll(/[^ -~]/g, "?").slice(0, FACT_MAX_LENGTH) : "";
 }
 

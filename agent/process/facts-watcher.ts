@@ -6,7 +6,7 @@ import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
 import { type Kube, KubeError, type Rights, type Servers, type WatchEvent } from "../kube/kube.ts";
-import { diskStep, freeInStats, type ObservedNode, observeNode, withNodes } from "../observe/node-facts.ts";
+import { diskStep, factText, freeInStats, type ObservedNode, observeNode, withNodes } from "../observe/node-facts.ts";
 import { GRANT_COMMAND } from "../rights/missing-rights.ts";
 import { asDownNode } from "./down-nodes.ts";
 
@@ -23,6 +23,8 @@ export interface FactsWatcherDeps {
   log: Log;
   /** Percent that is free on the agent's volume. Null for an agent outside of the cluster. */
   volumeFree: (() => number | null) | null;
+  /** Only for an agent in a Pod. */
+  place?: SiteFacts["agent"];
   onChange(): void;
   /** Comes before `onChange`. Empty where no node is ready: the cause may be a version. */
   onDownNodes?(nodes: readonly DownNode[]): void;
@@ -143,7 +145,7 @@ export class FactsWatcher {
   }
 
   private publish(): void {
-    const { kube, log, onChange } = this.deps;
+    const { kube, log, place, onChange } = this.deps;
     const diskOf = (name: string) => {
       const diskFree = this.disks.get(name);
       return diskFree === undefined ? {} : { diskFree };
@@ -159,6 +161,7 @@ export class FactsWatcher {
     const facts = withNodes(
       {
         ...diskOf(VOLUME),
+        ...(place && (this.nodes?.size ?? 0) > 1 && { agent: { ...place, node: factText(place.node) } }),
         ...(kube.certificateEndsAt !== null && { certificateEnds: formatTimestamp(kube.certificateEndsAt) }),
         ...(forbidden !== null && { forbidden }),
       },

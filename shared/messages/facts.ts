@@ -39,6 +39,8 @@ export const siteFacts = z
     moreNodes: z.optional(positiveInteger),
     /** Of the agent's volume. */
     diskFree: z.optional(diskFree),
+    /** Where the agent runs, at a site with several nodes. */
+    agent: z.optional(z.strictObject({ node: text, canMove: z.boolean() })),
     /** Of the API server. */
     certificateEnds: z.optional(timestamp),
     /** The agent lacks the right to read the nodes, or their disks. */

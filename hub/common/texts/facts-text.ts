@@ -1,3 +1,4 @@
+import { SET_UP_FAILOVER } from "../../../shared/kubernetes/agent-failover.ts";
 import { describeDisk, type NodeFacts } from "../../../shared/messages/facts.ts";
 import type { FactsView } from "../contract/facts.ts";
 import { formatDuration } from "./labels.ts";
@@ -20,12 +21,15 @@ export function clockText(errorSeconds: number): string {
   return `${formatDuration(Math.abs(errorSeconds))} ${errorSeconds > 0 ? "ahead of" : "behind"} the hub's`;
 }
 
+const STAYS = `stays there if its volume does: run \`${SET_UP_FAILOVER}\` at the site`;
+
 /** The facts that are not of a single node. */
 export function siteFactRows(facts: FactsView): [title: string, text: string][] {
-  const { moreNodes, diskFree, certificateEnds, clockErrorSeconds, root, forbidden } = facts;
+  const { moreNodes, agent, diskFree, certificateEnds, clockErrorSeconds, root, forbidden } = facts;
   return Object.entries({
     "more nodes": moreNodes?.toString(),
     "not shown": forbidden && `the agent may not read the ${forbidden}: run \`skerry-agent install\` at the site again`,
+    "agent runs": agent && `on node ${agent.node}, and ${agent.canMove ? "can move to another" : STAYS}`,
     "agent's disk": diskFree === undefined ? undefined : describeDisk(diskFree),
     "API server": certificateEnds && `its certificate ends at ${certificateEnds}`,
     clock: clockText(clockErrorSeconds),

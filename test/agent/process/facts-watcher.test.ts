@@ -4,7 +4,7 @@ import { KubeError, type WatchOptions } from "../../../agent/kube/kube.ts";
 import { FactsWatcher } from "../../../agent/process/facts-watcher.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
-import { siteFacts } from "../../../shared/messages/facts.ts";
+import { type SiteFacts, siteFacts } from "../../../shared/messages/facts.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { nodeOf } from "../../support/facts.ts";
 import { quiet } from "../../support/quiet-log.ts";
@@ -21,7 +21,7 @@ function node(name: string, ready = "True", osImage = "Ubuntu 24.04.3 LTS"): Kub
   return { apiVersion: "v1", kind: "Node", metadata: { name }, status };
 }
 
-async function watching(nodes: KubeObject[], rights = ["list", "watch", "stats"]) {
+async function watching(nodes: KubeObject[], rights = ["list", "watch", "stats"], place?: SiteFacts["agent"]) {
   const clock = new FakeClock(Date.parse(SINCE));
   const site = { nodes, rights, free: 60, changes: 0, jumps: 0, lists: 0, warnings: [] as string[] };
   const watches: WatchOptions[] = [];
@@ -46,6 +46,7 @@ async function watching(nodes: KubeObject[], rights = ["list", "watch", "stats"]
         await new Promise(() => {});
       },
     },
+    place,
     volumeFree: () => site.free,
     onChange: () => void (site.changes += 1),
     onClockJump: () => void (site.jumps += 1),
@@ -95,6 +96,14 @@ test("with the rights of 0.3.0 it sees nodes and its own disk, and says once wha
   [site.nodes, site.rights] = [[node("a")], ["list", "watch", "stats"]];
   await pass(20);
   expect([facts().nodes, facts().forbidden, site.warnings.length]).toEqual([[nodeOf("a")], undefined, 1]);
+});
+
+test("says where the agent runs as soon as there is a second node", async () => {
+  const place = { node: "a", canMove: false };
+  const { watches, facts } = await watching([node("a")], undefined, place);
+  expect(facts().agent).toBeUndefined();
+  watches[0]?.onEvent({ type: "added", object: node("b") });
+  expect(facts().agent).toEqual(place);
 });
 
 test("without any right to nodes it has the other facts", async () => {
