@@ -229,6 +229,8 @@ export class ImageKeeper {
     const { kube, clock, mirror, registries } = this.deps;
     const existing = this.live.find(({ name }) => name === holder.name);
     const uid = existing?.uid ?? String((await kube.apply(holderPod(holder), APPLY)).object.metadata["uid"]);
+    // A Pod needs its ConfigMap again after a reboot, and someone may have deleted it.
+    if (existing?.hasStarted === false && holder.node.isReady) this.complete.delete(uid);
     for (const part of this.complete.has(uid) ? [] : holderParts(holder, uid)) {
       await kube.apply(part, APPLY).catch((error: unknown) => {
         if (part.kind === "ConfigMap") this.withConfigMaps.delete(holder.namespace);

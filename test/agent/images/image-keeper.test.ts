@@ -87,6 +87,7 @@ function cluster(...present: KubeObject[]) {
   return {
     put,
     all,
+    remove: ({ kind, metadata }: KubeObject) => objects.delete(`${kind} ${metadata.name}`),
     faults,
     mirror,
     registries,
@@ -329,6 +330,14 @@ describe("a holder", () => {
     site.kubelet("a till:1", RUNS);
     await site.sync(OLD);
     expect(volumes()).toMatchObject([{ configMap: { name: site.all("ConfigMap")[0]?.metadata.name } }]);
+  });
+
+  it("gets its ConfigMap again while it does not start", async () => {
+    const site = cluster();
+    await site.sync(OLD);
+    for (const configMap of site.all("ConfigMap")) site.remove(configMap);
+    await site.sync(OLD);
+    expect(site.all("ConfigMap")).toMatchObject([{ metadata: { ownerReferences: [{ kind: "Pod", uid: "1" }] } }]);
   });
 
   it("is made again after a shutdown of its node has ended it", async () => {
