@@ -1,4 +1,4 @@
-import { CANARY, type RunVerb, type Shown } from "./oracle/facts.ts";
+import { CANARY, type RunVerb, type Shown, SUSPENDED_MS } from "./oracle/facts.ts";
 import type { People } from "./people.ts";
 import { SPARE, sitesReturn } from "./scenes.ts";
 
@@ -31,6 +31,16 @@ function commit(play: Action["play"], isPossible: (people: People) => boolean = 
 
 function rare(action: Action): Action {
   return { ...action, isRare: true };
+}
+
+function suspend(site: string): Action {
+  return rare({
+    play: ({ world }) => {
+      world.site(site).agent.suspend("pos", SUSPENDED_MS);
+      world.note({ did: "site suspend", site });
+      return world.pass(4_000);
+    },
+  });
 }
 
 const TABLE = {
@@ -95,6 +105,8 @@ const TABLE = {
       for (const site of sentBack(people)) await people.site("retry", site);
     },
   }),
+  "suspend canary": suspend(CANARY.site),
+  "suspend slow": suspend("slow"),
   /** The new Pods need longer than a soak. */
   "restart canary": rare({
     play: ({ world }) => {

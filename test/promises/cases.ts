@@ -13,6 +13,11 @@ export interface Case {
 
 export const CASES: readonly Case[] = [
   {
+    name: "a suspended site goes back when its suspension has ended",
+    sequence: "half way, pause: suspend canary, revert",
+    ends: { canary: "v3 > v2", others: "v2" },
+  },
+  {
     name: "a rollback does not undo the revert of a single site",
     sequence: "half way, pause: revert, revert canary",
     ends: { canary: "v3 > v2 > v1", others: "v2" },

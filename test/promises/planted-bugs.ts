@@ -12,6 +12,7 @@ import type * as returnOf from "../../hub/rollout/sites/site-return.ts";
 import type * as verbOf from "../../hub/rollout/verb-rules.ts";
 import type * as historyOf from "../../hub/rollout/version-history.ts";
 import type * as conditionOf from "../../hub/views/site-condition.ts";
+import type * as suspensionOf from "../../shared/messages/suspension.ts";
 
 /** A cause that once broke a promise, put back into the product. The oracle must notice it. */
 export interface PlantedBug {
@@ -30,6 +31,15 @@ function replacing<F>(key: string, by: (real: F) => F): PlantedBug["functions"] 
 const START = "hub/rollout/next-run.ts startNextRun";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
+  {
+    name: "hub and agent do not look at suspensions",
+    promise: 4,
+    sequence: "half way, pause: suspend canary, revert",
+    functions: replacing<typeof suspensionOf.suspensionsOf>(
+      "shared/messages/suspension.ts suspensionsOf",
+      () => () => [],
+    ),
+  },
   {
     name: "a site that verifies counts as if it had committed",
     promise: 1,

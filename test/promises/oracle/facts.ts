@@ -50,7 +50,7 @@ export type Deed =
   | Commit
   | { did: "delete" | RunVerb; rollout: string }
   | { did: "fleet pause" | "fleet resume" }
-  | { did: "site retry" | "site redeploy" | "site revert" | "repair" | "lose disk"; site: string }
+  | { did: "site retry" | "site redeploy" | "site revert" | "site suspend" | "repair" | "lose disk"; site: string }
   /** `skerry rollout watch` prints a line: after a deed, or with another phase. */
   | { did: "watch"; rollout: string; line: string };
 
@@ -76,6 +76,8 @@ export interface Facts {
 
 /** The first wave has this one site, which must be healthy for so long. */
 export const CANARY = { site: "canary", soakMs: 30_000 };
+
+export const SUSPENDED_MS = 120_000;
 
 export interface Breach {
   /** The number of the promise, and what happened, without names. */

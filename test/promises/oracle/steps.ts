@@ -1,4 +1,4 @@
-import { CANARY, type Commit, type Held, isOlder, isSame, name } from "./facts.ts";
+import { CANARY, type Commit, type Held, isOlder, isSame, name, SUSPENDED_MS } from "./facts.ts";
 import { ACCEPTED_MS, type Past, type Wish } from "./past.ts";
 
 /** Somebody must have wanted each step of a cluster. Returns the promise that it breaks. */
@@ -12,6 +12,7 @@ export function judgeStep(past: Past, site: string, held: Held): string | null {
   const owed = past.returns.get(site);
   const isOwnRollback = from?.healthyAt === null && isSame(committed.at(-1), held);
   if (!isRedeploy && (owed?.mayStay || !isSame(owed?.from, held))) past.returns.delete(site);
+  if (!isOwnRollback && isSuspended(past, site)) return "4: a version reaches a suspended site";
   if (isOwnRollback || owed?.to.some((release) => isSame(release, held))) return null;
 
   const kept = past.kept.get(site);
@@ -64,6 +65,11 @@ function isWayBack(past: Past, earlier: readonly Held[], held: Held): boolean {
 /** A site that had accepted may finish, and is then named. */
 function isNamedAsFinishing(past: Past, site: string): boolean {
   return past.lines(/^pos/).at(-1)?.split("may still finish:")[1]?.includes(`${site} (deferred)`) === true;
+}
+
+function isSuspended({ facts, now }: Past, site: string): boolean {
+  const last = facts.deeds.findLast((deed) => deed.did === "site suspend" && deed.site === site && deed.at < now);
+  return last !== undefined && now < last.at + SUSPENDED_MS;
 }
 
 function holds({ now }: Past, since: number | null | undefined): boolean {

@@ -27,6 +27,7 @@ const JOB = { apiVersion: "batch/v1", kind: "Job", namespace: "shop", name: "mig
 interface Circumstances {
   time: TrustedTime;
   versionMarksKnown: boolean;
+  suspension: string | null;
   maintenanceHold: MaintenanceHold | "unknown" | null;
 }
 

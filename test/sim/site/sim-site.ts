@@ -11,6 +11,7 @@ import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
 import type { TopicKind } from "../../../shared/messages/protocol.ts";
 import type { Report } from "../../../shared/messages/report.ts";
+import { describeSuspensions, type ReportedSuspension, suspensionsOf } from "../../../shared/messages/suspension.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { VerifiedSiteRecord } from "../../../shared/verify/site-record.ts";
@@ -69,6 +70,7 @@ export class SimSite {
   /** Numbers of records that it still has. No source has them any more. */
   private readonly olderRecords = new Set<number>();
   private process: Process | null = null;
+  private suspended: ReportedSuspension[] = [];
 
   constructor(context: SimContext, options: SiteOptions) {
     this.context = context;
@@ -155,6 +157,17 @@ export class SimSite {
     this.olderRecords.clear();
     this.hold.lostDisk();
     this.context.checker.atSites.diskLost(this.id);
+  }
+
+  /** As `skerry-agent suspend`. It replaces an earlier suspension. */
+  suspend(bundle: string, forMs: number): void {
+    const suspended: ReportedSuspension[] = [{ bundle, by: "site", note: "", seconds: forMs / 1000 }];
+    this.suspended = suspended;
+    this.context.queue.after(forMs, () => {
+      if (this.suspended === suspended) this.suspended = [];
+      this.wake();
+    });
+    this.wake();
   }
 
   /** As `skerry site restart`, which an agent refuses during an update. */
@@ -292,7 +305,8 @@ export class SimSite {
     const names = [...(set?.items ?? []), ...cache.bundleStates()].map(({ bundle }) => bundle);
     const situations: BundleReportInput[] = [];
     for (const name of new Set(names)) {
-      const situation = this.bundle(process, name).run(set, { time, versionMarksKnown, maintenanceHold });
+      const suspension = describeSuspensions(suspensionsOf({ suspended: this.suspended }, name));
+      const situation = this.bundle(process, name).run(set, { time, versionMarksKnown, maintenanceHold, suspension });
       if (situation !== null) situations.push(situation);
     }
     const prepared = process.preparer.look(set, { time, versionMarksKnown, now: now + this.clock.offset });
@@ -310,6 +324,7 @@ export class SimSite {
       now: now + this.clock.offset,
       synced: time.synced,
       holdReason: process.holding.message(),
+      suspended: this.suspended,
       bundles: situations,
       prepared,
       refused: this.shelf.refused(set),
