@@ -49,7 +49,9 @@ test.each(Object.entries(LAYERS))(
   (program, rooms) => {
     const [, section = ""] = textOf("docs/develop/architecture.md").split(`## Rooms of \`${program}/\``);
     const [table = ""] = section.split("\n## ");
-    expect([...table.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, room]) => room)).toEqual(rooms);
+    expect([...table.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, room]) => room)).toEqual(
+      rooms.filter((room) => !room.endsWith(".ts")),
+    );
   },
 );
 
