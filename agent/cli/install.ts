@@ -84,17 +84,13 @@ export function installCommand(program: Command): Command {
     .option("--print", "write the objects as YAML, and change nothing")
     .option("--k3s <file>", "write one file for /var/lib/rancher/k3s/server/manifests, and change nothing")
     .action(async (options: Options) => {
-      const { image } = options;
-      if (image === undefined) {
-        throw new AppError("usage", "only a release knows the image of the agent", {
-          fix: `build one, and name it with --image, as in registry.example.com/skerry-agent:${VERSION}`,
-        });
-      }
-      if (options.k3s !== undefined) return writeK3sFile(options.k3s, image, options);
-      if (options.print === true) return printObjects(image, options);
+      if (options.k3s !== undefined) return writeK3sFile(options.k3s, imageOf(options), options);
+      if (options.print === true) return printObjects(imageOf(options), options);
+      // Setting up one more node needs no image.
+      if (options.ifMissing !== true) imageOf(options);
       const kube = await openCluster(options.kubeconfig);
       try {
-        process.exitCode = await install(kube, image, options);
+        process.exitCode = await install(kube, options);
         if (options.images !== undefined) for (const line of await remindOfNodes(kube)) say(line);
         if (process.exitCode === 0 && process.env[JOB_VARIABLE] !== undefined) await removeInstaller(kube);
       } finally {
@@ -103,7 +99,14 @@ export function installCommand(program: Command): Command {
     });
 }
 
-async function install(kube: Kube, image: string, options: Options): Promise<number> {
+function imageOf({ image }: Options): string {
+  if (image !== undefined) return image;
+  throw new AppError("usage", "only a release knows the image of the agent", {
+    fix: `build one, and name it with --image, as in registry.example.com/skerry-agent:${VERSION}`,
+  });
+}
+
+async function install(kube: Kube, options: Options): Promise<number> {
   const { repairFailover, setUpFailover } = await import("../install/set-up-failover.ts");
   const repairs = await repairFailover(kube, systemClock);
   for (const line of repairs) say(line);
@@ -115,6 +118,7 @@ async function install(kube: Kube, image: string, options: Options): Promise<num
     if (changes.length + repairs.length === 0) say("An agent is installed here. Nothing was changed.");
     return 0;
   }
+  const image = imageOf(options);
   requireNodeOfSite(present);
   // A site that never joined has no join file: it knows everything but the address of the hub.
   const known = options.join === undefined ? present.configured : null;

@@ -35,7 +35,11 @@ function before040(report: UnnumberedReport): UnnumberedReport {
 
 function withoutAwaitedNodes(report: UnnumberedReport): UnnumberedReport {
   if (report.items.every(({ awaitedNode }) => awaitedNode === undefined)) return report;
-  return { ...report, items: report.items.map(({ awaitedNode: _, ...item }) => item) };
+  const items = report.items.map((item) => {
+    const { awaitedNode: _, ...known } = item;
+    return known;
+  });
+  return { ...report, items };
 }
 
 /** These hubs learn of a problem from the items, which are then not healthy. */

@@ -14,8 +14,8 @@ import { type ClusterNode, MIRROR_PORT, mayRunOn } from "./nodes.ts";
 /**
  * `agent-first`: the programs are in a ConfigMap. A first container from the agent's image ends at
  * once, which shows that Pods start there: during a long pull, the kubelet reports nothing.
- * `agent-last`: the same for a node that cannot pull the agent's image. The others do not wait for it.
- * `busybox`: where the ConfigMap cannot be made, the first container copies busybox into an emptyDir.
+ * `agent-last`: the same for a node that cannot pull the agent's image. Nothing waits for that.
+ * `busybox`: without a ConfigMap, the first container copies busybox into an emptyDir.
  */
 export type HolderForm = "agent-first" | "agent-last" | "busybox";
 
@@ -141,7 +141,10 @@ export function holderPod(holder: Holder): KubeObject {
   };
 }
 
-/** Its programs, and copies of the version's pull secrets. Kubernetes deletes them with the Pod of this UID. */
+/**
+ * Its programs, and copies of the version's pull secrets. Kubernetes deletes them with the Pod of
+ * this UID.
+ */
 export function holderParts({ name, namespace, node, login, form }: Holder, uid: string): KubeObject[] {
   const ownerReferences = [{ apiVersion: "v1", kind: "Pod", name, uid }];
   const secrets = login.bundled.map(({ object, opened }, index) => ({
@@ -199,7 +202,7 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
   const [spec, status] = [objectAt(pod, "spec"), objectAt(pod, "status")];
   const statuses = [...objectsAt(status, "initContainerStatuses"), ...objectsAt(status, "containerStatuses")];
   const statusOf = (container: string): JsonObject => statuses.find(({ name }) => name === container) ?? {};
-  const first = objectsAt(spec, "initContainers").map(({ name }) => name);
+  const first = new Set(objectsAt(spec, "initContainers").map(({ name }) => name));
   const pulled: string[] = [];
   const twinsDue: string[] = [];
   const errors = new Map<string, PullError>();
@@ -209,7 +212,7 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
     const state = objectAt(own, "state");
     const ofTwin = objectAt(objectAt(twin, "state"), "waiting");
     const isTried = "terminated" in objectAt(twin, "state") || String(ofTwin["reason"]).includes("Image");
-    if (first.includes(`twin-${index}`) && !isTried) twinsDue.push(image);
+    if (first.has(`twin-${index}`) && !isTried) twinsDue.push(image);
     const { reason = "", message = "" } = String(ofTwin["reason"]).includes("Image")
       ? ofTwin
       : objectAt(state, "waiting");
@@ -220,7 +223,7 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
   const hasEnded = status["phase"] === "Failed" || status["phase"] === "Succeeded";
   const isDeleting = pod.metadata["deletionTimestamp"] !== undefined;
   const [agentImage = ""] = images;
-  const isAgentLast = !first.includes("image-0");
+  const isAgentLast = !first.has("image-0");
   const isBlocked = !isAgentLast && errors.has(agentImage);
   return {
     name: pod.metadata.name,
@@ -243,8 +246,8 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
 }
 
 /**
- * Where the request for the manifest of a digest fails, containerd asks for it as a blob. If the link
- * returns in between, it reports "not found" for an image that the registry has.
+ * Where the request for the manifest of a digest fails, containerd asks for it as a blob. If the
+ * link returns in between, it reports "not found" for an image that the registry has.
  */
 function nextError(image: string, reason: string, text: string, before: PullError | undefined): PullError {
   const isBackoff = reason === "ImagePullBackOff";

@@ -18,7 +18,10 @@ export interface ImageRequest {
   /** A node lacks it. The others are downloaded for a rollback, and as the base of a delta. */
   isNeeded: boolean;
   isEmergency: boolean;
-  /** A holder is about to pull its twin. Until then, other Pods on that node ask for the original layers. */
+  /**
+   * A holder is about to pull its twin. Until then, other Pods on that node ask for the original
+   * layers.
+   */
   isTwinDue?: boolean;
 }
 

@@ -176,13 +176,13 @@ export class ImageKeeper {
         .flatMap((holder) => {
           const missing = missingImages(holder, this.live);
           const { name, platform, isReady } = holder.node;
-          const twinsDue = this.live.flatMap((pod) => (isReady && pod.node === name ? pod.twinsDue : []));
+          const twinsDue = new Set(this.live.flatMap((pod) => (isReady && pod.node === name ? pod.twinsDue : [])));
           return holder.images.map((image) => ({
             image,
             platform,
             isEmergency,
             isNeeded: missing.includes(image),
-            ...(twinsDue.includes(image) && { isTwinDue: true }),
+            ...(twinsDue.has(image) && { isTwinDue: true }),
           }));
         }),
     );

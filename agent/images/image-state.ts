@@ -34,7 +34,9 @@ export function describeNotAsking(names: readonly string[]): string {
 export const PRESENT: ImageState = { state: "present", message: "" };
 const WORST_FIRST: readonly ImageState["state"][] = ["refused", "downloading", "unprotected"];
 
-/** By whether the agent reaches the registry. That is a guess about the node, so it fails no site. */
+/**
+ * By whether the agent reaches the registry. That is a guess about the node, so it fails no site.
+ */
 const HIDDEN_CAUSES: ReadonlyMap<boolean | null, string> = new Map([
   [true, "the registry answers, and probably refuses the login: check the pull secret"],
   [false, "the registry does not answer, and the agent lacks the image"],
@@ -53,7 +55,10 @@ export function worstOf(states: readonly ImageState[]): ImageState {
   return WORST_FIRST.flatMap((worst) => states.filter(({ state }) => state === worst))[0] ?? PRESENT;
 }
 
-/** `live`: all holders of the cluster. `now`: monotonic, ms. `isReachable`: of an image's registry; null if unknown. */
+/**
+ * `live`: all holders of the cluster. `now`: monotonic, ms. `isReachable`: of an image's registry;
+ * null if unknown.
+ */
 export function holderState(
   holder: Holder,
   live: readonly LiveHolder[],

@@ -21,7 +21,10 @@ export class RegistryProbe {
     this.proxy = proxy;
   }
 
-  /** The last result for the registry of an image; null before the first. Starts a probe that is due. */
+  /**
+   * The last result for the registry of an image; null before the first. Starts a probe that is
+   * due.
+   */
   isReachable(image: string): boolean | null {
     const [, host = "docker.io"] = /^([^/]*[.:][^/]*|localhost)\//.exec(image) ?? [];
     const now = this.clock.monotonic();

@@ -12,8 +12,8 @@ export interface WorkloadPods {
 }
 
 /**
- * The node for which a workload waits that is not healthy. Null where it needs no node that is down,
- * or where something else is wrong with it, too.
+ * The node for which a workload waits that is not healthy. Null where it needs no node that is
+ * down, or where something else is wrong with it, too.
  */
 export function awaitedNode(
   workload: ObservedObject,

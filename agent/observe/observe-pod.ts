@@ -121,7 +121,9 @@ export function observePod(
   };
 }
 
-/** In the words of the scheduler, a node that is not ready has a taint, unless it is cordoned too. */
+/**
+ * In the words of the scheduler, a node that is not ready has a taint, unless it is cordoned too.
+ */
 const LEFT_OUT = /untolerated taint|were unschedulable/;
 
 function placeOf(spec: JsonObject, status: JsonObject): Pick<ObservedPod, "node" | "reachedNodeAt" | "unscheduled"> {

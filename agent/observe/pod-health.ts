@@ -57,7 +57,8 @@ export function withPodHealth(
     const all = live.pods?.get(name) ?? [];
     const pods = currentPods(workload, all, startedAt);
     const hasRule = rules.has(`${workload.ref.apiVersion} ${workload.ref.kind}`);
-    // The progress deadline of a Deployment runs on while a node is down. That of the bundle decides then.
+    // The progress deadline of a Deployment runs on while a node is down. That of the bundle
+    // decides then.
     const isLate = byStatus.health === "failed" && workload.ref.kind === "Deployment" && !hasRule;
     const own = isLate && hasLostNode ? progressing(byStatus.reason) : byStatus;
     // A new agent has to start where the old one runs.

@@ -20,8 +20,7 @@ async function logs(version: string): Promise<string> {
   return webApp("logs", image, { kind: "DaemonSet" });
 }
 
-const setUp = (box: Machine) =>
-  box.skerryAgent("install", "--images", box.certsFolder, "--if-missing", "--image", shop.agentImage);
+const setUp = (box: Machine) => box.skerryAgent("install", "--images", box.certsFolder, "--if-missing");
 const hubSays = (...command: string[]) => fleet.skerry(...command).catch(String);
 const untilHubSays = (text: RegExp, ...command: string[]) =>
   eventually(async () => expect(await hubSays(...command)).toMatch(text));
