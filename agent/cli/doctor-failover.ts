@@ -2,6 +2,7 @@ import { bad, type Finding, ok } from "../../shared/finding.ts";
 import { DEPLOYMENT_VARIABLE } from "../../shared/kubernetes/agent-deployment.ts";
 import { COPY_NAME, FAILOVER_VARIABLE, SET_UP_FAILOVER } from "../../shared/kubernetes/agent-failover.ts";
 import { listCopies } from "../failover/copy-pods.ts";
+import { clusterNode } from "../images/nodes.ts";
 import { connect, type KubeSettings } from "../kube/connect.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 
@@ -24,9 +25,17 @@ export async function failoverFindings(kube: Pick<Kube, "list">, own: string, is
   if (nodes.length < 2) return [];
   // No fault: the volume may be one that every node can use, and the agent may not read that.
   if (!isSetUp) return [ok("failover", `not set up. If the volume is on node ${own} only, run: ${SET_UP_FAILOVER}`)];
-  const ready = (await listCopies(kube)).flatMap(({ node, isComplete }) => (isComplete && node !== own ? node : []));
-  if (ready.length > 0)
-    return [ok("failover", `the agent runs on ${own}, and can move to ${ready.toSorted().join(", ")}`)];
-  const fix = `see \`kubectl -n skerry-system logs -l app=${COPY_NAME}\`; if there are no such Pods, run: ${SET_UP_FAILOVER}`;
-  return [bad("failover", `no node other than ${own} has a complete copy of the versions and images`, fix)];
+  const alive = new Set(nodes.map(clusterNode).flatMap(({ name, isReady }) => (isReady && name !== own ? name : [])));
+  const copies = (await listCopies(kube)).filter(({ node }) => alive.has(node));
+  const where = (isComplete: boolean): string =>
+    copies
+      .flatMap((copy) => (copy.isComplete === isComplete ? copy.node : []))
+      .toSorted()
+      .join(", ");
+  if (copies.length === 0)
+    return [bad("failover", `no node other than ${own} has a copy`, `start another node, or run: ${SET_UP_FAILOVER}`)];
+  if (where(false) === "") return [ok("failover", `the agent runs on ${own}, and can move to ${where(true)}`)];
+  // The scheduler may choose such a node, also if it lacks the image of the agent.
+  const fix = `if it stays so, see the state and the log of the Pod ${COPY_NAME} there, in skerry-system`;
+  return [bad("failover", `the copy of versions and images is not complete on ${where(false)}`, fix)];
 }

@@ -93,11 +93,10 @@ export async function readFolder(kube: Kube): Promise<string | null> {
   return volume?.metadata.name === SHARED_VOLUME.name ? folderOf(volume) : null;
 }
 
-/** Such a node never confirms that its Pods have ended. The claim stops an agent that still runs. */
+/** Such a node never confirms the end of its Pods. The claim stops an agent that still runs. */
 export async function removePodsOfDeadNodes(kube: Kube, pods: readonly KubeObject[]): Promise<void> {
-  const dead = (await listNodes(kube)).flatMap(({ name, isReady }) => (isReady ? [] : name));
-  for (const pod of pods)
-    if (dead.includes(String(objectAt(pod, "spec")["nodeName"]))) await removeObject(kube, pod, 0);
+  const dead = new Set((await listNodes(kube)).flatMap(({ name, isReady }) => (isReady ? [] : name)));
+  for (const pod of pods) if (dead.has(String(objectAt(pod, "spec")["nodeName"]))) await removeObject(kube, pod, 0);
 }
 
 export async function listNodes(kube: Kube): Promise<ClusterNode[]> {

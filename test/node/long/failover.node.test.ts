@@ -56,7 +56,7 @@ test("an agent that reaches the hub, but not its API server, has ended before th
   await shop.untilConnected();
 
   const oldLog = await boxOf(old).run("sh", "-c", "cat /var/log/pods/skerry-system_skerry-agent-9-0-1-*/agent/*.log");
-  const [successor] = (await shop.pods("app=skerry-agent", "skerry-system")).filter(
+  const successor = (await shop.pods("app=skerry-agent", "skerry-system")).find(
     (pod) => objectAt(pod, "spec")["nodeName"] === next,
   );
   const movedAt = loggedAt(await kubectl(`logs ${successor?.metadata.name}`), "the agent moved");

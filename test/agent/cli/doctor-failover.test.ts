@@ -1,0 +1,44 @@
+import { expect, it } from "vitest";
+import { failoverFindings } from "../../../agent/cli/doctor-failover.ts";
+import type { KindRef } from "../../../agent/kube/kube.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+
+type Ready = Record<string, boolean>;
+
+/** Nodes, and Pods of the copy, each by the name of the node. */
+function cluster(nodes: Ready, copies: Ready) {
+  const objectsOf = (kind: string, ready: Ready): KubeObject[] =>
+    Object.entries(ready).map(([name, isReady]) => ({
+      apiVersion: "v1",
+      kind,
+      metadata: { name },
+      spec: kind === "Pod" ? { nodeName: name } : {},
+      status: { conditions: [{ type: "Ready", status: isReady ? "True" : "False" }] },
+    }));
+  const list = async ({ kind }: KindRef) => ({
+    objects: objectsOf(kind, kind === "Node" ? nodes : copies),
+    resourceVersion: "1",
+  });
+  return { list };
+}
+
+const ALL = { a: true, b: true, c: true };
+
+it("says nothing at a site with one node, and names the command at one with more", async () => {
+  expect(await failoverFindings(cluster({ a: true }, {}), "a", false)).toEqual([]);
+  expect(await failoverFindings(cluster(ALL, {}), "a", false)).toMatchObject([
+    { isOk: true, message: expect.stringContaining("skerry-agent install --if-missing") },
+  ]);
+});
+
+it.each<[string, Ready, Ready, boolean, string]>([
+  ["all is well", ALL, ALL, true, "can move to b, c"],
+  ["one node is dead", { ...ALL, b: false }, { ...ALL, b: false }, true, "can move to c"],
+  ["a copy lacks something", ALL, { ...ALL, c: false }, false, "not complete on c"],
+  ["the other node is dead", { a: true, b: false }, { a: true, b: false }, false, "no node other than a"],
+  ["the DaemonSet was deleted", ALL, {}, false, "no node other than a"],
+])("%s", async (_title, nodes, copies, isOk, message) => {
+  expect(await failoverFindings(cluster(nodes, copies), "a", true)).toMatchObject([
+    { isOk, message: expect.stringContaining(message) },
+  ]);
+});
