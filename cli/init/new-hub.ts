@@ -89,8 +89,8 @@ function printEffects({ context }: Workplace, current: RootDocument, { hub, git 
 /** From the signed root, because anyone who can push can change root.yaml. */
 function withHub(current: RootDocument, { hub }: FleetSetup, identity: HubIdentity, now: number): RootDocument {
   const { assign, ...others } = current.roles;
-  const inUse = [...Object.values(others), ...current.bundles].flatMap((role) => role?.keys ?? []);
-  const kept = Object.entries(current.keys).filter(([name]) => inUse.includes(name) || !assign.keys.includes(name));
+  const inUse = new Set([...Object.values(others), ...current.bundles].flatMap((role) => role?.keys ?? []));
+  const kept = Object.entries(current.keys).filter(([name]) => inUse.has(name) || !assign.keys.includes(name));
   const number = current.number + 1;
   const name = kept.some(([other]) => other === "hub") ? `hub-${number}` : "hub";
   return {

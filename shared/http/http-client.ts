@@ -7,6 +7,7 @@ import { TLSSocket } from "node:tls";
 import { createGunzip } from "node:zlib";
 import { AppError } from "../errors.ts";
 import { plainAnswerError } from "./explain-failure.ts";
+import { peerChain } from "./pinned-certificate.ts";
 import { type ProxyEnv, proxyFor, proxyRequestOptions, TunnelAgent } from "./proxy.ts";
 import { USER_AGENT } from "./user-agent.ts";
 import { VerifyingAgent } from "./verified-connection.ts";
@@ -224,7 +225,8 @@ function toResponse(response: http.IncomingMessage, { maxBytes }: HttpRequest): 
     status,
     headers,
     body: readDecoded(response, headers["content-encoding"] ?? "identity", maxBytes),
-    certificateEndsAt: () => (socket instanceof TLSSocket && Date.parse(socket.getPeerCertificate()?.valid_to)) || null,
+    certificateEndsAt: () =>
+      socket instanceof TLSSocket ? (peerChain(socket)[0]?.validToDate.getTime() ?? null) : null,
   };
 }
 

@@ -1,5 +1,15 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { runSkerry } from "../../cli/program.ts";
+import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import type { Finding } from "../../shared/finding.ts";
+import { signedFiles, signedRoot } from "../support/fleet.ts";
+import { temporaryFile } from "../support/temporary-file.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 import { fleetFixture } from "./fleet-fixture.ts";
 
@@ -38,6 +48,23 @@ test("outside of a repository, and with a token that the hub does not know", asy
   const findings = await wrong("doctor", "--token-file", "app.js");
   expect(findings.map(({ check }) => check)).toEqual(["repository", "credentials"]);
   for (const { fix } of findings) expect(fix).not.toBeNull();
+});
+
+test("a certificate at the hub's address that has ended, although the root pins it", async () => {
+  const certificate = selfSigned(["127.0.0.1"], Date.now());
+  const proxy = createServer(certificate, (_request, response) => response.end("ok"));
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const home = dirname(temporaryFile("home"));
+  onTestFinished(() => void proxy.close());
+  const hubs = [{ url: `mqtts://127.0.0.1:${(proxy.address() as AddressInfo).port}`, ca: certificate.cert }];
+  mkdirSync(join(home, "root"));
+  for (const [path, bytes] of Object.entries(signedFiles("root/1.json", signedRoot({ hubs }))))
+    writeFileSync(join(home, path), bytes);
+  const lines: string[] = [];
+  const print = (line: string) => void lines.push(line);
+  const now = new X509Certificate(certificate.cert).validToDate.getTime() + 1_000;
+  await runSkerry(["doctor"], { folder: home, now, env: {}, print, printError: print });
+  expect(lines.join("\n")).toMatch(/wrong +TLS +the certificate at this address ended/);
 });
 
 test("an address that is none, and one that does not answer as a hub", async () => {

@@ -17,12 +17,17 @@ export const people: Scenario = {
   play: async (victims, [kill]) => {
     const dir = mkdtempSync(join(tmpdir(), "skerry-people-"));
     try {
-      return await runCommands(victims, { dir, file: "hub.db", kill }, [CREATE, REVOKE], async (command, wasKilled) => {
-        const { people, came, went } = await stateOf(dir);
-        if (people !== came - went) return [`${people} tokens exist, ${came} came and ${went} went`];
-        const isRight = wasKilled || people === (command === CREATE ? 1 : 0);
-        return isRight ? [] : [`${people} tokens exist after ${command[1]}`];
-      });
+      return await runCommands(
+        victims,
+        { dir, file: "hub.db", kill },
+        [CREATE, ["use"], REVOKE],
+        async (command, wasKilled) => {
+          const { people, came, went } = await stateOf(dir);
+          if (people !== came - went) return [`${people} tokens exist, ${came} came and ${went} went`];
+          const isRight = wasKilled || people === (command === REVOKE ? 0 : 1);
+          return isRight ? [] : [`${people} tokens exist after ${command.join(" ")}`];
+        },
+      );
     } finally {
       rmSync(dir, { recursive: true, force: true });
     }

@@ -1,11 +1,15 @@
-import { execFile } from "node:child_process";
-import { join } from "node:path";
+import { execFile, spawnSync } from "node:child_process";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
+import { socketPath } from "../../../agent/status/client.ts";
 import type { Status } from "../../../agent/status/status.ts";
 import { type AttackedSite, attackedSite, runningSite, until, v } from "../../attacks/site.ts";
 
 /** The built program starts five times as fast. */
 const program = join(import.meta.dirname, "../../../dist/skerry-agent.js");
+const MAY_MOUNT = spawnSync("unshare", ["--mount", "true"]).status === 0;
 
 function skerryAgent(site: AttackedSite, ...args: string[]): Promise<{ code: number; out: string; err: string }> {
   return new Promise((resolve) => {
@@ -46,6 +50,16 @@ describe("a person at a site", () => {
       running: null,
       bundles: [{ bundle: "pos", version: "1.0.0", state: "committed", objects: null, committed: "1.0.0" }],
     });
+  });
+
+  it.runIf(MAY_MOUNT)("sees that the agent runs on a read-only disk, where it has no socket", async () => {
+    const site = await runningSite();
+    const [config, data] = [`${site.config}.copy`, join(dirname(site.config), "data")];
+    writeFileSync(config, readFileSync(site.config, "utf8").replace("127.0.0.1:0", new URL(pageOf(site)).host));
+    rmSync(socketPath(data));
+    const script = `mount --bind -o ro ${data} ${data} && ${process.execPath} ${program} status --config ${config}`;
+    const { stdout } = await promisify(execFile)("unshare", ["--mount", "sh", "-c", script]);
+    expect(stdout).toMatch(/^Up to date and healthy/);
   });
 
   it("holds updates by the page, sees why none starts, and releases them", async () => {
