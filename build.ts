@@ -17,18 +17,24 @@ const builtAt = epoch === undefined ? Date.now() : Number(epoch) * 1000;
 /**
  * Node's own modules without their ES facade: that reads every export once, and `node:http` then
  * loads fetch, WebSocket and HTTP/2, which the programs do not use. Parts of mqtt.js are left out:
- * its own connections, and code for browsers.
+ * its own connections, and code for browsers. So are the worker threads of pino.
  */
 const lean: Plugin = {
   name: "lean",
   setup(building) {
     const builtins = new Set(builtinModules.flatMap((name) => [name, `node:${name}`]));
-    building.onResolve({ filter: /./ }, ({ path, importer }) => {
+    building.onResolve({ filter: /./ }, ({ path, importer, kind, namespace }) => {
       if (path === "readable-stream") return { path: "node:stream", namespace: "builtin" };
+      if (path === "thread-stream") return { path, namespace: "left-out" };
       const isOfMqtt = /node_modules\/mqtt\//.test(importer);
       if (isOfMqtt && ["ws", "socks", "worker-timers"].includes(path)) return { path, namespace: "left-out" };
-      return builtins.has(path) ? { path, namespace: "builtin" } : undefined;
+      if (!builtins.has(path)) return undefined;
+      return { path, namespace: kind === "import-statement" && namespace === "file" ? "imported" : "builtin" };
     });
+    // Each import of CommonJS makes a getter for each of its exports. This way they are made once.
+    building.onLoad({ filter: /./, namespace: "imported" }, ({ path }) => ({
+      contents: `export * from "${path}"; export default process.getBuiltinModule("${path}");`,
+    }));
     building.onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => ({
       contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
     }));
@@ -36,14 +42,14 @@ const lean: Plugin = {
   },
 };
 
-const entries = {
-  ...(only !== "hub" && { "agent-main": "agent/main.ts" }),
+const commands = {
+  ...(only !== "hub" && { "skerry-agent": "agent/start.ts" }),
   ...(only !== "agent" && { "skerry-hub": "hub/main.ts" }),
   ...(only === undefined && { skerry: "cli/main.ts" }),
 };
 
 const programs: BuildOptions = {
-  entryPoints: { ...entries, "skerry-git": "shared/source/git-child.ts" },
+  entryPoints: { ...commands, "skerry-git": "shared/source/git-child.ts" },
   outdir: "dist",
   bundle: true,
   platform: "node",
@@ -71,22 +77,6 @@ const programs: BuildOptions = {
   logLevel: "warning",
 };
 
-/** One file that imports none: finding even two makes V8 load a compiler, which takes 2 MB. */
-const agentStart: BuildOptions = {
-  ...programs,
-  entryPoints: { "skerry-agent": "agent/start.ts" },
-  splitting: false,
-  banner: { js: "#!/usr/bin/env node" },
-  plugins: [
-    {
-      name: "main-apart",
-      setup: (building) =>
-        building.onResolve({ filter: /^\.\/main\.ts$/ }, () => ({ path: "./agent-main.js", external: true })),
-    },
-    lean,
-  ],
-};
-
 const page: BuildOptions = {
   entryPoints: ["hub/ui/app.tsx", "hub/ui/app.css"],
   outdir: "dist/ui",
@@ -103,11 +93,9 @@ const page: BuildOptions = {
   logLevel: "warning",
 };
 
-const parts = [programs, ...(only === "hub" ? [] : [agentStart]), ...(only === "agent" ? [] : [page])];
-const builds = await Promise.all(parts.map((part) => build(part)));
-const commands = only === undefined ? ["skerry-agent", "skerry-hub", "skerry"] : [`skerry-${only}`];
+const builds = await Promise.all([build(programs), ...(only === "agent" ? [] : [build(page)])]);
 // npm does this only once, when it installs the commands from this checkout.
-for (const name of commands) chmodSync(`dist/${name}.js`, 0o755);
+for (const name of Object.keys(commands)) chmodSync(`dist/${name}.js`, 0o755);
 const files = builds.flatMap(({ metafile }) => Object.keys(metafile?.inputs ?? {}));
 writeFileSync("dist/licenses.txt", licensesOf(packagesOf(files)));
 // At the end, because a program may start while this runs.

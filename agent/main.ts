@@ -207,5 +207,3 @@ export async function main(): Promise<void> {
     },
   });
 }
-
-if (import.meta.main) await main();

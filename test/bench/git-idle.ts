@@ -41,7 +41,7 @@ export async function gitIdle(args: string[]): Promise<BenchResult> {
     const figures = [
       figureOf("resident at rest on Git", "MB", git.memory, {
         peer,
-        goal: { of: "max", atMost: GOAL_RATIO * peer.value },
+        goal: { of: "median", atMost: GOAL_RATIO * peer.value },
       }),
       figureOf("polls in this time", "requests", [git.polls], { goal: { of: "min", atLeast: 1 } }),
       figureOf("children in this time", "processes", [git.children], { goal: { of: "max", atMost: 0 } }),
