@@ -23,7 +23,9 @@ async function rollsOutThrough(
   fleet.rollOut(1);
   await fleet.startHub(ofHub, root);
   // Git has the first root, and after that the mirror is asked first.
-  const agent = await fleet.startAgent(root, { sources: `[{ mirror: hub }, { git: "${fleet.gitUrl}" }]` });
+  const sources = `[{ mirror: hub }, { git: "${fleet.gitUrl}" }]`;
+  // Polls use the connection to the hub, which must be idle between them.
+  const agent = await fleet.startAgent(root, { sources, poll: "5s" });
   await waitUntil(async () => (await fleet.greeting()) === "v1");
   await waitFor(() => expect(agent.status().sources[0]?.state).toBe("well"));
   fleet.rollOut(2);
