@@ -6,7 +6,7 @@ import type { Clock } from "../../shared/ports.ts";
 import { readClaim, writeClaim } from "../failover/claim.ts";
 import { RELEASED } from "../failover/claim-rules.ts";
 import { type ClusterNode, clusterNode, mayRunOn } from "../images/nodes.ts";
-import type { Kube } from "../kube/kube.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
 import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME, claimObject } from "./agent-objects.ts";
 import { applyObjects, removeObject } from "./apply-install.ts";
@@ -100,7 +100,12 @@ export async function removePodsOfDeadNodes(kube: Kube, pods: readonly KubeObjec
 }
 
 export async function listNodes(kube: Kube): Promise<ClusterNode[]> {
-  return (await kube.list({ apiVersion: "v1", kind: "Node" }, {})).objects.map(clusterNode);
+  try {
+    return (await kube.list({ apiVersion: "v1", kind: "Node" }, {})).objects.map(clusterNode);
+  } catch (error) {
+    if (error instanceof KubeError && error.errorClass === "missing-kind") return [];
+    throw error;
+  }
 }
 
 /** The agent must start once more, on the same node. */
