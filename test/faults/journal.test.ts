@@ -35,6 +35,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "agent/repair/repair-files.ts": "each file is written whole; test/agent/repair kills the agent between them",
   "agent/repair/restart-workload.ts": "one request, which is counted before it is sent, and never repeated",
   "agent/identity/kube-backup.ts": "port backup: backup-sync.ts",
+  "agent/hub-link/file-requests.ts": "requests a file of the mirror, which changes nothing",
   "agent/hub-link/mqtt-connection.ts": "port link: hub-session.ts",
   "agent/hub-link/reconnect.ts": "port link: hub-session.ts",
   "agent/store/open-store.ts": "a file without content, which keeps some disk space for the next start",
