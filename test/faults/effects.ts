@@ -32,7 +32,7 @@ const NAMED: readonly { in: RegExp; name: RegExp; as?: string }[] = [
   { in: /^hub\/process\//, name: /\beffect: "([^"]+)"/g },
   { in: /^agent\/hub-link\//, name: /\bsend\(\s*"([^"]+)"/g, as: "link." },
   { in: /^hub\/engine\/engine\.ts$/, name: /\bcommit\("([a-z]+)"/g, as: "store." },
-  { in: /^hub\/cli\/publish\/mirror-folder\.ts$/, name: /#effect\("([^"]+)"/g },
+  { in: /^hub\/common\/mirror\/mirror-folder\.ts$/, name: /#effect\("([^"]+)"/g },
 ];
 
 export function effectsInTheSources(): Set<string> {
