@@ -20,17 +20,20 @@ export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
   if (folder === null) return [];
   const inNamespace = async (kind: typeof PODS): Promise<KubeObject[]> =>
     (await kube.list(kind, { namespace: AGENT_NAMESPACE })).objects;
-  const agents = (await inNamespace({ apiVersion: "apps/v1", kind: "Deployment" })).filter((deployment) =>
-    isAgentDeployment(refOf(deployment)),
-  );
-  const workloads = [(await kube.get(COPY_DAEMON_SET)) ?? [], agents].flat();
-  for (const workload of workloads) await removeObject(kube, workload);
+  const listWorkloads = async (): Promise<KubeObject[]> => {
+    const deployments = await inNamespace({ apiVersion: "apps/v1", kind: "Deployment" });
+    const agents = deployments.filter((deployment) => isAgentDeployment(refOf(deployment)));
+    return [(await kube.get(COPY_DAEMON_SET)) ?? [], agents].flat();
+  };
+  const [like] = (await listWorkloads()).map(podSpecOf);
   await pollUntil(clock, STEP_MS, async () => {
     const pods = await inNamespace(PODS);
     await removePodsOfDeadNodes(kube, pods);
-    return !pods.some(({ metadata }) => /^skerry-(?:agent|copy)-/.test(metadata.name));
+    // Until it has ended, an agent may apply the Deployment of its bundle again.
+    const workloads = await listWorkloads();
+    for (const workload of workloads) await removeObject(kube, workload);
+    return workloads.length === 0 && !pods.some(({ metadata }) => /^skerry-(?:agent|copy)-/.test(metadata.name));
   });
-  const [like] = workloads.map(podSpecOf);
   const erase = async (node: string, number: number): Promise<boolean> => {
     if (like === undefined) return false;
     const pod = erasePod(folder, like, node, number);

@@ -41,7 +41,7 @@ export async function setUpFailover(kube: Kube, clock: Clock, withinMs: number):
   const lines: string[] = [];
   if ((await readFolder(kube)) === null) {
     const folder = folderOf(await volumeOf(kube, await kube.get(CLAIM)));
-    const nodes = (await listNodes(kube)).filter(({ isReady }) => isReady);
+    const nodes = (await listNodes(kube)).filter(({ isReady, labels }) => isReady && !(NO_AGENT_LABEL in labels));
     if (folder === null || nodes.length < 2) return [];
     const obstacle = await obstacleOf(kube, agent);
     if (obstacle !== null) return [`The agent cannot move to another node yet: ${obstacle}`];
@@ -118,6 +118,8 @@ async function obstacleOf(kube: Kube, agent: KubeObject): Promise<string | null>
     return "it is not ready, or an upgrade runs. Run this command again later.";
   const name = String(objectAt(pod, "spec")["nodeName"]);
   const node = await kube.get({ apiVersion: "v1", kind: "Node", namespace: "", name });
+  if (NO_AGENT_LABEL in objectAt(node?.metadata ?? {}, "labels"))
+    return `its node ${name} has the label ${NO_AGENT_LABEL}. Remove that, and run this command again.`;
   const isCordoned = objectAt(node ?? {}, "spec")["unschedulable"] === true;
   return isCordoned ? `its node is cordoned. Run \`kubectl uncordon ${name}\`, and this command again.` : null;
 }

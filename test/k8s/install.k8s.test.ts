@@ -159,6 +159,9 @@ page: { listen: "0.0.0.0:9464" }
     writeFileSync(file, old.map((object) => JSON.stringify(object)).join("\n---\n"));
     for (const node of ["node-1", "node-2"])
       await kubectl("label", "node", node, `kubernetes.io/hostname=${node}`, "--overwrite");
+    // The agent must not move: these nodes have no kubelet. test/node tests that.
+    await kubectl("label", "nodes", "--all", "skerry.dev/no-agent=true");
+    undo.add(async () => void (await kubectl("label", "nodes", "--all", "skerry.dev/no-agent-")));
     await kubectl("apply", "-f", file);
     const account = "--serviceaccount=skerry-system:skerry-agent";
     await kubectl("create", "clusterrolebinding", "skerry-old", "--clusterrole=cluster-admin", account);
