@@ -464,6 +464,8 @@ test("a site downloads what the fleet repository has from the hub itself, with i
   try {
     await waitUntil(async () => (await view()).sites.length === 1);
     const newest = async () => (await mirror.versions((await mirror.heads()).get("bundles/pos") ?? ""))[0];
+    // A new hub takes sites while it fills its mirror.
+    await waitFor(async () => expect([...(await mirror.heads()).keys()]).toContain("bundles/pos"));
     const heads = await mirror.heads();
     expect(await mirror.roots(heads.get("trust") ?? "", 0)).toEqual([ROOT]);
     await waitFor(async () => expect(await mirror.record("", "s-1")).toEqual(signedSite()));
