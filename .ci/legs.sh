@@ -14,23 +14,27 @@ leg() {
   echo "== ${durations[-1]}"
 }
 
-# start_leg COMMAND...: one leg in the background. `finish_leg` waits for it, and prints its output.
+# start_leg COMMAND...: a leg in the background. `finish_legs` waits for all, and prints their output.
+sides=() side_logs=()
 start_leg() {
-  side_log=$(mktemp)
+  side_logs+=("$(mktemp)")
   set -m
-  leg "$@" </dev/null &>"$side_log" &
-  side=$!
+  leg "$@" </dev/null &>"${side_logs[-1]}" &
+  sides+=($!)
   set +m
-  trap 'kill -- -$side 2>/dev/null || true' EXIT
+  trap 'kill -- "${sides[@]/#/-}" 2>/dev/null || true' EXIT
 }
 
-finish_leg() {
-  local code=0
-  wait $side || code=$?
+finish_legs() {
+  local code=0 index
+  for index in "${!sides[@]}"; do
+    wait "${sides[index]}" || code=$?
+    cat "${side_logs[index]}"
+    durations+=("$(tail -n 1 "${side_logs[index]}" | cut -c 4-) (in the background)")
+  done
   trap - EXIT
-  cat "$side_log"
-  durations+=("$(tail -n 1 "$side_log" | cut -c 4-) (in the background)")
-  rm "$side_log"
+  rm "${side_logs[@]}"
+  sides=() side_logs=()
   return $code
 }
 
