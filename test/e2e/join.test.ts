@@ -68,13 +68,16 @@ test("a machine without a join file is accepted by its words, replaced and retir
   writeFileSync(join(stage.dir, "one.csv"), "site,bundles,region,Display name\nshop-1,pos base,south,Köln Süd\n");
   const words = joinWords({ fleet: "demo", root: stage.fleet.rootDigest, ...machine });
   expect((await stage.skerry("site", "ls", "--waiting")).out).toContain(words);
-  const byWords = (text: string) =>
-    stage.skerry("site", "accept", "shop-1", "--words", text, "--from", "../one.csv", ...KEY);
+  const byWords = (text: string, ...flags: string[]) =>
+    stage.skerry("site", "accept", "shop-1", "--words", text, "--from", "../one.csv", ...KEY, ...flags);
   expect(await byWords("abandon ability able")).toMatchObject({
     code: 1,
     err: expect.stringContaining("none of the 1 machines that ask to be shop-1 has these words"),
   });
-  expect(await byWords(words)).toMatchObject({ code: 0, err: "" });
+  const pushedSites = () => stage.fleet.git("ls-tree", "--name-only", "origin/main", "sites/");
+  expect(await pushedSites()).not.toContain("s-1.json");
+  expect(await byWords(words, "--push")).toMatchObject({ code: 0, err: "" });
+  expect(await pushedSites()).toContain("shop-1.json");
   await until("the hub has read the record", LONG_MS, isAccepted);
 
   writeFileSync(join(stage.dir, "one.csv"), "site,bundles\nshop-1,pos\n");
