@@ -1,4 +1,4 @@
-import { type Breach, isSame, name, type Release } from "./facts.ts";
+import { type Breach, isOlder, isSame, name, type Release } from "./facts.ts";
 import type { Past } from "./past.ts";
 import { needsYou, siteRow, statusLine } from "./texts.ts";
 
@@ -7,7 +7,11 @@ export function* judgeRest(past: Past): Generator<Breach> {
   const { shown, signed } = past.facts;
   for (const [site, { from, to, mayStay, isUnchanged }] of past.returns) {
     const detail = `${site} stays on ${name(from)}`;
-    if (to.length > 0 && !mayStay) yield { kind: "1: a site stays on a reverted version", detail };
+    // It may wait for people if they went down from all that it ran before, or its data is newer.
+    const migrated = past.history(site).findLast(({ hasMigrated }) => hasMigrated)?.version ?? "v0";
+    const isDoubtful = (release: Release) => past.doubted.has(name(release)) || isOlder(release.version, migrated);
+    const isLeftToPeople = to.every(isDoubtful) && needsYou(shown, site);
+    if (to.length > 0 && !mayStay && !isLeftToPeople) yield { kind: "1: a site stays on a reverted version", detail };
     const wish = past.wishFor(site);
     const isWantedAgain = wish?.release.version === from.version && wish.stop?.by !== "revert";
     if (to.length === 0 && !isUnchanged && !isWantedAgain && !needsYou(shown, site))
@@ -41,7 +45,8 @@ function* judgeArrival(past: Past, site: string, release: Release): Generator<Br
 /** People have repaired the sites, and have tried all commands that let a rollout go on. */
 export function* judgeRecovery(past: Past): Generator<Breach> {
   const wish = past.wishes.get("pos");
-  if (wish === undefined || !past.isStaged(wish)) return;
+  // No command starts a file that is refused.
+  if (wish === undefined || !past.isStaged(wish) || wish.badFile?.next) return;
   const { release, sites } = wish;
   const { notFor } = past.facts.signed.get(release.version) ?? {};
   const behind = sites.filter((site) => site !== notFor && !isSame(past.history(site).at(-1), release));

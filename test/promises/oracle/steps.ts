@@ -68,8 +68,9 @@ function isNamedAsFinishing(past: Past, site: string): boolean {
 }
 
 function isSuspended({ facts, now }: Past, site: string): boolean {
-  const last = facts.deeds.findLast((deed) => deed.did === "site suspend" && deed.site === site && deed.at < now);
-  return last !== undefined && now < last.at + SUSPENDED_MS;
+  const own = facts.deeds.filter((deed) => "site" in deed && deed.site === site && deed.at < now);
+  const last = own.findLast(({ did }) => did === "site suspend" || did === "lose disk");
+  return last?.did === "site suspend" && now < last.at + SUSPENDED_MS;
 }
 
 function holds({ now }: Past, since: number | null | undefined): boolean {
@@ -95,7 +96,10 @@ function judgeGates(past: Past, wish: Wish, site: string): string | null {
   const { version } = wish.release;
   if (!past.isStaged(wish) && !past.hasCompleted(wish.release) && version === `v${past.facts.signed.size}`)
     return "3: production takes what staging does not run";
-  const wasStopped = past.lines(new RegExp(`^pos.* ${version} (revert|abort)`), wish.askedAt).length > 0;
+  // An abort does not undo that a version has passed all waves.
+  const stops =
+    past.lines(new RegExp(`^pos.* ${version} completed:`), wish.askedAt).length > 0 ? "revert" : "(revert|abort)";
+  const wasStopped = past.lines(new RegExp(`^pos.* ${version} ${stops}`), wish.askedAt).length > 0;
   if (!wasStopped || site === CANARY.site || !wish.sites.includes(CANARY.site)) return null;
   const hasSoaked = past.history(CANARY.site).some((held, index, all) => {
     const until = all[index + 1]?.at ?? past.now;

@@ -37,7 +37,9 @@ function falseState(past: Past, site: string): string | null {
   const isLeftBehind = past.returns.has(site) || (why.includes("cannot go back") && past.doubted.has(name(last)));
   const hasFailed = history.some((held) => held.hasFailed) || (isBarred && !isOutOfScope) || isLeftBehind;
   const newerThan = /newer version than (v\d+)/.exec(why)?.[1];
-  if (version !== last?.version) return "with a version";
+  // An agent that has lost its disk does not know what the cluster still runs.
+  const hasLostDisk = past.facts.deeds.some((deed) => deed.did === "lose disk" && deed.site === site);
+  if (version !== last?.version && !(hasLostDisk && version === undefined)) return "with a version";
   if (condition === "healthy" && !isHealthy) return "as healthy";
   if (condition === "failed" && (isThere || !hasFailed)) return "as failed";
   if (newerThan !== undefined && !isOlder(newerThan, last?.version ?? "v0")) return "as ahead";

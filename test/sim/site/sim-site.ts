@@ -155,6 +155,7 @@ export class SimSite {
     this.cache = this.options.emptyDisk();
     this.shelf = new SimContentStore();
     this.olderRecords.clear();
+    this.suspended = [];
     this.hold.lostDisk();
     this.context.checker.atSites.diskLost(this.id);
   }
