@@ -2,6 +2,7 @@ import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts"
 import type { Clock } from "../../shared/ports.ts";
 import type { Kube } from "../kube/kube.ts";
 import { podReason, podStatus } from "../observe/pod-status.ts";
+import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { isOfFirstDeployment, isUp } from "./plan-install.ts";
 import { pollUntil } from "./poll.ts";
@@ -22,7 +23,9 @@ export async function waitUntilUp(
   let problem: string | null = null;
   const restartsBefore = new Map<string, number>();
   await pollUntil(clock, withinMs, async () => {
-    const deployment = await kube.get(agentDeploymentRef(AGENT_NAME));
+    // A repaired agent may hand over to the version of its bundle before its own Pod is ready.
+    const acting = (await readActingLease(kube))?.holder ?? AGENT_NAME;
+    const deployment = await kube.get(agentDeploymentRef(acting));
     if (deployment !== null && isUp(deployment)) {
       problem = null;
       return true;

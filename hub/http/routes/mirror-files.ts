@@ -1,4 +1,5 @@
-import { close, open, read } from "node:fs";
+import { close, fstatSync, open, openSync, read, type Stats } from "node:fs";
+import { finished } from "node:stream";
 import type { HttpBindings } from "@hono/node-server";
 import type { Context } from "hono";
 import send from "send";
@@ -20,13 +21,40 @@ function startReads(): void {
   if (waitingReads.length > 0) setImmediate(startReads);
 }
 
-const FS = {
-  open,
-  close,
-  read: (...args: Parameters<typeof read>): void => {
-    if (waitingReads.push(() => read(...args)) === 1) setImmediate(startReads);
-  },
-};
+function readInTurn(...args: Parameters<typeof read>): void {
+  if (waitingReads.push(() => read(...args)) === 1) setImmediate(startReads);
+}
+
+/**
+ * `send` reads the size of a file, and opens it later. The hub may replace it in between, so the
+ * file is opened before the headers are made, and they get the size of that one.
+ */
+class OpenedFile {
+  /** Until the stream takes it. */
+  private descriptor: number | null = null;
+
+  pin(path: string, stats: Stats): void {
+    try {
+      this.descriptor = openSync(path, "r");
+      Object.assign(stats, fstatSync(this.descriptor));
+    } catch {
+      // The stream opens it again, and reports the error.
+    }
+  }
+
+  open(path: string, flags: string, mode: number, done: Parameters<typeof open>[1]): void {
+    const { descriptor } = this;
+    this.descriptor = null;
+    if (descriptor === null) open(path, flags, mode, done);
+    else done(null, descriptor);
+  }
+
+  /** An answer without a body has no stream. */
+  close(): void {
+    if (this.descriptor !== null) close(this.descriptor, () => {});
+    this.descriptor = null;
+  }
+}
 
 /**
  * Sends a file of the mirror from the disk, with ranges, `ETag` and conditional requests. Resolves
@@ -41,8 +69,14 @@ export async function mirrorFile(
   const { promise, resolve } = Promise.withResolvers<Response>();
   const path = context.req.path.slice(MIRROR_PATH.length - 1);
   const notFound = () => resolve(problemResponse("not-found", `the mirror has no file ${path}`));
-  const options = { root: folder, index: false, cacheControl: false, highWaterMark: CHUNK_BYTES, fs: FS };
+  const file = new OpenedFile();
+  const fs = { open: file.open.bind(file), close, read: readInTurn };
+  const options = { root: folder, index: false, cacheControl: false, highWaterMark: CHUNK_BYTES, fs };
   send(incoming, path, options)
+    .on("file", (found: string, stats: Stats) => {
+      file.pin(found, stats);
+      finished(outgoing, () => file.close());
+    })
     .on("headers", (response: typeof outgoing) => {
       response.setHeader("cache-control", "private, no-cache");
       for (const [name, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(name, value);

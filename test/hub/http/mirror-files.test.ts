@@ -1,6 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SiteLogin } from "../../../hub/http/auth/site-login.ts";
 import { type Api, apiServer } from "../../../hub/http/server.ts";
@@ -74,6 +75,23 @@ test("files have ranges, an ETag and conditional requests", async () => {
   const head = await get(FILE, asPerson, "HEAD");
   expect([head.status, head.text, head.headers["content-length"]]).toEqual([200, "", "10"]);
   expect(whole.headers["x-content-type-options"]).toBe("nosniff");
+});
+
+test("a file that is replaced during a request arrives whole, as the old or the new one", async () => {
+  const texts = ["short", "much longer than the other"];
+  let turn = 0;
+  const replace = () => {
+    writeFileSync(join(folder, "next"), texts[(turn += 1) % 2] ?? "");
+    renameSync(join(folder, "next"), join(folder, "index.zst"));
+  };
+  for (let turnsBefore = 0; turnsBefore < 200; turnsBefore += 1) {
+    replace();
+    const answer = get("index.zst", asPerson);
+    for (let count = 0; count < turnsBefore % 20; count += 1) await setImmediate();
+    replace();
+    expect(texts).toContain((await answer).text);
+    turn += turnsBefore % 2;
+  }
 });
 
 test.each(["none.zst", ".lock", "bundles", "bundles/", "%2e%2e/skerry-mirror-secret", "..%2fskerry-mirror-secret"])(
