@@ -77,6 +77,8 @@ test("while a node is dead, a good DaemonSet waits for it, and a bad version is 
   expect(await answers()).toEqual(["box 1.0.0", "box2 1.0.0"]);
 
   await node.kubectl("delete", "node", "box3");
+  // Kubernetes does this itself, but takes up to a minute, which is the whole deadline here.
+  await node.kubectl("delete", "pods", "--all-namespaces", "--field-selector=spec.nodeName=box3", "--force");
   await shop.untilBundle("app-logs", { version: "1.1.0", state: "committed", failed: [] });
   expect(await answers()).toEqual(["box 1.1.0", "box2 1.1.0"]);
   await untilHubSays(/completed/, "rollout", "status", "app-logs");
