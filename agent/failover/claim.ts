@@ -2,6 +2,7 @@ import { formatError } from "../../shared/errors.ts";
 import { CLAIM_LEASE } from "../../shared/kubernetes/agent-failover.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import {
   type ClaimRecord,
@@ -59,7 +60,7 @@ export class Claim {
         message = `cannot use the Lease ${CLAIM_LEASE.name}, so another node may act: ${formatError(error)}`;
       }
       await onWait(message);
-      await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+      await sleep(clock, POLL_MS);
     }
   }
 

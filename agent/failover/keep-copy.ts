@@ -2,6 +2,7 @@ import { type Backoff, backoffMs } from "../../shared/backoff.ts";
 import { formatError } from "../../shared/errors.ts";
 import { STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import type { Kube, WatchEvent } from "../kube/kube.ts";
 import type { ContentCopy } from "./content-copy.ts";
 import { contentOf } from "./state-secret.ts";
@@ -61,7 +62,7 @@ export class CopyKeeper {
         await kube.watch({ apiVersion, kind }, { namespace, name, onEvent, signal });
       } catch (error) {
         log.warn({ words: formatError(error) }, `cannot read the Secret ${name}; trying again`);
-        await new Promise<void>((resolve) => clock.after(WATCH_RETRY_MS, resolve));
+        await sleep(clock, WATCH_RETRY_MS);
       }
       cancel();
     }

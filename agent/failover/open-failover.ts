@@ -6,6 +6,7 @@ import { formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { type Clock, type Log, noJournal } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import { SECRET } from "../identity/backup-secret.ts";
 import { connect, type KubeSettings } from "../kube/connect.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
@@ -59,7 +60,6 @@ export async function openFailover(
   const database = openSnapshots(file);
   const local = new LocalState(dataDir, database);
   const keeper = new StateKeeper({ kube, clock, log, own, claim, local });
-  const pause = (): Promise<void> => new Promise((resolve) => clock.after(1_000, resolve));
   let predecessor: string | null = null;
   const beforeReplace = async (writer: string): Promise<void> => {
     predecessor = writer;
@@ -72,10 +72,10 @@ export async function openFailover(
     } catch (error) {
       if (!(error instanceof KubeError) || !claim.isHeld()) throw error;
       await onWait(`cannot use the state of the site in the cluster: ${formatError(error)}`);
-      await pause();
+      await sleep(clock, 1_000);
     }
   }
-  for (let seconds = 0; local.takeCopies() > 0 && seconds < COPY_SECONDS; seconds += 1) await pause();
+  for (let seconds = 0; local.takeCopies() > 0 && seconds < COPY_SECONDS; seconds += 1) await sleep(clock, 1_000);
   if (predecessor !== null && predecessor !== own) {
     const words = `the agent moved from node ${nodeOf(predecessor)} to node ${node}`;
     log.info({}, words);

@@ -10,6 +10,7 @@ import { formatPublicKey, type PrivateKey } from "../../shared/crypto/ssh-public
 import { AppError, formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import type { BackupReading, BackupStorage, SiteBackup } from "./site-backup.ts";
 
 const RETRY_MS = 2_000;
@@ -110,7 +111,7 @@ async function readBackup(
       return await storage.read();
     } catch (error) {
       log.warn({ words: formatError(error) }, `no ${keyName} on disk; waiting for the backup in the cluster`);
-      await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve));
+      await sleep(clock, RETRY_MS);
     }
   }
 }

@@ -3,6 +3,7 @@ import * as z from "zod/mini";
 import { AppError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Clock } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 
 export interface TransferLimitDeps {
   /** Infinite where there is no limit. */
@@ -55,7 +56,7 @@ export class TransferLimit {
         this.requireBudget();
         dueAt = Math.max(dueAt + (1000 * chunk.length) / bytesPerSecond, clock.monotonic());
         const waitMs = dueAt - clock.monotonic();
-        if (waitMs > 0) await new Promise<void>((resolve) => clock.after(waitMs, resolve));
+        if (waitMs > 0) await sleep(clock, waitMs);
       }
     } finally {
       if (Number.isFinite(bytesPerDay)) this.save();

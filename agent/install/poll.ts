@@ -1,4 +1,5 @@
 import type { Clock } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 
 const POLL_MS = 500;
 
@@ -13,5 +14,5 @@ export async function pollUntil(clock: Clock, withinMs: number, isDone: () => Pr
 }
 
 export function pause(clock: Clock): Promise<void> {
-  return new Promise((resolve) => clock.after(POLL_MS, resolve));
+  return sleep(clock, POLL_MS);
 }

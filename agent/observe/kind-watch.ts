@@ -1,6 +1,7 @@
 import { formatError } from "../../shared/errors.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import {
   type KindRef,
   type Kube,
@@ -110,7 +111,7 @@ export class KindWatch {
       if (this.isStopped) return;
       this.attempts = isRelisting || clock.monotonic() - startedAt >= MIN_WATCH_MS ? 0 : this.attempts + 1;
       const delay = isRelisting ? 0 : watchDelayMs(this.attempts, retryAfter, random());
-      await new Promise<void>((resolve) => clock.after(delay, resolve));
+      await sleep(clock, delay);
     }
   }
 

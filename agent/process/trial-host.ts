@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import type { Clock } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import type { TrialState } from "../reconcile/trial-state.ts";
 import type { Puller } from "../sources/puller.ts";
 import type { HubAccess } from "./hub-access.ts";
@@ -77,7 +78,7 @@ async function becomesTrue(check: () => boolean, clock: Clock): Promise<boolean>
   const end = clock.monotonic() + CHECK_MS;
   while (!check()) {
     if (clock.monotonic() >= end) return false;
-    await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+    await sleep(clock, POLL_MS);
   }
   return true;
 }

@@ -1,6 +1,7 @@
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { type KubeObject, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import type { Kube } from "../kube/kube.ts";
 import { healthOf } from "../observe/health.ts";
 
@@ -41,7 +42,7 @@ export async function healthAfterRestart(
   const end = clock.monotonic() + WAIT_MS;
   let problem = "its Pods have only just started";
   for (let readyPolls = 0; clock.monotonic() < end; ) {
-    await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+    await sleep(clock, POLL_MS);
     const live = await kube.get(ref).catch(() => null);
     const verdict = live === null ? null : healthOf(live);
     readyPolls = verdict?.health === "healthy" ? readyPolls + 1 : 0;

@@ -6,6 +6,7 @@ import { formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import type { TrialState } from "../reconcile/trial-state.ts";
 import { type ActingLease, type Role, readActingLease, roleOf, writeActingLease } from "./acting-lease.ts";
@@ -58,7 +59,7 @@ export class Turn {
         onWait(role);
         last = role;
       }
-      await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+      await sleep(clock, POLL_MS);
     }
   }
 

@@ -1,0 +1,5 @@
+import type { Clock } from "../ports.ts";
+
+export function sleep(clock: Pick<Clock, "after">, ms: number): Promise<void> {
+  return new Promise((resolve) => clock.after(ms, resolve));
+}
