@@ -41,6 +41,8 @@ export interface DesiredState {
   retry: boolean;
   /** The rollout run was stopped: an update in progress continues, and none starts. */
   ended: boolean;
+  /** The update does not start at or after this time. An update in progress continues. */
+  notAfter?: string;
   /** The limits for downloads of images do not apply. */
   isEmergency?: boolean;
   onDisk: VersionOnDisk | null;
@@ -64,6 +66,7 @@ export function fromAssignment(
     back: item.back === true,
     retry: item.retry === true,
     ended: item.ended === true,
+    ...(item.notAfter !== undefined && { notAfter: item.notAfter }),
     ...(item.emergency === true && { isEmergency: true }),
     startWindow: { expires: set.expires, boot: set.boot, notBefore: item.notBefore },
   };

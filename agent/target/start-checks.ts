@@ -3,6 +3,7 @@ import { isUpgradableFrom } from "../../shared/verify/requirements.ts";
 import { holdMessage, remainingMs } from "../hold/maintenance-hold.ts";
 import type { BundleState, MaintenanceHold, Revision, VersionMarks } from "../store/store.ts";
 import { type Blocked, blocked } from "./blocked.ts";
+import { isSameRevision } from "./bundle-state.ts";
 import type { DesiredState, VersionOnDisk } from "./desired-state.ts";
 import type { TrustedTime } from "./trusted-time.ts";
 
@@ -40,6 +41,7 @@ export function firstBlocker(desired: DesiredState, site: StartContext): Blocked
   return (
     checkNotEnded(desired) ??
     checkVersionMarksKnown(site) ??
+    checkNotTooLate(desired, site) ??
     checkIrreversiblePhase(desired, site) ??
     checkRecordFloor(desired, site) ??
     checkRecord(desired, site, isCommitted) ??
@@ -66,6 +68,22 @@ function checkVersion(version: VersionOnDisk, site: StartContext): Blocked | nul
 
 function checkNotEnded({ ended, run }: DesiredState): Blocked | null {
   return ended ? blocked("ended", `run ${run} was stopped before this site started`) : null;
+}
+
+/**
+ * A site without a synced clock refuses only where the time has certainly passed. If it refused
+ * whenever it cannot tell, it would never get an update.
+ */
+function checkNotTooLate(desired: DesiredState, site: StartContext): Blocked | null {
+  const { notAfter } = desired;
+  if (notAfter === undefined || site.time.now < Date.parse(notAfter) || isOwnRevision(desired, site)) return null;
+  return blocked("ended", `the update had to start before ${notAfter}, so the site waits for a new assignment`);
+}
+
+/** After a disk loss, only the version marks tell which version the site had committed. */
+function isOwnRevision(desired: DesiredState, { bundleState, versionMarks }: StartContext): boolean {
+  if (bundleState === null) return versionMarks !== null && compareVersionOrder(desired.pair, versionMarks.pair) === 0;
+  return bundleState.committed !== null && isSameRevision(bundleState.committed, desired);
 }
 
 function checkVersionMarksKnown({ versionMarksKnown }: StartContext): Blocked | null {

@@ -42,6 +42,8 @@ const assignment = z.strictObject({
   /** The hub's values. They override the defaults of the bundle; the site record overrides them. */
   values: variableValues,
   notBefore: z.optional(timestamp),
+  /** The site does not start the version at or after this time. For agents from 0.5.0 on. */
+  notAfter: z.optional(timestamp),
   reportEvery: z.optional(duration),
 });
 

@@ -8,7 +8,7 @@ export const BLOCK_REASONS = [
   "not-on-disk", // not fetched yet, or refused when it was fetched
   "downloading", // its images are not on the nodes yet
   "held", // by a maintenance hold, or the agent cannot tell yet
-  "ended", // the rollout run was stopped before this site started
+  "ended", // the rollout run was stopped, or `notAfter` passed, before this site started
   "not-before", // the start time of the assignment has not come
   "failed-before", // it failed here, and the assignment does not ask for a retry
   "ahead", // a newer version is committed, and the assignment does not set `back`

@@ -71,6 +71,8 @@ export function assignmentOf(words: string, disk = onDisk(words.split(" ")[0] ??
     ...(options.has("retry") ? { retry: true } : {}),
     ...(options.has("ended") ? { ended: true } : {}),
     ...(options.has("tomorrow") ? { notBefore: TOMORROW } : {}),
+    ...(options.has("early") ? { notAfter: TOMORROW } : {}),
+    ...(options.has("late") ? { notAfter: SINCE } : {}),
   };
   const boot = options.has("this") ? BOOT : options.has("other") ? "f".repeat(16) : undefined;
   const expires = options.has("expired") ? SINCE : "2026-11-30T00:00:00Z";

@@ -1,7 +1,7 @@
 # What a site does next about one bundle. Versions are v1, v2 ...; each allows a downgrade to the version before it, except v5!,
 # which allows none.
 #   assigned  the version that the hub assigned, with options: back, retry, ended (its run was stopped), record 2, expired, this boot,
-#             other boot, tomorrow (not before)
+#             other boot, tomorrow (not before), early (not after tomorrow), late (not after now)
 #   adopts    the newest version on disk of a site without a hub
 #   disk      the version on disk: ready (default), missing, refused, paced, elsewhere (meant for other sites), unfit (cannot be rendered)
 #   from      the oldest version that can be upgraded; the default is any
@@ -113,6 +113,49 @@
   assigned: v2 this boot expired
   site: { runs: committed v1 }
   does: "stay, expired: refused, assignment"
+
+- case: the time to start has not ended
+  assigned: v2 early
+  site: { runs: committed v1 }
+  does: start v2, assigned
+- case: the time to start ends now
+  assigned: v2 late
+  site: { runs: committed v1 }
+  does: stay, ended
+- case: the time to start has ended for a first version
+  assigned: v2 late
+  does: stay, ended
+- case: the time to start has ended for a newer record
+  assigned: v2 record 2 late
+  site: { runs: committed v2, record: newer }
+  does: stay, ended
+- case: the time to start has ended during the update, which continues
+  assigned: v2 late
+  site: { runs: verifying v2, committed: v1 }
+  move: { applied: true, health: healthy, healthyFor: 60s, lasts: 100s }
+  does: commit
+- case: the time to start has ended, but the site returns to its committed version
+  assigned: v1 back late
+  site: { runs: verifying v2, committed: v1 }
+  does: start v1, assigned
+- case: the time to start has ended, but the site had committed the version before it lost its disk
+  assigned: v2 late
+  site: { runs: nothing, highest: v2 }
+  does: start v2, assigned
+- case: the time to start has ended, and the site had committed an older version before it lost its disk
+  assigned: v2 late
+  site: { runs: nothing, highest: v1 }
+  does: stay, ended
+- case: without a clock, the site cannot tell that the time to start has ended
+  assigned: v2 late this boot
+  clock: unknown
+  site: { runs: committed v1 }
+  does: start v2, assigned
+- case: without a clock, the time to start has ended by the time of documents
+  assigned: v2 late this boot
+  clock: unknown, later than all of it
+  site: { runs: committed v1 }
+  does: stay, ended
 
 - case: not before tomorrow
   assigned: v2 tomorrow
