@@ -18,8 +18,7 @@ import { missingDigests } from "../sources/accept-version.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore, Preparation } from "../store/store.ts";
-import { isSameRevision } from "../target/bundle-state.ts";
-import { decidePreparation, type PreparationDecision } from "../target/decide-preparation.ts";
+import { decidePreparation, isSameRequest, type PreparationDecision } from "../target/decide-preparation.ts";
 import type { DesiredState } from "../target/desired-state.ts";
 import { isUpgrade, jobRecordsAtStart } from "../target/job-records.ts";
 import type { BundleResolver, DecisionContext } from "./bundle-resolver.ts";
@@ -87,7 +86,7 @@ export class Preparer {
       const desired = request.resolver.resolve(request.context);
       if (desired === null) return [];
       const result = this.prepare(request, desired, stored.get(request.bundle) ?? null);
-      return result !== null && isSameRevision(result, desired) ? [preparedRevision(result)] : [];
+      return result !== null && isSameRequest(result, desired) ? [preparedRevision(result)] : [];
     });
   }
 
@@ -211,18 +210,18 @@ export class Preparer {
     stored: Preparation | null,
     { code, words }: { code: ErrorCode; words: string },
   ): Preparation {
-    const isStored = stored !== null && isSameRevision(stored, target.desired);
+    const isStored = stored !== null && isSameRequest(stored, target.desired);
     if (isStored && stored.code === code && stored.words === words) return stored;
     return this.save(target, { code, words, diff: null, basis: "" });
   }
 
   /** Records an event where the result is a new one. */
-  private save({ bundle, desired: { digest, values, record } }: Target, result: Result): Preparation {
+  private save({ bundle, desired: { digest, values, record, run } }: Target, result: Result): Preparation {
     const { store, clock, log } = this.deps;
     const before = store.preparations().find((preparation) => preparation.bundle === bundle);
-    const preparation: Preparation = { bundle, digest, values, record, at: clock.now(), ...result };
+    const preparation: Preparation = { bundle, digest, values, record, run, at: clock.now(), ...result };
     const { code, words } = result;
-    const isNews = before === undefined || !isSameRevision(before, preparation) || !isSameResult(before, preparation);
+    const isNews = before === undefined || !isSameRequest(before, preparation) || !isSameResult(before, preparation);
     store.transaction("prepare.keep", () => {
       store.savePreparation(preparation);
       if (!isNews) return;
@@ -259,7 +258,7 @@ export class Preparer {
 
   private targetOf(bundle: string, desired: DesiredState): Target {
     const known = this.targets.get(bundle);
-    if (known !== undefined && isSameRevision(known.desired, desired)) return known;
+    if (known !== undefined && isSameRequest(known.desired, desired)) return known;
     const target = { bundle, desired, pauseUntil: 0, attempts: 0 };
     this.targets.set(bundle, target);
     return target;

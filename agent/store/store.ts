@@ -192,6 +192,8 @@ export interface Preparation {
   digest: string;
   values: string;
   record: number;
+  /** The run name of the assignment that asked for it. Agents before 0.5.0 did not store it. */
+  run?: string;
   /** Hash of the cluster objects that it was compared with; empty where there was no dry run. */
   basis: string;
   /** Wall clock, ms. */

@@ -8,6 +8,7 @@ export interface PreviousDryRun {
   digest: string;
   values: string;
   record: number;
+  run?: string;
   /** Hash of the cluster objects that the version was compared with. */
   basis: string;
   /** Wall clock, ms. */
@@ -49,7 +50,7 @@ const MOVING: ReadonlySet<string> = new Set(["applying", "verifying", "reverting
 
 export function decidePreparation(input: PrepareInput): PreparationDecision {
   const { desired, previous: last, bundleState, basis, now, isThrottled } = input;
-  const previous = last !== null && isSameRevision(last, desired) ? last : null;
+  const previous = last !== null && isSameRequest(last, desired) ? last : null;
   const refusal = checkStart(input, previous);
   if (refusal !== null) return refusal;
   // During an update the result of a dry run would soon be out of date.
@@ -60,6 +61,13 @@ export function decidePreparation(input: PrepareInput): PreparationDecision {
   const isOld = Math.abs(now - previous.at) >= maxAgeMs;
   if (previous.basis === basis && !isOld) return keep(previous.at + maxAgeMs);
   return isThrottled ? keep(null) : { do: "dry-run", because: previous.basis === basis ? "old" : "changed" };
+}
+
+type Request = Pick<PreviousDryRun, "digest" | "values" | "record" | "run">;
+
+/** Each `rollout retry` has a new run name, so the site does not repeat an earlier answer to it. */
+export function isSameRequest(a: Request, b: Request): boolean {
+  return isSameRevision(a, b) && a.run === b.run;
 }
 
 /** Null where the revision could start, or runs already. */

@@ -119,6 +119,27 @@ it("reports why a version is not ready, with the code that would refuse its star
   expect(await site.greeting()).toBe(null);
 });
 
+it("answers each retry with a new dry run, and never with the answer from before it", async () => {
+  const site = await attackedSite();
+  site.owner.publish(v(1));
+  const firstAnswer = async (changes: Partial<Assignment>) => {
+    await assign(site, itemOf(v(1), "prepare", changes));
+    const answers = () =>
+      site.hub.reports.flatMap(({ assignment, prepared = [] }) => (assignment?.[1] === number ? prepared : []));
+    await waitFor(() => expect(answers()).not.toEqual([]));
+    return answers()[0]?.code ?? "ready";
+  };
+  const inTheWay = { ...configMap("till", { greeting: "own" }), immutable: true };
+  expect((await site.kube("POST", "/api/v1/namespaces/shop/configmaps", inTheWay, "application/json")).status).toBe(
+    201,
+  );
+  expect(await firstAnswer({})).toBe("kube");
+  expect(await firstAnswer({ retry: true, run: "again-1" })).toBe("kube");
+  await site.kube("DELETE", CONFIG_MAP);
+  expect(await firstAnswer({ retry: true, run: "again-2" })).toBe("ready");
+  await waitFor(() => expect(site.events("prepared").map(({ code }) => code)).toEqual(["kube", "kube", undefined]));
+});
+
 it("sends a diff only for the right hash, and limits how often", async () => {
   const site = await attackedSite();
   site.owner.publish(v(1));

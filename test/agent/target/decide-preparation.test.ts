@@ -18,7 +18,7 @@ const cases = z.array(
     disk: z.optional(z.enum(DISKS)),
     from: z.optional(name),
     lacks: z.optional(z.string()),
-    found: z.optional(z.string().check(z.regex(/^v\d (?:ready|not)(?: drifted)?(?: \d+m)?$/))),
+    found: z.optional(z.string().check(z.regex(/^v\d (?:ready|not)(?: drifted| retried)?(?: \d+m)?$/))),
     seen: z.optional(z.enum(["no", "throttled"])),
     site: z.optional(
       z.strictObject({
@@ -72,7 +72,8 @@ function rehearsed(words: string): PrepareInput["previous"] {
   const { digest, values, record } = version(name);
   const age = rest.find((word) => word.endsWith("m")) ?? "0";
   const basis = rest.includes("drifted") ? "as it was" : "as it is now";
-  return { digest, values, record, basis, at: NOW - durationMs(age), ready: result === "ready" };
+  const run = rest.includes("retried") ? "pos-0" : "pos-1";
+  return { digest, values, record, run, basis, at: NOW - durationMs(age), ready: result === "ready" };
 }
 
 function inWords(does: PreparationDecision): string {

@@ -1,6 +1,7 @@
 # What a site does about a version that it should prepare. See decisions.yaml for the other keys.
 #   prepares  the version, with options
-#   found     the result of the last dry run: its version, then ready or not; drifted: a compared object has changed; 59m: its age
+#   found     the result of the last dry run: its version, then ready or not; drifted: a compared object has changed; 59m: its age;
+#             retried: the assignment had another run name
 #   seen      no: the watches have not listed the cluster yet; throttled: another dry run is running, or the last one has just ended
 #   does      dry-run, and why; keep the last result; refuse, with the code; wait, and for what
 
@@ -25,6 +26,15 @@
   prepares: v2
   found: v2 not 4m
   does: keep
+- case: not ready before, and a person has asked for a retry since
+  prepares: v2 retry
+  found: v2 not retried
+  does: dry-run, new
+- case: the result from before a retry is not kept while the new dry run has to wait
+  prepares: v2 retry
+  found: v2 not retried
+  seen: throttled
+  does: wait, throttled
 - case: the last result is for another version
   prepares: v3
   found: v2 ready

@@ -1,7 +1,6 @@
 import { eventOf } from "../../../agent/hub-link/events.ts";
 import type { AgentStore, Preparation } from "../../../agent/store/store.ts";
-import { isSameRevision } from "../../../agent/target/bundle-state.ts";
-import { decidePreparation } from "../../../agent/target/decide-preparation.ts";
+import { decidePreparation, isSameRequest } from "../../../agent/target/decide-preparation.ts";
 import type { DesiredState } from "../../../agent/target/desired-state.ts";
 import type { TrustedTime } from "../../../agent/target/trusted-time.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
@@ -56,7 +55,7 @@ export class SimPreparer {
     return items.flatMap(({ bundle }) => {
       const wanted = set === null ? null : this.deps.wanted(bundle, set);
       const found = wanted === null ? null : this.lookAt(bundle, wanted, circumstances);
-      return wanted === null || found === null || !isSameRevision(found, wanted) ? [] : [reported(found)];
+      return wanted === null || found === null || !isSameRequest(found, wanted) ? [] : [reported(found)];
     });
   }
 
@@ -94,7 +93,7 @@ export class SimPreparer {
     if (this.restUntil > context.queue.now) this.wakeAt = Math.min(this.wakeAt ?? this.restUntil, this.restUntil);
     if (
       decision.do === "refuse" &&
-      (stored === null || !isSameRevision(stored, wanted) || stored.code !== decision.code)
+      (stored === null || !isSameRequest(stored, wanted) || stored.code !== decision.code)
     )
       return this.keep(bundle, wanted, decision.code, circumstances.now);
     if (decision.do === "dry-run") this.rehearse(bundle, wanted, circumstances.now);
@@ -117,9 +116,20 @@ export class SimPreparer {
 
   private keep(bundle: string, wanted: DesiredState, code: ErrorCode | null, at: number): Preparation {
     const { cache, context, site } = this.deps;
-    const { digest, values, record } = wanted;
+    const { digest, values, record, run } = wanted;
     const words = code ?? "ready";
-    const prepared: Preparation = { bundle, digest, values, record, at, code, words, diff: null, basis: "as it was" };
+    const prepared: Preparation = {
+      bundle,
+      digest,
+      values,
+      record,
+      run,
+      at,
+      code,
+      words,
+      diff: null,
+      basis: "as it was",
+    };
     context.trace.note(`${site} prepared`, () => `${bundle} ${digest.slice(0, 6)} ${words}`);
     cache.transaction("prepare.keep", () => {
       cache.savePreparation(prepared);
