@@ -17,6 +17,8 @@ export interface CliEnvironment {
   terminal?: Terminal;
   /** Asks the person; empty without an answer. Left out where there is no person. */
   readLine?(question: string): Promise<string>;
+  /** Standard input and standard error are a terminal, so a person can answer a question. */
+  isInteractive?: boolean;
   /** All of standard input; in a terminal, one line that is not shown. */
   readHidden?(question: string): Promise<Buffer>;
   /** The reader of standard output has gone, so a command that never ends must end. */

@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import type { FleetVerbAnswer } from "../../hub/common/contract/verb.ts";
-import { freezeText, pauseText } from "../../hub/common/texts/freeze-text.ts";
+import { freezesEndedByResume, freezeText, pauseText } from "../../hub/common/texts/freeze-text.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { FleetVerb } from "../../shared/run-verbs.ts";
 import type { CliContext } from "../context.ts";
@@ -22,7 +22,7 @@ export function fleetCommand(context: CliContext): Command {
     .option("--until <time>", "end the freeze then; an emergency with its approvals passes a freeze");
   const resume = new Command("resume")
     .description(
-      "continue the rollouts that `pause` or a restore stopped; those with a reason of their own stay paused",
+      "continue the rollouts that `pause` or a restore stopped; in a terminal, it asks before it ends a freeze",
     )
     .option("--freeze <time>", "cancel only the freeze that includes this time, also before it begins");
   return new Command("fleet")
@@ -40,21 +40,41 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
     return text === undefined ? [] : [[flag, freezeTime(`--${flag}`, text, context.now)] as const];
   });
   const body = { reason, ...(who && { who }), ...Object.fromEntries(times) };
-  const answer = await new HubClient(context, options).runFleetVerb(verb, body).catch(explainOldHub);
+  const hub = new HubClient(context, options);
   const isFreeze = times.length > 0;
+  if (verb === "resume" && !isFreeze && !(await mayEndFreezes(context, hub))) {
+    context.printError("nothing was changed: the fleet stays frozen");
+    return context.setExitCode(1);
+  }
+  const answer = await hub.runFleetVerb(verb, body).catch(explainOldHub);
   if (isFreeze && answer.now !== undefined && Math.abs(Date.parse(answer.now) - context.now) > MAX_CLOCK_DIFFERENCE_MS)
     context.printNotes("warning", [`a freeze follows the clock of the hub, which differs from yours: ${answer.now}`]);
   if (output === "json") context.printJson(answer);
   else context.print(...answerLines(answer, isFreeze));
 }
 
-function answerLines({ verb, runs, left, paused, freezes = [] }: FleetVerbAnswer, isFreeze: boolean): string[] {
+/** Scripts are not asked, because they could end a freeze in earlier releases. */
+async function mayEndFreezes(context: CliContext, hub: HubClient): Promise<boolean> {
+  if (context.isInteractive !== true) return true;
+  const freezes = freezesEndedByResume(await hub.sites());
+  if (freezes.length === 0) return true;
+  context.printNotes(
+    "warning",
+    freezes.map((freeze) => `this ends the freeze ${freezeText(freeze)}`),
+  );
+  const reply = await context.readLine?.("End the freeze, and let all rollouts continue? [y/N] ");
+  return /^y(es)?$/i.test(reply?.trim() ?? "");
+}
+
+function answerLines(answer: FleetVerbAnswer, isFreeze: boolean): string[] {
+  const { verb, runs, left, paused, freezes = [], cancelled } = answer;
   const isStillPaused = verb === "resume" && paused != null;
   const isSilent = runs.length === 0 && (isFreeze || isStillPaused);
   return [
     ...(isSilent ? [] : [`${verb}d: ${runs.join(", ") || "no rollout was under way"}`]),
     ...(verb === "pause" && !isFreeze ? ["new rollouts start paused, until `skerry fleet resume`"] : []),
-    ...(verb === "resume" && isFreeze ? ["the freeze is cancelled"] : []),
+    ...(cancelled?.map((freeze) => `cancelled the freeze ${freezeText(freeze)}`) ?? []),
+    ...(verb === "resume" && isFreeze && cancelled === undefined ? ["the freeze is cancelled"] : []),
     ...(isStillPaused ? [`the fleet stays paused ${pauseText(paused)}`] : []),
     ...freezes.filter(({ hasBegun }) => !hasBegun || verb === "pause").map((each) => `freeze ${freezeText(each)}`),
     ...left.map(({ run, why }) => `${run} stays paused: ${why}`),

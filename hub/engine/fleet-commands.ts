@@ -30,6 +30,7 @@ interface Wanted {
   added?: PauseEntry | undefined;
   /** Of a freeze, for the event log and the audit log. */
   what?: string;
+  cancelled?: readonly Freeze[];
 }
 
 /**
@@ -55,6 +56,7 @@ export function planFleetCommand(
     more: { ...more, notices: [notice(now, "run", `${what ?? `fleet ${verb}d`} by ${who}: ${reason}`, { who })] },
     result: {
       runs: [...changed.keys()],
+      ...(wanted?.cancelled && { cancelled: wanted.cancelled }),
       left: [...runs.values()].flatMap((run) =>
         run.phase.kind === "paused" && !changed.has(run.id)
           ? [{ run: run.id, why: fileProblem(run, state) ?? describePause(run.phase.because) }]
@@ -109,6 +111,7 @@ function afterResume({ freeze: time }: FleetCommand, { meta, runs }: State, now:
     by: without(by, ended.map(entryOf)),
     freezes: freezes.filter((freeze) => !ended.includes(freeze)),
     what: `freeze ${ended.map(describeDates).join(" and ")} cancelled`,
+    cancelled: ended,
   };
 }
 

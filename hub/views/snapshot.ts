@@ -124,6 +124,8 @@ export interface FleetCommandResult {
   runs: string[];
   /** Runs that stay paused, for a reason of their own. */
   left: { run: string; why: string }[];
+  /** The freezes that `resume` ended. */
+  cancelled?: readonly Freeze[];
 }
 
 /** `missing`: why there are none, as a sentence. `at`: when the site answered, ms. */

@@ -149,6 +149,29 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "resume ends a freeze only with the consent of the person",
+    run: async (stage) => {
+      const freezes = [{ who: "bob", reason: "holidays", from: Date.parse("2020-12-20"), until: null }];
+      const paused = { at: Date.now(), by: [{ who: "bob", reason: "freeze: holidays", isFreeze: true as const }] };
+      stage.hub.show({ ...rolling(Date.now()), paused, freezes });
+      const page = await stage.open();
+      const dialog = page.getByRole("dialog");
+      const sent = stage.hub.fleetActs.length;
+      await page.getByRole("button", { name: "Resume all" }).click();
+      await dialog.getByLabel("Reason").fill("the holidays are over");
+      await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
+      await dialog.getByLabel("Your name").fill("Ann");
+      await dialog.getByRole("button", { name: "Resume" }).click();
+      await counts(page.locator("dialog[open] input:invalid:focus"), 1);
+      await dialog.getByLabel("End the freeze from 2020-12-20T00:00:00Z until a person resumes, by bob").check();
+      await stage.shot(page, "freeze-resume", false);
+      await dialog.getByRole("button", { name: "Resume" }).click();
+      await counts(page.locator("dialog[open]"), 0);
+      assert.equal(stage.hub.fleetActs.length, sent + 1);
+      stage.hub.show({ paused: undefined, freezes: [] } as object);
+    },
+  },
+  {
     what: "a role with limits has no button that gets past a pause of the fleet",
     run: async (stage) => {
       const paused = { at: Date.now(), by: [{ who: "ada", reason: "a bad certificate" }] };

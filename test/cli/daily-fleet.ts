@@ -22,6 +22,8 @@ export interface DailyFleet {
   folder: string;
   /** Runs the operator's command. */
   skerry(...args: string[]): Promise<{ code: number; out: string[]; err: string[] }>;
+  /** The person gives this reply to each question. The questions are in `err`. */
+  skerryInTerminal(reply: string, ...args: string[]): ReturnType<DailyFleet["skerry"]>;
   end(): Promise<void>;
 }
 
@@ -148,23 +150,29 @@ async function operator(lab: HubLab, terminal?: Terminal): Promise<Omit<DailyFle
     log: quiet,
   });
   const env = { SKERRY_HUB: api.url, SKERRY_TOKEN_FILE: "token" };
+  const run = async (args: string[], reply?: string) => {
+    const [out, err]: [string[], string[]] = [[], []];
+    const readLine = async (question: string) => {
+      err.push(question);
+      return reply ?? "";
+    };
+    const code = await runSkerry(args, {
+      folder,
+      now: lab.clock.now(),
+      env,
+      print: (line) => out.push(line),
+      printError: (line) => err.push(line),
+      readLine,
+      isInteractive: reply !== undefined,
+      ...(terminal && { terminal }),
+    });
+    return { code, out, err };
+  };
   return {
     url: api.url,
     folder,
-    skerry: async (...args) => {
-      const [out, err]: [string[], string[]] = [[], []];
-      const print = (line: string) => out.push(line);
-      const printError = (line: string) => err.push(line);
-      const code = await runSkerry(args, {
-        folder,
-        now: lab.clock.now(),
-        env,
-        print,
-        printError,
-        ...(terminal && { terminal }),
-      });
-      return { code, out, err };
-    },
+    skerry: (...args) => run(args),
+    skerryInTerminal: (reply, ...args) => run(args, reply),
     end: async () => {
       await api.stop();
       await lab.end();

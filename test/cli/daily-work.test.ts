@@ -175,7 +175,7 @@ test("plan a freeze, and cancel it", async () => {
   expect(await answer(plan)).toEqual([`freeze ${freeze}`]);
   expect((await answer("fleet status"))[1]).toBe(`freeze  ${freeze}`);
   expect(await answer("fleet resume --freeze 2026-12-24 --reason moved --who bob")).toEqual([
-    "the freeze is cancelled",
+    `cancelled the freeze ${freeze}`,
   ]);
   expect((await answer("fleet status")).join()).not.toContain("freeze");
 });
@@ -185,7 +185,34 @@ test("a freeze from now on needs no person, and outlasts the pause of an inciden
   expect((await answer("fleet status")).join()).not.toContain("is paused");
   await answer("fleet pause --reason tills --who ada");
   expect((await answer("fleet resume --reason done --who ada"))[0]).toMatch(/^the fleet stays paused by bob .*: sale$/);
-  expect(await answer("fleet resume --reason early --who ada")).toEqual(["resumed: pos-2"]);
+  expect(await answer("fleet resume --reason early --who ada")).toEqual([
+    "resumed: pos-2",
+    expect.stringMatching(/^cancelled the freeze from \S+ until \S+, by bob .*: sale$/),
+  ]);
+});
+
+test("in a terminal, resume asks before it ends a freeze, and only then", async () => {
+  const resume = (reason: string, reply: string) =>
+    fleet.skerryInTerminal(reply, "fleet", "resume", "--reason", reason, "--who", "ada");
+  await answer("fleet pause --until 3h --reason inventory --who bob");
+  await answer("fleet pause --reason printers --who ada");
+  expect(await resume("mended", "")).toMatchObject({ code: 0, err: [] });
+  for (const reply of ["", "no"]) {
+    expect(await resume("once more", reply)).toEqual({
+      code: 1,
+      out: [],
+      err: [
+        expect.stringMatching(/^warning: this ends the freeze from \S+ until \S+, by bob .*: inventory$/),
+        "End the freeze, and let all rollouts continue? [y/N] ",
+        "nothing was changed: the fleet stays frozen",
+      ],
+    });
+  }
+  expect((await answer("fleet status"))[1]).toMatch(/^paused .*: inventory$/);
+  expect((await resume("counted", "y")).out).toEqual([
+    "resumed: pos-2",
+    expect.stringMatching(/^cancelled .*: inventory$/),
+  ]);
 });
 
 test.each([

@@ -292,12 +292,15 @@ export const rolloutView = z.object({
   refused: z.nullable(z.string()),
 });
 
-const freezeView = z.object({
+export const freezeDates = z.object({
   who: z.string(),
   reason: z.string(),
   from: timestamp,
   /** Null: until a person resumes. */
   until: z.nullable(timestamp),
+});
+
+const freezeView = z.extend(freezeDates, {
   /** It is one of the pauses in `paused`. */
   hasBegun: z.boolean(),
 });

@@ -3,7 +3,7 @@ import { dnsLabel, siteId, timestamp } from "../../../shared/documents/schema-ty
 import { FLEET_VERBS } from "../../../shared/run-verbs.ts";
 import { USER_ROLES } from "../../../shared/user-roles.ts";
 import { grant } from "../grants/grant.ts";
-import { fleetPauseView, runView } from "./fleet.ts";
+import { fleetPauseView, freezeDates, runView } from "./fleet.ts";
 
 /** Commands of people to the hub's API, and its errors. */
 
@@ -93,6 +93,8 @@ export const fleetVerbAnswer = z.object({
   runs: z.array(dnsLabel),
   /** Runs that stay paused, for a reason of their own. */
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
+  /** The freezes that `resume` ended. Hubs before 0.5.0 leave it out. */
+  cancelled: z.optional(z.array(freezeDates)),
   /** The hub's clock, and the pauses after the command. Hubs before 0.4.0 leave them out. */
   now: z.optional(timestamp),
   ...fleetPauseView.shape,

@@ -21,7 +21,7 @@ export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paus
   );
   return verb === "pause"
     ? `${formatCount(open.length, "run")} will pause, and ${formatCount(sites.size, "site")} will wait. No new rollout starts until a person resumes.`
-    : `${kinds.has(true) ? "The freeze ends now. " : ""}All runs that this pause stopped continue. Runs that are paused for another reason stay paused.`;
+    : "All runs that this pause stopped continue. Runs that are paused for another reason stay paused.";
 }
 
 /** For people who are about to revert a run. */

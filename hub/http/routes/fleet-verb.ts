@@ -4,6 +4,7 @@ import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { FLEET_VERBS } from "../../../shared/run-verbs.ts";
 import { type FleetVerbAnswer, fleetVerbRequest } from "../../common/contract/verb.ts";
+import type { Freeze } from "../../store/store.ts";
 import { fleetPauseView } from "../../views/fleet-pause.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
@@ -31,13 +32,23 @@ export async function handleFleetVerb(context: Context, { log }: Pick<ApiOptions
   try {
     const { hub } = seenBy(context);
     const dates = Object.fromEntries(Object.entries(times).map(([key, time = ""]) => [key, Date.parse(time)]));
-    const result = await hub.actOnFleet({ verb, who, reason, ...dates, origin: originOf(context) });
+    const { cancelled, ...result } = await hub.actOnFleet({ verb, who, reason, ...dates, origin: originOf(context) });
     log.info({ verb, who, reason, ...times }, `${verb} of the fleet by ${who}: ${reason}`);
     const after = hub.read();
-    const answer: FleetVerbAnswer = { verb, ...result, now: formatTimestamp(after.now), ...fleetPauseView(after) };
+    const answer: FleetVerbAnswer = {
+      verb,
+      ...result,
+      ...(cancelled && { cancelled: cancelled.map(withTimestamps) }),
+      now: formatTimestamp(after.now),
+      ...fleetPauseView(after),
+    };
     return context.json(answer, 200, { "cache-control": "no-store" });
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== "usage") throw error;
     return problemResponse("conflict", error.message, error.fix === undefined ? {} : { fix: error.fix });
   }
+}
+
+function withTimestamps({ who, reason, from, until }: Freeze): NonNullable<FleetVerbAnswer["cancelled"]>[number] {
+  return { who, reason, from: formatTimestamp(from), until: until === null ? null : formatTimestamp(until) };
 }

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { FreezeView, ReturnView, RunView } from "../../common/contract/fleet.ts";
-import { freezeText } from "../../common/texts/freeze-text.ts";
+import { freezesEndedByResume, freezeText } from "../../common/texts/freeze-text.ts";
 import { formatCount, SITE_VERB, VERB } from "../../common/texts/labels.ts";
 import { fleetVerbEffect, migrationWarning, verbEffect } from "../../common/texts/verb-effect.ts";
 import { type Answer, askHub } from "../state/hub-answer.ts";
@@ -210,9 +210,19 @@ function RepairForm({ site, repair, ...target }: RepairRequest) {
 
 function FleetForm({ fleetVerb: verb }: Extract<VerbRequest, { fleetVerb: FleetVerb }>) {
   const request = () => ({ path: `/api/v1/fleet/${verb}`, body: {} });
+  const fleet = fleetView.value ?? { runs: [] };
+  // A freeze can appear here while the dialog is open, so the button alone is no consent.
+  const freezes = verb === "resume" ? freezesEndedByResume(fleet).map(freezeText) : [];
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={VERB[verb]} title={`${VERB[verb]} all rollouts`}>
-      <p>{fleetVerbEffect(fleetView.value ?? { runs: [] }, verb)}</p>
+      <p>{fleetVerbEffect(fleet, verb)}</p>
+      {freezes.length > 0 && <p class="problem">The fleet is frozen. If you resume, the freeze ends now.</p>}
+      {freezes.map((freeze) => (
+        <label key={freeze} class="consent">
+          <input type="checkbox" required />
+          End the freeze {freeze}
+        </label>
+      ))}
     </VerbForm>
   );
 }
