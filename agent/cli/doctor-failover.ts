@@ -1,8 +1,13 @@
 import { bad, type Finding, ok } from "../../shared/finding.ts";
 import { DEPLOYMENT_VARIABLE } from "../../shared/kubernetes/agent-deployment.ts";
-import { COPY_NAME, FAILOVER_VARIABLE, SET_UP_FAILOVER } from "../../shared/kubernetes/agent-failover.ts";
+import {
+  COPY_NAME,
+  FAILOVER_VARIABLE,
+  NO_AGENT_LABEL,
+  SET_UP_FAILOVER,
+} from "../../shared/kubernetes/agent-failover.ts";
 import { listCopies } from "../failover/copy-pods.ts";
-import { clusterNode } from "../images/nodes.ts";
+import { clusterNode, isPlaceForAgent } from "../images/nodes.ts";
 import { connect, type KubeSettings } from "../kube/connect.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 
@@ -23,9 +28,12 @@ export async function checkFailover(settings: KubeSettings, env: NodeJS.ProcessE
 export async function failoverFindings(kube: Pick<Kube, "list">, own: string, isSetUp: boolean): Promise<Finding[]> {
   const { objects: nodes } = await kube.list({ apiVersion: "v1", kind: "Node" }, {});
   if (nodes.length < 2) return [];
+  const others = nodes.map(clusterNode).filter((node) => node.name !== own && isPlaceForAgent(node));
+  if (others.length === 0)
+    return [ok("failover", `the agent stays on ${own}: each other node has a taint, or the label ${NO_AGENT_LABEL}`)];
   // No fault: the volume may be one that every node can use, and the agent may not read that.
   if (!isSetUp) return [ok("failover", `not set up. If the volume is on node ${own} only, run: ${SET_UP_FAILOVER}`)];
-  const alive = new Set(nodes.map(clusterNode).flatMap(({ name, isReady }) => (isReady && name !== own ? name : [])));
+  const alive = new Set(others.flatMap(({ name, isReady }) => (isReady ? name : [])));
   const copies = (await listCopies(kube)).filter(({ node }) => alive.has(node));
   const where = (isComplete: boolean): string =>
     copies

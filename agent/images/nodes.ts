@@ -1,3 +1,4 @@
+import { NO_AGENT_LABEL } from "../../shared/kubernetes/agent-failover.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition } from "../observe/conditions.ts";
 
@@ -33,6 +34,11 @@ export function clusterNode(node: KubeObject): ClusterNode {
     platform: `${String(operatingSystem)}/${String(architecture)}`,
     asksAgent: MIRROR_ANNOTATION in objectAt(node.metadata, "annotations"),
   };
+}
+
+/** The Pods of the agent and of its copies tolerate none of a node's lasting taints. */
+export function isPlaceForAgent({ labels, taints }: ClusterNode): boolean {
+  return taints.length === 0 && !(NO_AGENT_LABEL in labels);
 }
 
 /** Whether the scheduler may put a Pod with this spec on the node. Other Pods do not count. */

@@ -5,7 +5,7 @@ import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../sh
 import type { Clock } from "../../shared/ports.ts";
 import { readClaim, writeClaim } from "../failover/claim.ts";
 import { RELEASED } from "../failover/claim-rules.ts";
-import { type ClusterNode, clusterNode, mayRunOn } from "../images/nodes.ts";
+import { type ClusterNode, clusterNode, isPlaceForAgent, mayRunOn } from "../images/nodes.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME, claimObject } from "./agent-objects.ts";
@@ -41,7 +41,7 @@ export async function setUpFailover(kube: Kube, clock: Clock, withinMs: number):
   const lines: string[] = [];
   if ((await readFolder(kube)) === null) {
     const folder = folderOf(await volumeOf(kube, await kube.get(CLAIM)));
-    const nodes = (await listNodes(kube)).filter(({ isReady, labels }) => isReady && !(NO_AGENT_LABEL in labels));
+    const nodes = (await listNodes(kube)).filter((node) => node.isReady && isPlaceForAgent(node));
     if (folder === null || nodes.length < 2) return [];
     const obstacle = await obstacleOf(kube, agent);
     if (obstacle !== null) return [`The agent cannot move to another node yet: ${obstacle}`];
@@ -120,6 +120,9 @@ async function obstacleOf(kube: Kube, agent: KubeObject): Promise<string | null>
   const node = await kube.get({ apiVersion: "v1", kind: "Node", namespace: "", name });
   if (NO_AGENT_LABEL in objectAt(node?.metadata ?? {}, "labels"))
     return `its node ${name} has the label ${NO_AGENT_LABEL}. Remove that, and run this command again.`;
+  const [taint] = node === null ? [] : clusterNode(node).taints;
+  if (taint !== undefined)
+    return `its node ${name} has the taint ${String(taint["key"])}. Remove that, and run this command again.`;
   const isCordoned = objectAt(node ?? {}, "spec")["unschedulable"] === true;
   return isCordoned ? `its node is cordoned. Run \`kubectl uncordon ${name}\`, and this command again.` : null;
 }

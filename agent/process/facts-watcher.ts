@@ -5,6 +5,7 @@ import type { DownNode, KubeObject } from "../../shared/kubernetes/kube-object.t
 import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
+import { clusterNode, isPlaceForAgent } from "../images/nodes.ts";
 import { type Kube, KubeError, type Rights, type Servers, type WatchEvent } from "../kube/kube.ts";
 import { diskStep, factText, freeInStats, type ObservedNode, observeNode, withNodes } from "../observe/node-facts.ts";
 import { GRANT_COMMAND } from "../rights/missing-rights.ts";
@@ -34,10 +35,11 @@ export interface FactsWatcherDeps {
 
 interface WatchedNode extends ObservedNode {
   down: DownNode | null;
+  mayTakeAgent: boolean;
 }
 
 function watchedNode(node: KubeObject): WatchedNode {
-  return { ...observeNode(node), down: asDownNode(node) };
+  return { ...observeNode(node), down: asDownNode(node), mayTakeAgent: isPlaceForAgent(clusterNode(node)) };
 }
 
 /** Keeps the facts of the machines up to date. Without the rights for some, it has the others. */
@@ -158,10 +160,11 @@ export class FactsWatcher {
         `the agent lacks the right to read the ${forbidden}, so the hub cannot show them`,
       );
     }
+    const hasOtherPlace = [...(this.nodes ?? [])].some(([name, node]) => name !== place?.node && node.mayTakeAgent);
     const facts = withNodes(
       {
         ...diskOf(VOLUME),
-        ...(place && (this.nodes?.size ?? 0) > 1 && { agent: { ...place, node: factText(place.node) } }),
+        ...(place && hasOtherPlace && { agent: { ...place, node: factText(place.node) } }),
         ...(kube.certificateEndsAt !== null && { certificateEnds: formatTimestamp(kube.certificateEndsAt) }),
         ...(forbidden !== null && { forbidden }),
       },

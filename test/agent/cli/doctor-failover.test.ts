@@ -1,18 +1,18 @@
 import { expect, it } from "vitest";
 import { failoverFindings } from "../../../agent/cli/doctor-failover.ts";
 import type { KindRef } from "../../../agent/kube/kube.ts";
-import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 
 type Ready = Record<string, boolean>;
 
 /** Nodes, and Pods of the copy, each by the name of the node. */
-function cluster(nodes: Ready, copies: Ready) {
+function cluster(nodes: Ready, copies: Ready, taints: Record<string, JsonObject> = {}) {
   const objectsOf = (kind: string, ready: Ready): KubeObject[] =>
     Object.entries(ready).map(([name, isReady]) => ({
       apiVersion: "v1",
       kind,
       metadata: { name },
-      spec: kind === "Pod" ? { nodeName: name } : {},
+      spec: kind === "Pod" ? { nodeName: name } : { taints: [taints[name] ?? []].flat() },
       status: { conditions: [{ type: "Ready", status: isReady ? "True" : "False" }] },
     }));
   const list = async ({ kind }: KindRef) => ({
@@ -41,4 +41,13 @@ it.each<[string, Ready, Ready, boolean, string]>([
   expect(await failoverFindings(cluster(nodes, copies), "a", true)).toMatchObject([
     { isOk, message: expect.stringContaining(message) },
   ]);
+});
+
+it("does not count a tainted node, also if the Pod of its copy still runs", async () => {
+  const gpu = { key: "gpu", effect: "NoSchedule" };
+  const messageOf = async (taints: Record<string, JsonObject>, isSetUp = true) =>
+    (await failoverFindings(cluster(ALL, ALL, taints), "a", isSetUp))[0]?.message;
+  expect(await messageOf({ b: gpu, c: { ...gpu, effect: "PreferNoSchedule" } })).toMatch(/can move to c$/);
+  for (const isSetUp of [true, false])
+    expect(await messageOf({ b: gpu, c: gpu }, isSetUp)).toContain("the agent stays on a: each other node has a taint");
 });

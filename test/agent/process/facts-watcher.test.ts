@@ -98,11 +98,14 @@ test("with the rights of 0.3.0 it sees nodes and its own disk, and says once wha
   expect([facts().nodes, facts().forbidden, site.warnings.length]).toEqual([[nodeOf("a")], undefined, 1]);
 });
 
-test("says where the agent runs as soon as there is a second node", async () => {
+test("says where the agent runs as soon as a second node could take it", async () => {
   const place = { node: "a", canMove: false };
   const { watches, facts } = await watching([node("a")], undefined, place);
   expect(facts().agent).toBeUndefined();
-  watches[0]?.onEvent({ type: "added", object: node("b") });
+  const tainted = { ...node("b"), spec: { taints: [{ key: "gpu", effect: "NoSchedule" }] } };
+  watches[0]?.onEvent({ type: "added", object: tainted });
+  expect(facts().agent).toBeUndefined();
+  watches[0]?.onEvent({ type: "modified", object: node("b") });
   expect(facts().agent).toEqual(place);
 });
 
