@@ -1,4 +1,5 @@
 /** Checks the signatures of images with the user's cosign, by the rules of bundle.yaml. */
+import * as z from "zod/mini";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
@@ -16,6 +17,11 @@ const TIMEOUT_MS = 180_000;
 const KEY_VARIABLE = "SKERRY_COSIGN_KEY";
 /** Cosign has no exit code of its own for each of these answers. */
 const NOT_SIGNED = /no signatures found|no matching (?:signatures|attestations)/;
+const SIGN_FIX = "sign this digest with `cosign sign`, or use a signed image";
+/** The types of a signature, in the format of cosign 3 and in the older one. */
+const SIGNATURE_TYPE =
+  /^(?:https:\/\/sigstore\.dev\/cosign\/sign\/v1|(?:cosign container image|atomic container) signature)$/;
+const verifiedClaims = z.array(z.object({ critical: z.object({ type: z.string() }) }));
 
 interface Check {
   image: BundleManifest["images"][number];
@@ -54,7 +60,7 @@ export async function verifyImageSignatures(
   }
   const waiting = checks.values();
   const work = async (): Promise<void> => {
-    for (const check of waiting) await errors.attempt(() => runCosign(context, program, check), undefined);
+    for (const check of waiting) await errors.attempt(() => requireSignature(context, program, check), undefined);
   };
   await context.progress.during("verifying images", () => Promise.all(Array.from({ length: AT_ONCE }, work)));
   const faults = errors.sorted();
@@ -106,11 +112,29 @@ async function readKey(bundle: BundleFolder, path: string, where: string): Promi
   });
 }
 
+/** Cosign also succeeds for an attestation, which may say anything, such as that a scan failed. */
+async function requireSignature(context: CliContext, program: string, check: Check): Promise<void> {
+  const isSignature = (type: string): boolean => SIGNATURE_TYPE.test(type);
+  const types = await runCosign(context, program, check);
+  if (types.some(isSignature)) return;
+  // Next to an attestation in the new format, cosign does not look for a signature in the old one.
+  const older = await runCosign(context, program, check, "--new-bundle-format=false").catch((error: unknown) => {
+    if (error instanceof AppError && error.code === "signature") return [];
+    throw error;
+  });
+  if (older.some(isSignature)) return;
+  const { image, rule, where } = check;
+  const message = `${image.ref}@${image.digest} has no signature of ${signerOf(rule)}, only an attestation (${[...new Set(types)].join(", ")})`;
+  throw new AppError("signature", message, { where, fix: SIGN_FIX });
+}
+
+/** Returns the type of each claim that cosign has verified. */
 async function runCosign(
   { env, folder }: CliContext,
   program: string,
   { image, rule, key, where }: Check,
-): Promise<void> {
+  ...moreFlags: string[]
+): Promise<string[]> {
   const flags = Object.entries({
     key: key && `env://${KEY_VARIABLE}`,
     "certificate-identity": rule.identity,
@@ -119,10 +143,17 @@ async function runCosign(
     "insecure-ignore-tlog": rule.transparencyLog === false,
   }).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));
   // By digest: the tag may name other content by now.
-  const args = ["verify", ...flags, "--", `${splitImage(image.ref).name}@${image.digest}`];
+  const args = [
+    "verify",
+    "--output=json",
+    ...flags,
+    ...moreFlags,
+    "--",
+    `${splitImage(image.ref).name}@${image.digest}`,
+  ];
   const options = { cwd: folder, env: { ...env, [KEY_VARIABLE]: key }, timeout: TIMEOUT_MS };
-  const { error, stderr } = await runProcess(program, args, { ...options, killSignal: "SIGKILL" });
-  if (error === null) return;
+  const { error, stdout, stderr } = await runProcess(program, args, { ...options, killSignal: "SIGKILL" });
+  if (error === null) return claimTypes(stdout.toString(), where);
   const said = inOneLine(/^Error: ([^]*?)\n.*error during command execution/m.exec(stderr)?.[1] ?? stderr);
   const name = `${image.ref}@${image.digest}`;
   const needsLog = rule.key !== undefined && rule.transparencyLog !== false;
@@ -136,8 +167,17 @@ async function runCosign(
   }
   throw new AppError("signature", `${name} has no valid signature of ${signerOf(rule)}: ${said}`, {
     where,
-    fix: `sign this digest with \`cosign sign\`, or use a signed image${hint}`,
+    fix: `${SIGN_FIX}${hint}`,
   });
+}
+
+function claimTypes(output: string, where: string): string[] {
+  try {
+    return verifiedClaims.parse(JSON.parse(output)).map(({ critical }) => critical.type);
+  } catch (cause) {
+    const message = "the output of cosign does not tell a signature from an attestation";
+    throw new AppError("config", message, { where, fix: "install cosign 3.0.4 or later", cause });
+  }
 }
 
 function signerOf({ key, identity, identityPattern, issuer }: CosignRule): string {

@@ -31,6 +31,10 @@ export interface CosignLab {
   /** Pushes new content under the tag, and returns `name@digest`. */
   push(name: string, tag: string): Promise<string>;
   sign(image: string, signer: "own" | "other" | "identity"): Promise<void>;
+  /** Signs with the own key, in the format of cosign 2. */
+  signInOldFormat(image: string): Promise<void>;
+  /** Attests a failed scan with the own key. */
+  attest(image: string): Promise<void>;
 }
 
 /** The first program that the lab lacks. */
@@ -75,6 +79,8 @@ export async function startCosignLab(undo: Undo): Promise<CosignLab> {
     -addext subjectAltName=URI:${IDENTITY} -addext ${ISSUER_OID}=DER:${Buffer.from(ISSUER).toString("hex")}`);
   await run("cosign import-key-pair --yes --key ci.key --output-key-prefix identity");
   for (const name of ["own", "other"]) await run(`cosign generate-key-pair --output-key-prefix ${name}`);
+  writeFileSync(join(home, "scan.json"), JSON.stringify({ scan: "failed" }));
+  const offline = "--yes --use-signing-config=false --tlog-upload=false";
   let pushed = 0;
   return {
     host,
@@ -85,10 +91,10 @@ export async function startCosignLab(undo: Undo): Promise<CosignLab> {
     sign: (image, signer) => {
       const chain =
         signer === "identity" ? "--new-bundle-format=false --certificate ci.pem --certificate-chain ca.pem" : "";
-      return run(
-        `cosign sign --yes --use-signing-config=false --tlog-upload=false --key ${signer}.key ${chain} ${image}`,
-      );
+      return run(`cosign sign ${offline} --key ${signer}.key ${chain} ${image}`);
     },
+    signInOldFormat: (image) => run(`cosign sign ${offline} --key own.key --new-bundle-format=false ${image}`),
+    attest: (image) => run(`cosign attest ${offline} --key own.key --type custom --predicate scan.json ${image}`),
   };
 }
 

@@ -93,6 +93,18 @@ describe("with the real cosign", () => {
     expect(fleet.newest().images.map(({ digest }) => digest)).toEqual([scale, till].map((each) => each.split("@")[1]));
   });
 
+  test("an attestation is no signature, and does not hide one in either format", async () => {
+    const fleet = await fleetWith("oven", "fridge");
+    const [oven, fridge] = [await lab.push("oven", "1"), await lab.push("fridge", "1")];
+    for (const image of [oven, fridge]) await lab.attest(image);
+    await lab.signInOldFormat(fridge);
+    expect(await fleet.run([KEY], RELEASE)).toEqual(
+      refused("^signature: .*/oven:1@.* has no signature of the key cosign.pub, only an attestation"),
+    );
+    await lab.sign(oven, "own");
+    expect(await fleet.run([KEY], RELEASE)).toMatchObject({ code: 0 });
+  });
+
   test("an identity must have the right name and issuer, and each image gets its first rule", async () => {
     const fleet = await fleetWith("screen", "cache");
     await lab.sign(await lab.push("screen", "1"), "identity");
