@@ -8,6 +8,7 @@ import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { RepositoryChart } from "../build/content/chart-source.ts";
 import { findHelm } from "../build/content/helm.ts";
+import { isOtherVersion } from "../build/content/locked-chart.ts";
 import { runTool } from "../build/content/run-tool.ts";
 import { lockedVersion } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
@@ -17,12 +18,22 @@ type RunHelm = (...args: string[]) => Promise<string>;
 const LOCAL_REGISTRY = /^oci:\/\/(?:localhost|127\.0\.0\.1|\[::1\])(?::\d+)?(?:\/|$)/;
 const knownRepositories = z.array(z.object({ name: z.string(), url: z.string() }));
 
-/** The highest version that the repository has in the range. */
-export async function pullChart(
-  chart: RepositoryChart,
-  env: CliContext["env"],
-  where: string,
-): Promise<{ version: string; archive: Buffer }> {
+interface PulledChart {
+  version: string;
+  archive: Buffer;
+}
+
+/** Exactly the version that is named, or the highest one that the repository has in the range. */
+export async function pullChart(chart: RepositoryChart, env: CliContext["env"], where: string): Promise<PulledChart> {
+  const pulled = await pullClosest(chart, env, where);
+  if (!isOtherVersion(chart, pulled.version)) return pulled;
+  throw new AppError("not-found", `${chart.repository} has no version ${chart.version} of the chart ${chart.name}`, {
+    where,
+    fix: `correct the version; the closest one there is ${pulled.version}`,
+  });
+}
+
+async function pullClosest(chart: RepositoryChart, env: CliContext["env"], where: string): Promise<PulledChart> {
   const file = await findHelm(where);
   const home = await mkdtemp(join(tmpdir(), "skerry-chart-"));
   const helm: RunHelm = async (...args) => (await runTool({ file, args, home, env })).stdout;

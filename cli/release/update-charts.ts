@@ -3,7 +3,14 @@ import { parseJsonPointer } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { chartVersion, type RepositoryChart } from "../build/content/chart-source.ts";
-import { archivePath, digestOf, LOCKED_CHARTS, lockKeyOf } from "../build/content/locked-chart.ts";
+import {
+  archivePath,
+  digestOf,
+  isOneVersion,
+  isOtherVersion,
+  LOCKED_CHARTS,
+  lockKeyOf,
+} from "../build/content/locked-chart.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { formatLock, type LockedChart, readLock } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
@@ -25,8 +32,6 @@ interface NamedChart {
   pointer: string;
   where: string;
 }
-
-const ONE_VERSION = /^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/;
 
 /** Writes the versions of `--chart NAME:VERSION` into bundle.yaml. */
 export async function setChartVersions(draft: Draft, named: readonly string[]): Promise<Draft> {
@@ -100,9 +105,10 @@ async function resolve(
   refresh: Refresh,
   env: CliContext["env"],
 ): Promise<{ version: string; archive: Buffer }> {
-  if (locked === undefined || refresh === "all") return pullChart(chart, env, where);
+  if (locked === undefined || refresh === "all" || isOtherVersion(chart, locked.version))
+    return pullChart(chart, env, where);
   const { version, digest } = locked;
-  const newest = refresh === "ranges" && !ONE_VERSION.test(chart.version) ? await pullChart(chart, env, where) : null;
+  const newest = refresh === "ranges" && !isOneVersion(chart) ? await pullChart(chart, env, where) : null;
   if (newest !== null && newest.version !== version) return newest;
   const [kept] = await findBlobs(draft.folder, [`${draft.treeish}:${draft.path}/${archivePath(chart.name, version)}`]);
   if (kept != null && digestOf(kept) === digest) return { version, archive: kept };

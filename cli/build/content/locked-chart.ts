@@ -13,6 +13,22 @@ export function lockKeyOf({ repository, name, version }: RepositoryChart): strin
   return `${repository}/${name}:${version}`;
 }
 
+/** False for a range. */
+export function isOneVersion({ version }: RepositoryChart): boolean {
+  return /^=?\s*v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/.test(version);
+}
+
+/**
+ * True if bundle.yaml asks for one version, and `found` is another one. Helm takes the closest
+ * version then, because it ignores what follows `+`. A registry is asked for the tag itself, and
+ * the chart under a tag may add such a suffix.
+ */
+export function isOtherVersion(chart: RepositoryChart, found: string): boolean {
+  const [wanted, actual = ""] = [chart.version, found].map((version) => version.replace(/^=?\s*v?/, ""));
+  const isTagged = chart.repository.startsWith("oci:") && actual.startsWith(`${wanted}+`);
+  return isOneVersion(chart) && actual !== wanted && !isTagged;
+}
+
 /** Relative to bundle.yaml. */
 export function archivePath(name: string, version: string): string {
   return `${LOCKED_CHARTS}/${name}-${version}.tgz`;
@@ -33,6 +49,10 @@ export async function findLockedChart(
   const fix = `run \`skerry bundle lock ${bundle.path}\`, and commit what it writes`;
   if (locked === undefined) {
     throw new AppError("config", `${lock.file} does not have the chart ${lockKeyOf(chart)}`, { where, fix });
+  }
+  if (isOtherVersion(chart, locked.version)) {
+    const message = `bundle.yaml asks for the chart ${chart.name} ${chart.version}, but ${lock.file} has ${locked.version}`;
+    throw new AppError("config", message, { where, fix });
   }
   const path = archivePath(chart.name, locked.version);
   const file = `${bundle.path}/${path}`;

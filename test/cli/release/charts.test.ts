@@ -151,3 +151,23 @@ test("a release prints the faults of the chart, of the registry and of the objec
     expect.stringMatching(/^unsupported: the Secret is not encrypted/),
   ]);
 });
+
+test("an exact version is that version or an error, also where an older lock has another one", async () => {
+  const { fleet, server, skerry, release, archives } = await fleetWithChart("http", "3.0.0+up1.8.2");
+  server.publish("3.0.0+up1.8.1", TEMPLATE);
+  for (const version of ["3.0.0+up1.8.2", "3.0.0"]) {
+    expect((await release("--chart", `till:${version}`)).err).toEqual([
+      expect.stringMatching(/^not-found: .* has no version 3\.0\.0.* the closest one there is 3\.0\.0\+up1\.8\.1/),
+    ]);
+  }
+  expect(await release("--chart", "till:v3.0.0+up1.8.1")).toMatchObject({ code: 0, err: [] });
+
+  for (const file of ["bundles/pos/bundle.yaml", "bundles/pos/lock.yaml"])
+    await fleet.write(file, fleet.pushed("main", file).replace("v3.0.0+up1.8.1", "3.0.0+up1.8.2"));
+  expect((await skerry("bundle", "check", "bundles/pos")).err).toEqual([
+    expect.stringContaining("asks for the chart till 3.0.0+up1.8.2, but bundles/pos/lock.yaml has 3.0.0+up1.8.1"),
+  ]);
+  server.publish("3.0.0+up1.8.2", TEMPLATE);
+  expect(await release()).toMatchObject({ code: 0, err: [] });
+  expect(archives()).toEqual(["till-3.0.0+up1.8.2.tgz"]);
+});
