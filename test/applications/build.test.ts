@@ -12,7 +12,6 @@ import { APPLICATIONS, fleetOfApplications } from "./fleet.ts";
 
 /** Images in the settings of a controller, which a build names but cannot pin. */
 const NAMED_IMAGES: Readonly<Record<string, string[]>> = {
-  longhorn: ["longhornio/longhorn-manager:v1.12.1"],
   "k3s-upgrade": ["rancher/kubectl:v1.30.3"],
 };
 

@@ -55,9 +55,10 @@ function checkUnderDelegation(
     const { images, refusals } = renderForBuild(bundle, (rendered, sampled) => {
       objects.push(rendered);
       others.push(...otherImages(rendered.object).map(({ image }) => image));
-      warnings.push(...pullPolicyWarnings(rendered), ...unpinnedImageWarnings(rendered));
+      warnings.push(...pullPolicyWarnings(rendered));
       return [...check(rendered, sampled), ...checkedServiceErrors(bundle.manifest.health, rendered.object)];
     });
+    warnings.push(...objects.flatMap((rendered) => unpinnedImageWarnings(rendered, images)));
     const lines = warnings.map(atSource).map((warning) => `${warning.where}: ${warning.message}`);
     const all = new Set([...images, ...others.filter((image) => pinnedDigest(image) !== null)]);
     return {
@@ -71,14 +72,19 @@ function checkUnderDelegation(
 }
 
 /** A site refuses a container without a digest. It does not know where else an image may stand. */
-function unpinnedImageWarnings({ path: file, file: source, object }: RenderedFile): AppError[] {
+function unpinnedImageWarnings(
+  { path: file, file: source, object }: RenderedFile,
+  pinned: readonly string[],
+): AppError[] {
   const lockable = new Set(pinnableImages(source).map(({ path }) => path));
   const unpinned = otherImages(object).filter(({ image }) => pinnedDigest(image) === null);
   return unpinned.map(({ path, image }) => {
     const fix = lockable.has(path)
       ? "run `skerry bundle lock`"
       : "write repository:tag@sha256:..., if the program that reads it accepts a digest";
-    const message = `image ${image} is not pinned by digest, so sites may run different content; ${fix}`;
+    const twin = pinned.find((other) => other.startsWith(`${image}@`));
+    const difference = twin === undefined ? "" : `, and this text differs from ${twin} of a container`;
+    const message = `image ${image} is not pinned by digest, so sites may run different content${difference}; ${fix}`;
     return new AppError("image", message, { where: `files/${file} ${formatRef(refOf(object))} ${path}` });
   });
 }

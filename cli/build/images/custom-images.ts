@@ -1,6 +1,6 @@
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
-import { groupKindOf, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { groupKindOf, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
 import { imagesOf } from "../../../shared/render/images.ts";
 
@@ -23,6 +23,7 @@ const PINNABLE_FIELDS: ReadonlyMap<string, RegExp> = new Map([
 const IMAGE_NAME = /image(?:[-_]?(?:name|ref|reference))?$|^related_image_/i;
 const REFERENCE = /^[a-z0-9][a-z0-9.-]*(?::\d+)?(?:\/[a-z0-9][a-z0-9._-]*)*(?::\w[\w.-]*)?(?:@sha256:[0-9a-f]{64})?$/;
 const HAS_TAG = /:\w[\w.-]*$/;
+const ARGUMENT_OR_VARIABLE = /ontainers\/[\d-]+\/(?:(?:args|command)\/[\d-]+|env\/[\d-]+\/value)$/;
 
 /**
  * Images of custom kinds that the lock file can pin. Without a tag, the controller may choose one,
@@ -67,4 +68,34 @@ function nameAndValue(
   const [, flag, flagValue] = /^(-[\w.-]+)=(.*)$/.exec(value) ?? [];
   if (flag !== undefined && flagValue !== undefined) return [flag, flagValue];
   return [sibling(key - 1).startsWith("-") ? sibling(key - 1) : "", value];
+}
+
+/** An image in an argument or an environment variable. `prefix` is the `--flag=` before it. */
+export interface RepeatedImage extends FoundImage {
+  prefix: string;
+}
+
+/**
+ * The arguments and environment variables that name one of these images. A program may compare such
+ * a text with the image of its own Pod, as Longhorn does, so both must change together.
+ */
+export function repeatedImages(object: KubeObject, images: ReadonlySet<string>): RepeatedImage[] {
+  if (object.kind === "CustomResourceDefinition") return [];
+  return [...leafValues(object)].flatMap(([steps, value]) => {
+    if (typeof value !== "string") return [];
+    const prefix = /^-[\w.-]+=/.exec(value)?.[0] ?? "";
+    const image = value.slice(prefix.length);
+    if (!images.has(image) || !ARGUMENT_OR_VARIABLE.test(fieldOf(object, steps))) return [];
+    const path = jsonPointer(steps);
+    // Without a tag, `nginx` may be a command as well as an image.
+    const isImage = /[:@]/.test(image) || otherImages(object).some((other) => other.path === path);
+    return isImage ? [{ path, image, prefix }] : [];
+  });
+}
+
+/** For the value of a JSON patch, this is the field that the patch writes. */
+function fieldOf(object: KubeObject, steps: readonly (string | number)[]): string {
+  const [top, index, member, ...below] = steps;
+  if (top !== "patch" || member !== "value") return jsonPointer(steps);
+  return `${String(objectsAt(object, "patch")[Number(index)]?.["path"])}${jsonPointer(below)}`;
 }

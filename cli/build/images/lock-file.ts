@@ -9,7 +9,7 @@ import { readYamlWithLines } from "../../../shared/yaml/read-yaml.ts";
 import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
 import type { ImageRule } from "../bundle-source.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
-import { pinnableImages } from "./custom-images.ts";
+import { pinnableImages, repeatedImages } from "./custom-images.ts";
 import { isSameRepository } from "./image-name.ts";
 
 /** It becomes part of the name of a file. */
@@ -100,17 +100,10 @@ export function pinImages(
   const warnings = Object.keys(lock.images)
     .filter((image) => !used.has(image))
     .map((image) => `${lock.where(image)}: no object uses ${image}`);
-  return { files: files.map((file) => pinFile(file, lock)), faults, warnings };
-}
-
-function pinFile(file: ObjectFile, { images }: ImageLock): ObjectFile {
-  const locked = pinnableImages(file.object).filter(({ image }) => images[image] !== undefined);
-  const unpinned = [...requiredImages(file.object), ...locked].filter(({ image }) => pinnedDigest(image) === null);
-  if (unpinned.length === 0) return file;
-  const object = structuredClone(file.object);
-  for (const { path, image } of unpinned)
-    setAt(object, path.split("/").slice(1), `${image}@${images[image] ?? PLACEHOLDER_DIGEST}`);
-  return { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
+  const pinned = [...unpinned.filter(({ image }) => lock.images[image] !== undefined), ...missing].map(
+    ({ image }): [string, string] => [image, `${image}@${lock.images[image] ?? PLACEHOLDER_DIGEST}`],
+  );
+  return { files: replaceImages(files, new Map(pinned)), faults, warnings };
 }
 
 /** The images of these files as they are written, each once. */
@@ -120,14 +113,24 @@ export function imagesInFiles(files: readonly ObjectFile[]): string[] {
 
 /** Gives images the `tag` of their rule, as `images` of kustomize does. */
 export function setImageTags(files: readonly ObjectFile[], rules: readonly ImageRule[]): ObjectFile[] {
+  const changes = imagesInFiles(files).flatMap((image): [string, string][] => {
+    const rule = rules.find(({ name }) => isSameRepository(name, image));
+    return rule?.tag === undefined ? [] : [[image, `${rule.name}:${rule.tag}`]];
+  });
+  return replaceImages(files, new Map(changes));
+}
+
+/** Replaces images in their own fields, and in the arguments and variables that repeat them. */
+function replaceImages(files: readonly ObjectFile[], replacements: ReadonlyMap<string, string>): ObjectFile[] {
+  if (replacements.size === 0) return [...files];
+  const images = new Set(replacements.keys());
   return files.map((file) => {
-    const changes = allImages(file.object).flatMap(({ path, image }) => {
-      const rule = rules.find(({ name }) => isSameRepository(name, image));
-      return rule?.tag === undefined ? [] : [{ path, image: `${rule.name}:${rule.tag}` }];
-    });
-    if (changes.length === 0) return file;
+    const own = allImages(file.object).flatMap((found) => (images.has(found.image) ? [{ ...found, prefix: "" }] : []));
+    const places = [...own, ...repeatedImages(file.object, images)];
+    if (places.length === 0) return file;
     const object = structuredClone(file.object);
-    for (const { path, image } of changes) setAt(object, path.split("/").slice(1), image);
+    for (const { path, image, prefix } of places)
+      setAt(object, path.split("/").slice(1), `${prefix}${replacements.get(image)}`);
     return { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
   });
 }
