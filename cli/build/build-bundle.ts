@@ -76,11 +76,11 @@ export async function buildBundle(
 export async function checkBundle(
   repository: Repository,
   path: string,
-  root: RootDocument,
+  rootFor: (folder: BundleFolder) => Promise<RootDocument>,
   readHistory: ReadHistory,
 ): Promise<{ faults: AppError[]; warnings: string[] }> {
   const folder = { folder: repository.folder, treeish: await writeWorkTree(repository, path), path };
-  const { faults, warnings } = await tryBuild(repository, folder, root, readHistory);
+  const { faults, warnings } = await tryBuild(repository, folder, await rootFor(folder), readHistory);
   return { faults, warnings };
 }
 

@@ -1,12 +1,11 @@
 import { readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
-import type { RootDocument } from "../../shared/documents/root.ts";
+import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { nullIfMissing } from "../../shared/files/list-folder.ts";
 import { isUnfinished } from "../../shared/files/unfinished-path.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
-import { requireDelegation } from "./history-position.ts";
 
 /** Returns the paths of the new files. An interrupted call can be repeated. */
 export async function createBundle(
@@ -16,7 +15,8 @@ export async function createBundle(
   journal: Journal,
   repairLines: string,
 ): Promise<string[]> {
-  const { namespaces } = requireDelegation(root, name, `root/${root.number}.json`);
+  // Without a delegation, the first release adds one for the namespaces of the objects.
+  const namespaces = delegationFor(root, name)?.namespaces ?? [];
   const folder = join("bundles", name);
   const manifestFile = join(folder, "manifests", "hello.yaml");
   const manifest = configMapYaml(name, (namespaces[0] ?? name).replace("*", name));

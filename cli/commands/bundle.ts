@@ -19,6 +19,7 @@ import type { MirrorOptions } from "../images/version-images.ts";
 import { querySites } from "../inspect/site-query.ts";
 import { printSites, type SiteFormat } from "../inspect/site-table.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
+import { rootForCheck } from "../release/extend-root.ts";
 import { repairLines } from "../release/repair-keys.ts";
 import { updateLock } from "../release/update-lock.ts";
 import { signingKeys } from "../sign/local-keys.ts";
@@ -66,7 +67,8 @@ export function bundleCommand(context: CliContext): Command {
       const { repository, newest, chain } = await openFleet(context);
       const path = await pathInRepository(repository.folder, context.path(folder));
       const history = historyReader(context, repository, chain);
-      const check = () => checkBundle(repository, path, newest.document, history);
+      const check = () =>
+        checkBundle(repository, path, (bundle) => rootForCheck(newest.document, bundle, context.now), history);
       const { faults, warnings } = await context.progress.during(`checking ${path}`, check);
       context.printNotes("warning", warnings);
       if (faults.length > 0) throw combineErrors(faults);

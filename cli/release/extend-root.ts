@@ -14,8 +14,12 @@ import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schem
 import { AppError } from "../../shared/errors.ts";
 import { groupKindOf, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
+import { readBundle } from "../build/build-bundle.ts";
+import { readBundleSource } from "../build/bundle-source.ts";
 import type { ObjectFile } from "../build/content/manifests.ts";
+import { ErrorList } from "../build/error-list.ts";
 import type { CliContext } from "../context.ts";
+import { type BundleFolder, readCommittedText } from "../git/repository.ts";
 import { rightsNotes } from "../sign/new-rights.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { readSignedDocument, readTextOrEmpty, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
@@ -67,6 +71,28 @@ export function delegationToAdd(
   const isRestricted = root.bundles.length > 0 && root.bundles.every(({ podSecurity }) => podSecurity === "restricted");
   const delegation = { pattern: bundle, keys, threshold, epoch: 1, namespaces: missing, kinds: ["*"] };
   return { ...delegation, ...(isRestricted && { podSecurity: "restricted" }) };
+}
+
+/** Without `--delegate`, a new bundle gets its own namespaces, but none of Kubernetes itself. */
+export function firstDelegation(root: RootDocument, bundle: string, namespaces: readonly string[]): Delegation | null {
+  return delegationToAdd(
+    root,
+    bundle,
+    namespaces.filter((namespace) => !namespace.startsWith("kube-")),
+  );
+}
+
+/** For the check of a new bundle: the root as its first release would leave it. */
+export async function rootForCheck(root: RootDocument, folder: BundleFolder, now: number): Promise<RootDocument> {
+  const file = `${folder.path}/bundle.yaml`;
+  const find = async (): Promise<Delegation | null> => {
+    const { name } = readBundleSource((await readCommittedText(folder, file)) ?? "", file);
+    if (delegationFor(root, name) !== undefined) return null;
+    return firstDelegation(root, name, namespacesOf((await readBundle(folder)).files));
+  };
+  // The check itself reports what is wrong with the bundle.
+  const delegation = await new ErrorList().attempt(find, null);
+  return delegation === null ? root : withDelegation(root, delegation, now);
 }
 
 /** Unlike other delegations, it does not follow from objects, which anyone may have pushed. */

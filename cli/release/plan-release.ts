@@ -17,7 +17,7 @@ import type { Checkout } from "./checkout.ts";
 import { chooseVersion } from "./choose-version.ts";
 import { type Draft, openDraft, withFile } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
-import { AGENT_BUNDLE, agentDelegation, delegationToAdd, namespacesOf, withDelegation } from "./extend-root.ts";
+import { AGENT_BUNDLE, agentDelegation, firstDelegation, namespacesOf, withDelegation } from "./extend-root.ts";
 import { firstBundleYaml } from "./first-files.ts";
 import { repairLines } from "./repair-keys.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
@@ -90,11 +90,9 @@ export async function planRelease(
   const isNewAgent = name === AGENT_BUNDLE && namespaces?.includes(AGENT_NAMESPACE) === true;
   const widen = (needed: Delegation) => widerRights(context, needed, current, repository, request);
   const ofAgent = isNewAgent && request.delegate ? await widen(agentDelegation(current)) : null;
-  // Without `--delegate`, only a new bundle gets namespaces, and none of Kubernetes itself.
-  const own = namespaces?.filter((namespace) => !namespace.startsWith("kube-"));
   const first = await buildUnder(
     ofAgent?.root ?? current,
-    ofAgent?.delegation ?? (own ? delegationToAdd(current, name, own) : null),
+    ofAgent?.delegation ?? (namespaces ? firstDelegation(current, name, namespaces) : null),
   );
   const missing = first.faults.find((fault) => fault instanceof MissingRights);
   const wider = request.delegate && ofAgent === null && missing !== undefined ? await widen(missing.needed) : null;

@@ -129,8 +129,17 @@ describe("init", () => {
     fleet.git("reset", "--quiet", "--hard", before);
   });
 
-  test("refuses an invalid name, and one without a delegation", async () => {
-    expect((await fleet.skerry("bundle", "init", "other")).err).toEqual([expect.stringMatching(/^undelegated:/)]);
+  test("works before the root knows the bundle, and so does a check with the rights of a first release", async () => {
+    const check = () => fleet.skerry("bundle", "check", "bundles/other");
+    expect(await fleet.skerry("bundle", "init", "other")).toMatchObject({ code: 0, err: [] });
+    expect(await check()).toEqual({ code: 0, out: ["bundles/other: no errors"], err: [] });
+    const manifest = "{ apiVersion: v1, kind: ConfigMap, metadata: { name: a, namespace: kube-system } }";
+    await fleet.write("bundles/other/manifests/a.yaml", manifest);
+    expect((await check()).err[0]).toMatch(/^privilege: /);
+    await rm(join(fleet.folder, "bundles/other"), { recursive: true });
+  });
+
+  test("refuses an invalid name", async () => {
     expect((await fleet.skerry("bundle", "init", "../x")).code).toBe(2);
   });
 
