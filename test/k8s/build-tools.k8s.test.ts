@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { parse } from "yaml";
 import { setDefaultNamespace } from "../../cli/build/content/default-namespace.ts";
+import { builtInApis } from "../../cli/build/content/helm-capabilities.ts";
 import type { ObjectFile } from "../../cli/build/content/manifests.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
@@ -266,4 +267,14 @@ test("knows the kinds that the API server has", async () => {
     return (setDefaultNamespace([file], "shop")[0]?.object.metadata["namespace"] === "shop") !== wanted;
   });
   expect(wrong).toEqual([]);
+
+  const version = await promisify(execFile)(kubectl, [...args.slice(0, 2), "get", "--raw", "/version"]);
+  const forCharts = builtInApis(JSON.parse(version.stdout).gitVersion);
+  const stable = kinds.filter(({ apiVersion }) => forCharts.includes(apiVersion));
+  // `api-resources` lists only the preferred version of a group.
+  const served = [
+    ...stable.map(({ apiVersion, kind }) => `${apiVersion}/${kind}`),
+    "autoscaling/v1/HorizontalPodAutoscaler",
+  ];
+  expect(new Set(forCharts.filter((api) => /\/[A-Z]/.test(api)))).toEqual(new Set(served));
 });

@@ -1,6 +1,6 @@
-/** Reads the templates of a chart and of its dependencies, also from their archives. */
+/** Reads and changes the templates of a chart and of its dependencies, also from their archives. */
 import { posix } from "node:path";
-import { gunzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { parseDocument } from "yaml";
 import { isJsonObject, type JsonObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
@@ -27,32 +27,69 @@ function textsIn(path: string, bytes: Buffer, depth: number): [string, string][]
   if (!path.endsWith(".tgz")) return [[path, bytes.toString()]];
   if (depth === MAX_NESTED_ARCHIVES) return [];
   return unpack(bytes).flatMap((entry) => {
-    const inside = entry.name.replace(/^[^/]*/, "");
+    const inside = entry.name?.replace(/^[^/]*/, "") ?? "";
     return WANTED.test(inside) ? textsIn(`${path}${inside}`, entry.bytes, depth + 1) : [];
   });
 }
 
-/** The regular files of a tar archive with gzip. Helm reports a damaged archive. */
-function unpack(archive: Buffer): { name: string; bytes: Buffer }[] {
+/** The same bytes if `change` changes no template in this file or archive. */
+export function withChangedTemplates(path: string, bytes: Buffer, change: (text: string) => string, depth = 0): Buffer {
+  if (!path.endsWith(".tgz")) {
+    // Latin-1 keeps every byte as it is.
+    const text = bytes.toString("latin1");
+    const changed = path.includes("/templates/") ? change(text) : text;
+    return changed === text ? bytes : Buffer.from(changed, "latin1");
+  }
+  const entries = depth === MAX_NESTED_ARCHIVES ? [] : unpack(bytes);
+  const changed = entries.map((entry) => ({
+    ...entry,
+    bytes: entry.name === null ? entry.bytes : withChangedTemplates(entry.name, entry.bytes, change, depth + 1),
+  }));
+  return changed.every((entry, index) => entry.bytes === entries[index]?.bytes) ? bytes : pack(changed);
+}
+
+interface TarEntry {
+  /** Null unless it is a regular file. */
+  name: string | null;
+  header: Buffer;
+  bytes: Buffer;
+}
+
+/** The entries of a tar archive with gzip. Helm reports a damaged archive. */
+function unpack(archive: Buffer): TarEntry[] {
   let tar: Buffer;
   try {
     tar = gunzipSync(archive, { maxOutputLength: CHART_MAX_BYTES });
   } catch {
     return [];
   }
-  const entries: { name: string; bytes: Buffer }[] = [];
+  const entries: TarEntry[] = [];
   let longName: string | undefined;
   for (let at = 0; at + TAR_BLOCK <= tar.length; ) {
+    const header = tar.subarray(at, at + TAR_BLOCK);
     const field = (start: number, length: number): string =>
-      tar.toString("utf8", at + start, at + start + length).split("\0")[0] ?? "";
+      header.toString("utf8", start, start + length).split("\0")[0] ?? "";
     const [size, type] = [Number.parseInt(field(124, 12), 8), field(156, 1)];
     if (!(size >= 0)) break;
     const bytes = tar.subarray(at + TAR_BLOCK, at + TAR_BLOCK + size);
-    if (type === "0") entries.push({ name: longName ?? posix.join(field(345, 155), field(0, 100)), bytes });
+    const name = type === "0" ? (longName ?? posix.join(field(345, 155), field(0, 100))) : null;
+    entries.push({ name, header, bytes });
     longName = type === "x" ? /^\d+ path=(.*)$/m.exec(bytes.toString())?.[1] : undefined;
     at += TAR_BLOCK * (1 + Math.ceil(size / TAR_BLOCK));
   }
   return entries;
+}
+
+/** Each header gets the size of its entry, and then its checksum. */
+function pack(entries: readonly TarEntry[]): Buffer {
+  const blocks = entries.flatMap(({ header: original, bytes }) => {
+    const header = Buffer.from(original).fill(" ", 148, 156);
+    header.write(`${bytes.length.toString(8).padStart(11, "0")}\0`, 124);
+    const checksum = header.reduce((sum, byte) => sum + byte, 0);
+    header.write(`${checksum.toString(8).padStart(6, "0")}\0`, 148);
+    return [header, bytes, Buffer.alloc((TAR_BLOCK - (bytes.length % TAR_BLOCK)) % TAR_BLOCK)];
+  });
+  return gzipSync(Buffer.concat([...blocks, Buffer.alloc(2 * TAR_BLOCK)]));
 }
 
 /**

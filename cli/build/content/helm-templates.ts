@@ -34,6 +34,11 @@ export function templateWarnings(files: ChartFiles): string[] {
   });
 }
 
+/** Changes each `{{ ... }}` of a template, and leaves the text between them. */
+export function mapActions(template: string, change: (action: string) => string): string {
+  return template.replaceAll(ACTION, change);
+}
+
 /** Custom APIs that templates check for with `.Capabilities.APIVersions.Has`; sorted. */
 export function queriedApis(files: ChartFiles): string[] {
   const apis = [...files.values()].flatMap((text) =>

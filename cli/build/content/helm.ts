@@ -8,13 +8,14 @@ import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
 import { checkChartSecrets } from "../secrets/chart-secrets.ts";
-import { type ChartFiles, readChartFiles, sourceOf } from "./chart-files.ts";
+import { type ChartFiles, readChartFiles, sourceOf, withChangedTemplates } from "./chart-files.ts";
 import type { HelmContent } from "./chart-source.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
+import { apiArguments, withListedApisOnly } from "./helm-capabilities.ts";
 import { doubleDollarWarnings, keepDoubleDollars } from "./helm-dollars.ts";
 import { findGenerated } from "./helm-generated.ts";
 import { type ConvertedHooks, convertHooks, hookOrderErrors, unusedSkipHookWarnings } from "./helm-hooks.ts";
-import { queriedApis, templateWarnings } from "./helm-templates.ts";
+import { mapActions, queriedApis, templateWarnings } from "./helm-templates.ts";
 import { hasVariable, refuseEncryptedValues, type Values, valuesFileWith } from "./helm-values.ts";
 import { type ChartTrial, checkChartVariables } from "./helm-variables.ts";
 import { findLockedChart } from "./locked-chart.ts";
@@ -66,7 +67,7 @@ export async function renderHelm(
   const [, minor = "", patch = ".0"] = /^v?(\d+\.\d+)(\.\d+)?$/.exec(content.kubeVersion ?? KUBE_VERSION) ?? [];
   const kubernetes = `v${minor}${patch}`;
   const unknownApis = content.apiVersions === undefined ? queriedApis(templates) : [];
-  return await withWorkspace(bundle, async (workspace) => {
+  return await withChartWorkspace(bundle, path, async (workspace) => {
     const version = await versionOf(
       { file: helm, args: ["version", "--template", "{{.Version}}"], home: workspace.home },
       /^\s*(v\d+\.\d+\S*)/,
@@ -119,6 +120,18 @@ export async function renderHelm(
       ],
     };
   });
+}
+
+function withChartWorkspace<T>(
+  bundle: BundleFolder,
+  chart: string,
+  work: (workspace: Workspace) => Promise<T>,
+): Promise<T> {
+  const folder = posix.join(bundle.path, chart, "/");
+  const change = (template: string): string => mapActions(template, withListedApisOnly);
+  return withWorkspace(bundle, work, (path, bytes) =>
+    `${path}/`.startsWith(folder) ? withChangedTemplates(path, bytes, change) : bytes,
+  );
 }
 
 export async function findHelm(where: string): Promise<string> {
@@ -177,7 +190,7 @@ async function template(
   const args = ["template", content.releaseName, join(workspace.content, path), "--include-crds"];
   args.push("--kube-version", kubernetes, "--namespace", content.namespace);
   args.push(...values.flatMap((file) => ["--values", join(workspace.content, file)]));
-  args.push(...apis.flatMap((api) => ["--api-versions", api]));
+  args.push(...apiArguments(kubernetes, apis));
   const { stdout, stderr } = await runTool({ file: helm, args, home: workspace.home }).catch((error: unknown) => {
     const hasVariables = values.some((file) => hasVariable(texts.get(file) ?? "", "[A-Z][A-Z0-9_]*"));
     const groups = values.slice(content.values.length);

@@ -14,9 +14,13 @@ export interface Workspace {
 /**
  * Copies the committed files of a bundle to a temporary folder, without the filters, line ends and
  * attributes of `git checkout`. Throws `unsupported` for a symbolic link, because it could lead out
- * of the folder.
+ * of the folder. `change` may give a file other content.
  */
-export async function withWorkspace<T>(bundle: BundleFolder, work: (workspace: Workspace) => Promise<T>): Promise<T> {
+export async function withWorkspace<T>(
+  bundle: BundleFolder,
+  work: (workspace: Workspace) => Promise<T>,
+  change: (path: string, bytes: Buffer) => Buffer = (_, bytes) => bytes,
+): Promise<T> {
   const { folder, treeish, path } = bundle;
   const committed = await filesAt(folder, treeish, `${path}/`);
   const link = committed.find(({ mode }) => !mode.startsWith("100"));
@@ -32,7 +36,7 @@ export async function withWorkspace<T>(bundle: BundleFolder, work: (workspace: W
     for (const file of files) {
       const target = join(workspace.content, file.path.slice(path.length + 1));
       await mkdir(dirname(target), { recursive: true });
-      await writeFile(target, file.bytes);
+      await writeFile(target, change(file.path, file.bytes));
     }
     return await work(workspace);
   } finally {

@@ -3,6 +3,8 @@ import { execFileSync } from "node:child_process";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { parse } from "yaml";
+import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { examplesOf } from "../../support/doc-examples.ts";
 import { ROOT_YAML } from "../fleet-fixture.ts";
 import { bundleYaml, chart, chartYaml, configMap, deployment, job, useChartFleet } from "./chart-fleet.ts";
@@ -68,6 +70,49 @@ describe("a template", () => {
       expect.stringContaining(`warning: ${file}:2: the template uses \`lookup\``),
       expect.stringContaining(`(${file} v1 ConfigMap `),
     ]);
+  });
+});
+
+describe("the APIs that a chart sees", () => {
+  const SEEN = {
+    "networking.k8s.io/v1/NetworkPolicy": true,
+    "policy/v1/PodDisruptionBudget": true,
+    "autoscaling/v2": true,
+    "v1/Service": true,
+    "policy/v1beta1": false,
+    "autoscaling/v2beta2": false,
+    "networking.k8s.io/v1/ServiceCIDR": false,
+    "example.com/v1": false,
+  };
+  const list = Object.keys(SEEN).map((api) => `"${api}"`);
+  const template = configMap(
+    `seen: '{ {{ range list ${list.join(" ")} }}"{{ . }}": {{ $.Capabilities.APIVersions.Has . }}, {{ end }}}'
+  note: é .Capabilities.APIVersions`,
+  );
+  const seen = async () => {
+    const { seen: text, note } = objectAt((await renderFor("plain"))[0] ?? {}, "data");
+    expect(note).toBe("é .Capabilities.APIVersions");
+    return parse(String(text));
+  };
+
+  test("are those of the oldest Kubernetes, and those that bundle.yaml adds", async () => {
+    expect((await build(chart(template, "{}"))).err).toEqual([]);
+    expect(await seen()).toEqual(SEEN);
+    await build(chart(template, "{}", "", 'kubeVersion: "1.33", apiVersions: [example.com/v1]'));
+    expect(await seen()).toEqual({ ...SEEN, "networking.k8s.io/v1/ServiceCIDR": true, "example.com/v1": true });
+  });
+
+  test("are the same in an archive", async () => {
+    await build({
+      ...chart("", "{}"),
+      "dns/Chart.yaml": chartYaml("dns"),
+      [`dns/templates/${"a".repeat(120)}.yaml`]: template,
+      "dns/templates/z.yaml": "",
+    });
+    execFileSync("helm", ["package", "dns", "-d", "chart/charts"], { cwd: join(fleet().folder, "bundles/pos") });
+    fleet().commit("a packed dependency");
+    expect((await fleet().skerry("bundle", "build", "bundles/pos")).err).toEqual([]);
+    expect(await seen()).toEqual(SEEN);
   });
 });
 

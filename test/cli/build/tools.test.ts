@@ -191,7 +191,7 @@ describe("helm", () => {
     expect(JSON.parse(object).metadata).toEqual({ name: "a", namespace: "shop" });
     const calls = readFileSync(join(fleet.base, "calls"), "utf8").split("\n");
     expect(calls[1]).toMatch(
-      /^template pos \S+\/chart --include-crds --kube-version v1\.30\.0 --namespace shop --values \S+\/values\.yaml$/,
+      /^template pos \S+\/chart --include-crds --kube-version v1\.30\.0 --namespace shop --values \S+\/values\.yaml --api-versions v1,\S+ --api-versions \d+$/,
     );
   });
 
