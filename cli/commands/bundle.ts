@@ -23,6 +23,7 @@ import { rootForCheck } from "../release/extend-root.ts";
 import { repairLines } from "../release/repair-keys.ts";
 import { updateLock } from "../release/update-lock.ts";
 import { signingKeys } from "../sign/local-keys.ts";
+import { readNewestRoots } from "../sign/lost-documents.ts";
 import { roleKeys } from "../sign/sign-file.ts";
 import { bundleAddCommand } from "./bundle-add.ts";
 import { pruneImagesCommand } from "./bundle-images.ts";
@@ -86,7 +87,8 @@ export function bundleCommand(context: CliContext): Command {
     });
   withSigningOptions(command.command("sign <name@version>").description("sign a built version")).action(
     async (reference: string, options: SigningOptions) => {
-      const { repository, newest } = await openFleet(context);
+      const repository = await openRepository(context.repo());
+      const { newest } = await readNewestRoots(repository.folder);
       const [name, version] = parseVersion(reference);
       const keys = roleKeys(newest.document, delegationFor(newest.document, name));
       const { fleet } = newest.document;

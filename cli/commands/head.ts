@@ -5,6 +5,7 @@ import { roleSigners } from "../../shared/verify/root.ts";
 import type { CliContext } from "../context.ts";
 import { fetchOrigin } from "../git/repository.ts";
 import { signingKeys } from "../sign/local-keys.ts";
+import { readNewestRoots } from "../sign/lost-documents.ts";
 import { roleKeys } from "../sign/sign-file.ts";
 import { writeHead } from "../sign/write-head.ts";
 import { openFleet, type SigningOptions, signAndPrint, withSigningOptions } from "./options.ts";
@@ -20,6 +21,7 @@ export function headCommand(context: CliContext): Command {
     const keys = roleKeys(newest.document, newest.document.roles.head);
     await signingKeys(context, options, newest.document.fleet, keys); // without a key, write nothing
     if (repository.origin !== "") await fetchOrigin(repository);
+    await readNewestRoots(repository.folder);
     const now = formatTimestamp(context.now);
     const { file, head, leftOut } = await writeHead(repository, newest, now, context.journal);
     context.printNotes("left out", leftOut);

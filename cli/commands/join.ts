@@ -7,16 +7,18 @@ import { dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/do
 import { AppError, formatError } from "../../shared/errors.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import type { CliContext } from "../context.ts";
+import { openRepository } from "../git/repository.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { upgradeProblem } from "../join/agent-upgrades.ts";
 import { listWarnings, refuseMisspelledBundles } from "../join/check-list.ts";
 import { hubForJoins } from "../join/hub-for-joins.ts";
 import { createJoinFiles, type JoinBatch } from "../join/join-files.ts";
 import { readSiteList } from "../join/site-list.ts";
+import { readNewestRoots } from "../sign/lost-documents.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readText } from "../sign/signed-files.ts";
 import { readFleetLabels } from "../sign/write-site-records.ts";
-import { type OutputOption, openFleet, type PersonOptions, withHubOptions, withPersonOptions } from "./options.ts";
+import { type OutputOption, type PersonOptions, withHubOptions, withPersonOptions } from "./options.ts";
 
 interface CreateOptions extends PersonOptions {
   from?: string;
@@ -43,7 +45,8 @@ export function joinCommand(context: CliContext): Command {
   withPersonOptions(create).action(async (name: string, given: CreateOptions) => {
     const isOne = given.from === undefined;
     const options: CreateOptions = isOne ? { ...given, each: true } : given;
-    const { repository, ...roots } = await openFleet(context);
+    const repository = await openRepository(context.repo());
+    const roots = await readNewestRoots(repository.folder);
     const batch = await createBatch(context, repository.folder, roots, name, options);
     const hub = new HubClient(context, options);
     const registered = await hub.createJoinBatch(registration(batch, options.who));

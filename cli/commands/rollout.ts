@@ -4,7 +4,7 @@ import { rolloutFile } from "../../shared/documents/rollout.ts";
 import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../shared/documents/rollout-authorization.ts";
 import type { CliContext } from "../context.ts";
 import { signingKeys } from "../sign/local-keys.ts";
-import { readRootChain } from "../sign/root-chain.ts";
+import { readNewestRoots } from "../sign/lost-documents.ts";
 import { roleKeys } from "../sign/sign-file.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
 import { type SigningOptions, signAndPrint, withSigningOptions } from "./options.ts";
@@ -19,11 +19,12 @@ export function rolloutCommand(context: CliContext): Command {
     .command("sign <name>")
     .description("authorize rollouts/<name>.yaml as it is now, if the root has the role `move`; commit both files");
   withSigningOptions(sign).action(async (name: string, options: SigningOptions) => {
-    const root = (await readRootChain(context.repo())).newest.document;
+    const { newest } = await readNewestRoots(context.repo());
+    const root = newest.document;
     const keys = roleKeys(root, root.roles.move);
     const { fleet } = root;
     await signingKeys(context, options, fleet, keys); // without a key, write nothing
-    const file = await writeRolloutAuthorization(context.repo(), name, root, context.journal);
+    const file = await writeRolloutAuthorization(context.repo(), name, newest, context.journal);
     await signAndPrint(context, options, { fleet, files: [file], namespace: ROLLOUT_AUTHORIZATION_NAMESPACE, keys });
   });
   const others = [

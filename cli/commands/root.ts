@@ -11,6 +11,7 @@ import { parseRoot } from "../../shared/verify/root.ts";
 import type { CliContext } from "../context.ts";
 import { rootWarnings } from "../inspect/root-effects.ts";
 import { rootView } from "../inspect/root-view.ts";
+import { readNewestRoots } from "../sign/lost-documents.ts";
 import { rightsNotes } from "../sign/new-rights.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { roleKeys } from "../sign/sign-file.ts";
@@ -46,6 +47,7 @@ export function rootCommand(context: CliContext): Command {
   withSigningOptions(command.command("sign").description("sign the root with the highest number")).action(
     async (options: SigningOptions) => {
       const { file, document, previous } = await readHighestRoot(context.repo());
+      if (previous !== undefined) await readNewestRoots(context.repo());
       const previousKeys = previous === undefined ? {} : roleKeys(previous, previous.roles.root);
       const keys = { ...previousKeys, ...roleKeys(document, document.roles.root) };
       await signAndPrint(context, options, { fleet: document.fleet, files: [file], namespace: ROOT_NAMESPACE, keys });

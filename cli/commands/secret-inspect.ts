@@ -35,7 +35,7 @@ async function readFleet(context: CliContext) {
   const { folder } = repository;
   const records = await readSiteRecords(folder);
   const active = records.filter(({ retired }) => retired !== true);
-  return { folder, file: await readValuesFile(folder, roots), records, active };
+  return { folder, file: await readValuesFile(folder, roots, ["HEAD"]), records, active };
 }
 
 async function listEntries(context: CliContext, output: OutputOption["output"]): Promise<void> {

@@ -69,7 +69,7 @@ export function addRetireCommand(command: Command, context: CliContext): void {
   withRecordOptions(retire).action(async (ids: string[], options: RecordOptions & { reason: string }) => {
     const place = await openWorkplace(context, { push: false, ...options });
     const { newest } = await readRootChain(place.checkout.repository.folder);
-    const { sites, faults } = await readSites(place, newest, new Set(ids));
+    const { sites, faults } = await readSites(place.checkout.repository, newest, new Set(ids));
     if (faults.size > 0) throw combineErrors([...faults.values()]);
     const records = new Map(sites.map(({ record }) => [record.id, record]));
     const unknown = ids.find((id) => !records.has(id));
@@ -134,7 +134,7 @@ async function acceptSites(
     throw new AppError("usage", `no list has the site ${unknown}`, { fix: "correct the name, or the list in joins/" });
   }
   const only = new Set(ids);
-  const { sites, faults } = await readSites(place, roots.newest, listed);
+  const { sites, faults } = await readSites(place.checkout.repository, roots.newest, listed);
   const signed = new Map(sites.map(({ record }) => [record.id, record]));
   // A record that waits for a signer keeps other machines out, too.
   const records = new Map(signed);

@@ -8,9 +8,10 @@ import { SITE_VERBS, type SiteVerb } from "../../shared/run-verbs.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
 import { keptSecrets, noteOfMissingValues } from "../secrets/seal-records.ts";
+import { checkDrafted } from "../sign/check-drafts.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../sign/group-keys.ts";
 import { signingKeys } from "../sign/local-keys.ts";
-import { readRootChain } from "../sign/root-chain.ts";
+import { readNewestRoots } from "../sign/lost-documents.ts";
 import { roleKeys } from "../sign/sign-file.ts";
 import { draftRecords, writeRecord } from "../sign/write-site-records.ts";
 import { type SigningOptions, signAndPrint, type VerbOptions, withSigningOptions, withVerbOptions } from "./options.ts";
@@ -50,12 +51,13 @@ export function siteCommand(context: CliContext): Command {
       if (!positiveInteger.safeParse(minNumber).success) {
         throw new AppError("usage", `--number ${options.number} is not a positive whole number`);
       }
-      const roots = await readRootChain(context.repo());
+      const roots = await readNewestRoots(context.repo());
       const root = roots.newest.document;
       const secretsOf = keptSecrets(context, context.repo(), roots);
       const groupKeys = await readGroupKeys(options, context.path);
       const files = drafts.map(context.path);
       const records = await draftRecords(context.repo(), files, { root, createdAt, minNumber, groupKeys, secretsOf });
+      const warnings = await checkDrafted(context.repo(), roots.newest, records, minNumber);
       const keys = roleKeys(root, root.roles.site);
       // Without a key, no record may lose the signatures that it has.
       await signingKeys(context, options, root.fleet, keys);
@@ -67,6 +69,7 @@ export function siteCommand(context: CliContext): Command {
         namespace: SITE_NAMESPACE,
         keys,
       });
+      context.printNotes("warning", warnings);
       if (records.some(({ content }) => content !== null)) await noteOfMissingValues(context);
     });
   addSiteInspectCommands(command, context);

@@ -80,7 +80,8 @@ export async function readSignedHistory(
   const leftOut: string[] = [];
   let next: string | null | undefined;
   const versions: PublishedVersion[] = [];
-  for (const version of all.versions) {
+  // After `git revert`, the last commit has an older version, whose signatures are valid, too.
+  for (const version of all.versions.toSorted((a, b) => b.manifest.seq - a.manifest.seq)) {
     const { digest, manifest, commit } = version;
     if (next === undefined) {
       const error = verificationError(await readSignedManifest(repository.folder, commit), name, chain);

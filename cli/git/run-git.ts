@@ -30,9 +30,13 @@ export async function gitText(folder: string, args: readonly string[], options: 
 }
 
 /** Null if git fails, for example because a ref does not exist. */
-export async function gitTextOrNull(folder: string, args: readonly string[]): Promise<string | null> {
+export async function gitTextOrNull(
+  folder: string,
+  args: readonly string[],
+  options: GitOptions = {},
+): Promise<string | null> {
   try {
-    return await gitText(folder, args);
+    return await gitText(folder, args, options);
   } catch (error) {
     if (error instanceof AppError && error.code === "storage") return null;
     throw error;

@@ -21,6 +21,7 @@ export async function rootWarnings(context: CliContext, roots: RootChain, next: 
   const folder = context.repo();
   const sites = (await readSiteRecords(folder)).flatMap(({ id, retired }) => (retired === true ? [] : id));
   return [
+    ...returningKeys(roots, next.document),
     ...(await lostAddresses(context, roots, next.document, sites)),
     // Anyone who can push can damage a branch, and that must not stop a change of keys.
     ...(await endedVersions(folder, roots.newest, next).catch((error: unknown) => [
@@ -28,6 +29,15 @@ export async function rootWarnings(context: CliContext, roots: RootChain, next: 
     ])),
     ...(await endedRecords(folder, roots.newest, next, sites)),
   ];
+}
+
+/** The draft is not signed, so anyone who can push can put a stolen key back into it. */
+function returningKeys({ chain, newest }: RootChain, next: RootDocument): string[] {
+  return Object.entries(next.keys).flatMap(([name, line]) => {
+    const last = chain.findLast(({ document }) => Object.values(document.keys).includes(line));
+    if (last === undefined || last === newest) return [];
+    return `root ${last.document.number + 1} removed the key ${name}, and this root brings it back; if the key was stolen, correct the draft before you sign`;
+  });
 }
 
 /** Whether a site with the root `known` finds a hub of `next`. */

@@ -1,17 +1,14 @@
 import { join } from "node:path";
-import * as z from "zod/mini";
 import type { TrustDocument } from "../../hub/common/mirror/document-files.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { positiveInteger } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
 import { verifySiteRecord } from "../../shared/verify/site-record.ts";
+import { claimedNumber } from "../git/document-history.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readSignedDocument } from "../sign/signed-files.ts";
-
-const numbered = z.object({ number: positiveInteger });
 
 /** What was not published and why, one line each. */
 export type LeftOut = string[];
@@ -58,21 +55,12 @@ export function compareWithPublished(
   published: Uint8Array | null,
 ): "added" | "replaced" | "stays" {
   if (published === null || Buffer.compare(published, signed.body) === 0) return "added";
-  const [theirs, ours] = [numberOf(published), numberOf(signed.body)];
+  const [theirs, ours] = [claimedNumber(published), claimedNumber(signed.body)];
   if (!path.startsWith("root/") && ours !== theirs) return ours > theirs ? "replaced" : "stays";
   throw new AppError("equivocation", `number ${theirs} is already published with other content`, {
     where: path,
     fix: "run `git pull`, and give your document the next number",
   });
-}
-
-/** 0 if the document is not valid: anyone who can push may have written it. */
-function numberOf(body: Uint8Array): number {
-  try {
-    return numbered.parse(JSON.parse(Buffer.from(body).toString())).number;
-  } catch {
-    return 0;
-  }
 }
 
 export function versionTaken(name: string, version: string): AppError {

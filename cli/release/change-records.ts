@@ -12,9 +12,11 @@ import { listFirst } from "../../shared/list-first.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { combineErrors } from "../build/error-list.ts";
 import { branchHead, filesAt, type Repository, readFiles } from "../git/repository.ts";
 import { draftOf } from "../join/site-drafts.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
+import { lostRecords } from "../sign/lost-documents.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { type RecordSecrets, signSites, validRecord } from "../sign/sign-sites.ts";
 import { readSignedDocument, readTextOrEmpty, writeUnsigned } from "../sign/signed-files.ts";
@@ -42,47 +44,53 @@ export interface DraftChange {
 }
 
 /** Sites that are not retired. */
-export async function readSignedSites(place: Workplace, root: TrustedRoot): Promise<SignedSite[]> {
-  const { sites, faults } = await readSites(place, root);
-  for (const fault of faults.values()) {
-    if (fault.code === "record") throw fault;
-    place.context.printNotes("left out", [`${fault.where} does not have enough valid signatures`]);
+export async function readSignedSites({ context, checkout }: Workplace, root: TrustedRoot): Promise<SignedSite[]> {
+  const { sites, faults } = await readSites(checkout.repository, root);
+  const lost = [...faults.values()].filter(({ code }) => code === "record");
+  if (lost.length > 0) throw combineErrors(lost.slice(0, NAMED_SITES));
+  for (const { where } of faults.values()) {
+    context.printNotes("left out", [`${where} does not have enough valid signatures`]);
   }
   return sites.filter(({ record }) => record.retired !== true);
 }
 
 /**
- * Anyone who can push can change the files in `sites/`, so only signed content is signed again.
- * `faults`: why a site cannot get a new record here, by site. `ids`: read only these.
+ * Anyone who can push can change the files in `sites/`, so only the newest signed content is signed
+ * again. `faults`: why a site cannot get a new record here, by site. `ids`: read only these.
  */
 export async function readSites(
-  { checkout }: Workplace,
+  repository: Repository,
   root: TrustedRoot,
   ids?: Iterable<string>,
 ): Promise<{ sites: SignedSite[]; faults: Map<string, AppError> }> {
-  const { folder } = checkout.repository;
-  const atOrigin = await readPublishedRecords(checkout.repository);
+  const { folder } = repository;
+  const atOrigin = await readPublishedRecords(repository);
   const names = await listFolder(join(folder, "sites"));
-  const sites: SignedSite[] = [];
+  const sites = new Map<string, SignedSite>();
   const faults = new Map<string, AppError>();
+  const numbers = new Map<string, number>();
   for (const id of ids ?? names.flatMap((name) => siteOfPath(`sites/${name}`) ?? [])) {
     const path = `sites/${id}.json`;
     const file = await readSignedDocument(join(folder, path), names);
     const published = validRecord(atOrigin.get(path) ?? null, id, root);
-    const record = validRecord(file, id, root) ?? published;
-    const refuse = (code: AppError["code"], message: string, fix: string) =>
-      faults.set(id, new AppError(code, message, { where: path, fix }));
-    if (published !== null && (file === null || published.number > (record?.number ?? 0))) {
-      const fix = "ask the person who signed it to push their commit, and run `git pull`";
-      refuse("record", `record ${published.number} is published, and this checkout lacks it`, fix);
-      sites.push({ record: published, published });
-    } else if (record !== null) sites.push({ record, published: published ?? record });
+    const record = file === null ? null : (validRecord(file, id, root) ?? published);
+    numbers.set(id, record?.number ?? 0);
+    if (record !== null) sites.set(id, { record, published: published ?? record });
     else if (file !== null) {
       const fix = `see \`git log sites/${id}.*\`; if the draft is right, run \`skerry site sign sites/${id}.yaml\``;
-      refuse("signature", "the record does not have enough valid signatures", fix);
+      faults.set(
+        id,
+        new AppError("signature", "the record does not have enough valid signatures", { where: path, fix }),
+      );
     }
   }
-  return { sites, faults };
+  for (const [id, { record, error }] of await lostRecords(folder, root, numbers, ids ? "these" : "all")) {
+    sites.set(id, { record, published: record });
+    // People may delete the files of a site that they have retired.
+    const isTidiedUp = ids === undefined && record.retired === true && !names.includes(`${id}.json`);
+    if (!isTidiedUp) faults.set(id, error);
+  }
+  return { sites: [...sites.values()], faults };
 }
 
 async function readPublishedRecords(repository: Repository): Promise<ReadonlyMap<string, SignedDocument>> {

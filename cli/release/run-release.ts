@@ -280,7 +280,7 @@ async function writeRollouts(
     const next = nextRollout(plan, rollout, sites);
     if (next !== text) await writeJournaled(join(folder, file), next, journal);
     if (rule === null) continue;
-    const authorization = await writeRolloutAuthorization(folder, name, root, journal);
+    const authorization = await writeRolloutAuthorization(folder, name, (await readRootChain(folder)).newest, journal);
     const missing = missingSigners(await keys.sign(authorization, rule), rule);
     if (missing !== null) unsigned = { file, missing };
   }

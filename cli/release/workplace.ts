@@ -1,4 +1,5 @@
 import type { CliContext } from "../context.ts";
+import { readNewestRoots } from "../sign/lost-documents.ts";
 import { type Checkout, type CheckoutOptions, openCheckout } from "./checkout.ts";
 import { OwnKeys } from "./own-keys.ts";
 import { requirePinnedRoot } from "./pinned-root.ts";
@@ -21,5 +22,7 @@ export async function openWorkplace(context: CliContext, options: WorkplaceOptio
   const dryRun = options.dryRun === true;
   const checkout = await openCheckout(context, options);
   await requirePinnedRoot(checkout.repository.folder, dryRun);
+  // A dry run may be behind origin, as on a branch that waits for its review.
+  if (!dryRun) await readNewestRoots(checkout.repository.folder);
   return { context, keys, checkout, dryRun };
 }

@@ -3,13 +3,14 @@ import { join } from "node:path";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { documentAt } from "../git/document-history.ts";
 import { nameSites, publishRecords, type RecordChange, requireNoDraftEdits } from "../release/change-records.ts";
 import { missingSigners, waitsForSigner } from "../release/own-keys.ts";
 import { rolloutsOf } from "../release/rollout-files.ts";
 import type { Workplace } from "../release/workplace.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
-import { documentAt, SIGN_COMMAND, siteRule } from "./read-values-file.ts";
+import { SIGN_COMMAND, siteRule } from "./read-values-file.ts";
 import { changesByBundle } from "./seal-records.ts";
 import { VALUES_FOLDER, VALUES_PATH, type ValuesFile } from "./values-file.ts";
 

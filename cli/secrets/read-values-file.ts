@@ -4,14 +4,19 @@ import type { RootDocument } from "../../shared/documents/root.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
-import { filesAt, findBlobs, readFiles } from "../git/repository.ts";
+import { roleSigners } from "../../shared/verify/root.ts";
+import { requireThreshold } from "../../shared/verify/threshold.ts";
+import { documentAt } from "../git/document-history.ts";
+import { findBlobs } from "../git/repository.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import { missingSigners, type SigningRule, signersOf, waitsForSigner } from "../release/own-keys.ts";
 import { requirePinnedRoot } from "../release/pinned-root.ts";
+import { CHECKOUT_AND_MAIN, howToRestore, newerInHistory } from "../sign/newer-in-history.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { VALUES_NAMESPACE, VALUES_PATH, type ValuesFile, valuesFile } from "./values-file.ts";
 
 export const SIGN_COMMAND = "skerry secret sign";
+const REVERT = `see who did this with \`git log ${VALUES_PATH}\`, and revert that commit`;
 const MAX_BYTES = 64 * 1024 * 1024;
 
 export function siteRule(root: RootDocument, namespace = VALUES_NAMESPACE): SigningRule {
@@ -37,21 +42,6 @@ async function isSignedInRole(folder: string, document: SignedDocument, roots: R
   return before?.equals(document.body) === true;
 }
 
-/** Null if the commit has no such file. */
-export async function documentAt(folder: string, commit: string, path: string): Promise<SignedDocument | null> {
-  const all = await filesAt(folder, commit, path.slice(0, path.lastIndexOf("/") + 1));
-  const isSignature = (name: string): boolean => name.startsWith(`${path}.`) && name.endsWith(".sig");
-  const files = await readFiles(
-    folder,
-    all.filter((file) => file.path === path || isSignature(file.path)),
-  );
-  const body = files.find((file) => file.path === path)?.bytes;
-  const signatures = files.flatMap((file): [string, string][] =>
-    file.path === path ? [] : [[file.path.slice(path.length + 1, -".sig".length), file.bytes.toString()]],
-  );
-  return body === undefined ? null : { body, signatures: new Map(signatures) };
-}
-
 /** Each content that a file had, with its commit. `from`: an argument of `git log`. */
 export async function versionsOf(
   folder: string,
@@ -67,9 +57,16 @@ export async function versionsOf(
   return commits.flatMap((commit, index) => (blobs[index] ? [{ commit, bytes: blobs[index] }] : []));
 }
 
-/** The file with all signatures that it needs. An empty one where the fleet has none. */
-export async function readValuesFile(folder: string, roots: RootChain): Promise<ValuesFile> {
-  const { file, document } = await readPartlySigned(folder, roots);
+/**
+ * The file with all signatures that it needs. An empty one where the fleet has none. `branches`:
+ * those whose history must not have a newer file.
+ */
+export async function readValuesFile(
+  folder: string,
+  roots: RootChain,
+  branches: readonly string[] = CHECKOUT_AND_MAIN,
+): Promise<ValuesFile> {
+  const { file, document } = await readPartlySigned(folder, roots, branches);
   const missing = document && missingSigners(document, siteRule(roots.newest.document));
   if (missing === null) return file;
   throw waitsForSigner(VALUES_PATH, missing, `git pull && ${SIGN_COMMAND}`);
@@ -79,38 +76,32 @@ export async function readValuesFile(folder: string, roots: RootChain): Promise<
 export async function readPartlySigned(
   folder: string,
   roots: RootChain,
+  branches: readonly string[] = CHECKOUT_AND_MAIN,
 ): Promise<{ file: ValuesFile; document: SignedDocument | null }> {
-  const { fleet } = roots.newest.document;
-  const empty = { fleet, number: 0, readers: {}, entries: [] };
-  const versions = await versionsOf(folder, VALUES_PATH, "HEAD");
-  if (versions.length === 0) return { file: empty, document: null };
-  await requirePinnedRoot(folder, true);
-  const document = await documentAt(folder, "HEAD", VALUES_PATH);
+  const { newest } = roots;
+  const { fleet } = newest.document;
   const where = VALUES_PATH;
-  const fix = `see who did this with \`git log ${VALUES_PATH}\`, and revert that commit`;
+  const document = await documentAt(folder, "HEAD", where);
+  if (document !== null) await requirePinnedRoot(folder, true);
   if (document !== null && !(await isSignedInRole(folder, document, roots))) {
-    throw new AppError("signature", "no key of the role site has signed this content", { where, fix });
+    throw new AppError("signature", "no key of the role site has signed this content", { where, fix: REVERT });
   }
-  const file =
-    document === null ? empty : validate(valuesFile, parseCanonicalJson(document.body, where, MAX_BYTES), where);
-  if (file.fleet !== fleet)
-    throw new AppError("fleet", `the file is of fleet ${file.fleet}, not ${fleet}`, { where, fix });
+  const file = document === null ? { fleet, number: 0, readers: {}, entries: [] } : parseValuesFile(document, fleet);
+  const verify = (earlier: SignedDocument): ValuesFile => {
+    requireThreshold(earlier, VALUES_NAMESPACE, roleSigners(newest, "site"), where);
+    return parseValuesFile(earlier, fleet);
+  };
+  const kind = { prefix: where, branches: [branches], verify };
+  const newer = (await newerInHistory(folder, newest, kind, new Map([[where, file.number]]), "all")).get(where);
+  if (newer === undefined) return { file, document };
   // An older file is signed, too. It would bring back a leaked value, or a former reader.
-  for (const { commit, bytes } of versions) {
-    const earlier = parseOrNull(bytes);
-    if (earlier?.fleet !== fleet || earlier.number <= file.number) continue;
-    const signed = await documentAt(folder, commit, VALUES_PATH);
-    if (signed === null || missingSigners(signed, siteRule(roots.newest.document)) !== null) continue;
-    const message = `the file was deleted or replaced by an older one: commit ${commit.slice(0, 8)} has a newer one`;
-    throw new AppError("rollback", message, { where, fix });
-  }
-  return { file, document };
+  const message = `the file is missing or too old: commit ${newer.commit.slice(0, 8)} has a newer one`;
+  throw new AppError("rollback", message, { where, fix: howToRestore(newer) });
 }
 
-function parseOrNull(bytes: Buffer): ValuesFile | null {
-  try {
-    return valuesFile.parse(JSON.parse(bytes.toString()));
-  } catch {
-    return null;
-  }
+function parseValuesFile({ body }: SignedDocument, fleet: string): ValuesFile {
+  const where = VALUES_PATH;
+  const file = validate(valuesFile, parseCanonicalJson(body, where, MAX_BYTES), where);
+  if (file.fleet === fleet) return file;
+  throw new AppError("fleet", `the file is of fleet ${file.fleet}, not ${fleet}`, { where, fix: REVERT });
 }

@@ -6,13 +6,14 @@ import { NO_SECRETS, SECRETS_KEY, secretsOf, withSecrets } from "../../shared/do
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { CliContext } from "../context.ts";
+import { documentAt } from "../git/document-history.ts";
 import type { RecordChange } from "../release/change-records.ts";
 import { requirePinnedRoot } from "../release/pinned-root.ts";
 import type { Workplace } from "../release/workplace.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readSignedDocument } from "../sign/signed-files.ts";
 import { readSiteRecord, type SecretsOfDraft } from "../sign/write-site-records.ts";
-import { documentAt, hasSiteSigner, readValuesFile, SIGN_COMMAND } from "./read-values-file.ts";
+import { hasSiteSigner, readValuesFile, SIGN_COMMAND } from "./read-values-file.ts";
 import { requireReaderKey } from "./reader-key.ts";
 import { Sealer } from "./sealer.ts";
 import { VALUES_PATH, type ValuesFile } from "./values-file.ts";

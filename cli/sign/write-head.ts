@@ -6,10 +6,12 @@ import { validate } from "../../shared/documents/validate.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
+import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { withDetails } from "../error-details.ts";
 import { listBundles, readHistory, readSignedManifest, versionOrder } from "../git/bundle-history.ts";
 import { branchHead, findBlobs, type Repository } from "../git/repository.ts";
+import { CHECKOUT_AND_MAIN, highestNumber, TRUST_BRANCH } from "./newer-in-history.ts";
 import { readBytesOrNull, writeUnsigned } from "./signed-files.ts";
 
 export interface WrittenHead {
@@ -22,8 +24,8 @@ export interface WrittenHead {
 /**
  * Writes `head.json` with the newest valid version of each bundle, as of the last fetch. A head of
  * the same day (UTC) with the same content stays as it is, so that a second signer signs the same
- * bytes. The number continues from the head in the work tree or the published one, the one that is
- * higher, so that a timer can run this in a fresh checkout.
+ * bytes. The number continues from the highest one in the work tree, at origin or in the history, so
+ * that a timer can run this in a fresh checkout.
  */
 export async function writeHead(
   repository: Repository,
@@ -34,6 +36,11 @@ export async function writeHead(
   const file = join(repository.folder, "head.json");
   const heads = [await readLocalHead(file), await readPublishedHead(repository)].filter((head) => head !== null);
   const [previous] = heads.toSorted((a, b) => b.number - a.number);
+  const highest = await highestNumber(repository.folder, root, previous?.number ?? 0, {
+    prefix: "head.json",
+    branches: [[...CHECKOUT_AND_MAIN, TRUST_BRANCH]],
+    verify: (document) => verifyFleetHead(document, root, null),
+  });
   const leftOut: string[] = [];
   const newest: Record<string, VersionOrder> = {};
   for (const name of await listBundles(repository)) {
@@ -41,9 +48,11 @@ export async function writeHead(
     if (pair !== null) newest[name] = pair;
   }
   const { fleet, number: rootNumber } = root.document;
-  const next: FleetHead = { fleet, number: (previous?.number ?? 0) + 1, createdAt, root: rootNumber, newest };
+  const next: FleetHead = { fleet, number: highest + 1, createdAt, root: rootNumber, newest };
   const isCurrent =
-    previous?.createdAt.slice(0, 10) === createdAt.slice(0, 10) && equalJson(previous, next, ["number", "createdAt"]);
+    previous?.number === highest &&
+    previous.createdAt.slice(0, 10) === createdAt.slice(0, 10) &&
+    equalJson(previous, next, ["number", "createdAt"]);
   const head = isCurrent ? previous : next;
   await writeUnsigned(file, canonicalJson(validate(fleetHead, head, file)), journal);
   return { file, head, leftOut };

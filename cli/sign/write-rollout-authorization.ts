@@ -4,29 +4,34 @@ import { canonicalJson, parseCanonicalJson } from "../../shared/documents/canoni
 import { rolloutFile } from "../../shared/documents/rollout.ts";
 import {
   ROLLOUT_AUTHORIZATION_MAX_BYTES,
+  ROLLOUT_AUTHORIZATION_NAMESPACE,
   type RolloutAuthorization,
   rolloutAuthorization,
 } from "../../shared/documents/rollout-authorization.ts";
-import type { RootDocument } from "../../shared/documents/root.ts";
 import { dnsLabel as nameSchema } from "../../shared/documents/schema-types.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { roleSigners, type TrustedRoot } from "../../shared/verify/root.ts";
+import { requireThreshold } from "../../shared/verify/threshold.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { CHECKOUT_AND_MAIN, highestNumber } from "./newer-in-history.ts";
 import { readBytes, readBytesOrNull, writeUnsigned } from "./signed-files.ts";
 
 /**
  * Writes `rollouts/<name>.move.json`, which authorizes the rollout file with its current content,
  * and returns the path. An authorization of the same content stays as it is, so that a second
- * signer signs the same bytes.
+ * signer signs the same bytes. A hub refuses a number below the last one that it has accepted, so
+ * the number is above those in the history, also after `git revert`.
  */
 export async function writeRolloutAuthorization(
   repository: string,
   name: string,
-  root: RootDocument,
+  trusted: TrustedRoot,
   journal: Journal,
 ): Promise<string> {
+  const root = trusted.document;
   if (!nameSchema.safeParse(name).success) {
     throw new AppError("usage", `${name} is not the name of a rollout`, { fix: "write NAME for rollouts/NAME.yaml" });
   }
@@ -39,10 +44,17 @@ export async function writeRolloutAuthorization(
   const bytes = await readBytes(join(repository, path));
   readYaml(decodeText(bytes, path), path, rolloutFile);
   const sha256 = sha256Hex(bytes);
-  const file = join(repository, "rollouts", `${name}.move.json`);
-  const present = await readAuthorization(file, `rollouts/${name}.move.json`);
-  if (present?.sha256 === sha256) return file;
-  const next: RolloutAuthorization = { fleet: root.fleet, name, number: (present?.number ?? 0) + 1, sha256 };
+  const where = `rollouts/${name}.move.json`;
+  const file = join(repository, where);
+  const present = await readAuthorization(file, where);
+  const highest = await highestNumber(repository, trusted, present?.number ?? 0, {
+    prefix: where,
+    branches: [CHECKOUT_AND_MAIN],
+    verify: (document) =>
+      requireThreshold(document, ROLLOUT_AUTHORIZATION_NAMESPACE, roleSigners(trusted, "move"), where),
+  });
+  if (present?.sha256 === sha256 && present.number === highest) return file;
+  const next: RolloutAuthorization = { fleet: root.fleet, name, number: highest + 1, sha256 };
   await writeUnsigned(file, canonicalJson(next), journal);
   return file;
 }

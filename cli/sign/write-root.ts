@@ -11,7 +11,7 @@ import type { Journal } from "../../shared/ports.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
 import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
 import { withDetails } from "../error-details.ts";
-import { readRootChain } from "./root-chain.ts";
+import { readNewestRoots } from "./lost-documents.ts";
 import { readText, readTextOrEmpty, writeJournaled, writeUnsigned } from "./signed-files.ts";
 
 const { fleet, roles, head, hubs, rights, bundles } = rootDocument.shape;
@@ -95,7 +95,7 @@ async function firstNumber(repository: string): Promise<number> {
 }
 
 async function nextNumber(repository: string, fleet: string): Promise<number> {
-  const { newest } = await readRootChain(repository);
+  const { newest } = await readNewestRoots(repository);
   if (newest.document.fleet === fleet) return newest.document.number + 1;
   throw new AppError("fleet", `the draft must keep the fleet name ${newest.document.fleet}`, { where: "root/" });
 }

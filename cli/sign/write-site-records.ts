@@ -55,6 +55,8 @@ export interface DraftedRecord {
   file: string;
   /** Null if the present record has the same content. */
   content: string | null;
+  /** The record that the file will have. */
+  next: SiteRecord;
 }
 
 /**
@@ -127,8 +129,8 @@ export async function draftRecord(
     createdAt,
   };
   const isUnchanged = equalJson(record, present, ["number", "createdAt", "root"]);
-  if (isUnchanged && (present?.number ?? 0) >= minNumber) return { file, content: null };
-  return { file, content: canonicalJson(validate(siteRecord, record, from)) };
+  if (isUnchanged && present !== null && present.number >= minNumber) return { file, content: null, next: present };
+  return { file, content: canonicalJson(validate(siteRecord, record, from)), next: record };
 }
 
 /** `fileNames`: the names in the folder of the records. */

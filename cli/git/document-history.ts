@@ -1,0 +1,101 @@
+/** Reads signed documents from the commits of the fleet repository. */
+import { signedDocuments } from "../../hub/common/repository/document-files.ts";
+import type { SignedDocument } from "../../shared/ports.ts";
+import { filesAt, findBlobs, readFiles } from "./repository.ts";
+import { gitText, gitTextOrNull } from "./run-git.ts";
+
+/** Limits the memory that a long history needs. */
+const BLOBS_AT_ONCE = 500;
+
+/** A commit that wrote a document, or added a signature to it. */
+export interface DocumentChange {
+  commit: string;
+  path: string;
+  /** The id of the content; null if only a signature was added. */
+  oid: string | null;
+}
+
+/** Those of the documents that the commit has, by path. They must be in one folder. */
+export async function documentsAt(
+  folder: string,
+  commit: string,
+  paths: readonly string[],
+): Promise<ReadonlyMap<string, SignedDocument>> {
+  const wanted = new Set(paths);
+  const all = await filesAt(folder, commit, paths[0]?.replace(/[^/]*$/, "") || ".");
+  const files = all.filter(({ path }) => wanted.has(documentOf(path)));
+  return signedDocuments(await readFiles(folder, files));
+}
+
+/** Null if the commit has no such document. */
+export async function documentAt(folder: string, commit: string, path: string): Promise<SignedDocument | null> {
+  return (await documentsAt(folder, commit, [path])).get(path) ?? null;
+}
+
+/** The path of the document that a file is, or is a signature of. */
+function documentOf(file: string): string {
+  return file.replace(/(?<=\.json)\.[^/.]+\.sig$/, "");
+}
+
+/** The commits that these branches have at their ends. Branches that do not exist are left out. */
+export async function commitsOf(folder: string, branches: readonly string[]): Promise<string[]> {
+  const found = await gitTextOrNull(folder, ["cat-file", "--batch-check"], { input: `${branches.join("\n")}\n` });
+  return found?.match(/^[0-9a-f]+(?= commit )/gm) ?? [];
+}
+
+/**
+ * The changes of the documents whose paths begin with one of `prefixes`, the newest first. They are
+ * from the history of `tips`, without that of `excluded`. Every side of a merge is read.
+ */
+export async function documentChanges(
+  folder: string,
+  tips: readonly string[],
+  prefixes: readonly string[],
+  excluded: readonly string[] = [],
+): Promise<DocumentChange[]> {
+  if (tips.every((tip) => excluded.includes(tip))) return [];
+  const commits = await gitText(folder, ["rev-list", "--ignore-missing", ...tips, "--not", ...excluded, "--"]);
+  if (commits === "") return [];
+  const patterns = prefixes.map((prefix) => (prefix.endsWith("/") ? prefix : `${prefix}*`));
+  const diff = ["diff-tree", "--stdin", "-r", "-m", "--root", "--no-renames", "--diff-filter=AMT", "--", ...patterns];
+  const changes = new Map<string, DocumentChange>();
+  let commit = "";
+  for (const line of (await gitText(folder, diff, { input: `${commits}\n` })).split("\n")) {
+    const [, oid, file] = /^:\d+ \d+ \w+ (\w+) \w\t(.+)$/.exec(line) ?? [];
+    if (oid === undefined || file === undefined) {
+      commit = line;
+      continue;
+    }
+    const path = documentOf(file);
+    const key = `${commit} ${path}`;
+    if (!path.endsWith(".json") || (path !== file && changes.has(key))) continue;
+    changes.set(key, { commit, path, oid: path === file ? oid : null });
+  }
+  return [...changes.values()];
+}
+
+/** The content that each of these changes wrote, in their order. */
+export async function* writtenContents(
+  folder: string,
+  changes: readonly DocumentChange[],
+): AsyncGenerator<[change: DocumentChange, body: Buffer]> {
+  const written = changes.filter(({ oid }) => oid !== null);
+  for (let start = 0; start < written.length; start += BLOBS_AT_ONCE) {
+    const batch = written.slice(start, start + BLOBS_AT_ONCE);
+    const bodies = await findBlobs(
+      folder,
+      batch.map(({ oid }) => oid ?? ""),
+    );
+    for (const [index, change] of batch.entries()) yield [change, bodies[index] ?? Buffer.alloc(0)];
+  }
+}
+
+/** The number that a document claims. 0 if it has none: anyone who can push may have written it. */
+export function claimedNumber(body: Uint8Array): number {
+  try {
+    const { number } = JSON.parse(Buffer.from(body).toString()) as { number: unknown };
+    return typeof number === "number" && Number.isSafeInteger(number) && number > 0 ? number : 0;
+  } catch {
+    return 0;
+  }
+}
