@@ -2,6 +2,7 @@ import "../shared/process/require-node.ts";
 import { createInterface } from "node:readline";
 import { buffer } from "node:stream/consumers";
 import { runSkerry } from "./program.ts";
+import { readHiddenLine } from "./secrets/hidden-prompt.ts";
 
 // A reader that closes the pipe early, such as `head`, must not stop a command halfway.
 for (const stream of [process.stdout, process.stderr]) {
@@ -20,13 +21,8 @@ function readLine(question: string): Promise<string> {
 
 async function readHidden(question: string): Promise<Buffer> {
   if (!process.stdin.isTTY) return buffer(process.stdin);
-  // Without an output, nothing is echoed.
-  const lines = createInterface({ input: process.stdin, terminal: true });
-  process.stderr.write(question);
-  const line = await new Promise<string>((resolve) => lines.once("close", () => resolve("")).once("line", resolve));
-  lines.close();
-  process.stderr.write("\n");
-  return Buffer.from(line);
+  const line = readHiddenLine(process.stdin, () => process.stderr.write(question));
+  return Buffer.from(await line.finally(() => process.stderr.write("\n")));
 }
 
 const { stdout, env } = process;

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { recipientKey } from "../../shared/crypto/age-key.ts";
+import { type AgeIdentity, generateAgeIdentity, recipientKey } from "../../shared/crypto/age-key.ts";
 import { boxKeyLine } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
@@ -7,23 +7,47 @@ import type { CliContext } from "../context.ts";
 import { openWorkplace, type Workplace, type WorkplaceOptions } from "../release/workplace.ts";
 import { nextDocument, publishValues } from "../secrets/change-values.ts";
 import { encryptEntry } from "../secrets/entry-content.ts";
-import { readValuesFile } from "../secrets/read-values-file.ts";
-import { keyFileOf, ownName, readOrCreateKey } from "../secrets/reader-key.ts";
-import { sealerOf } from "../secrets/seal-records.ts";
-import { describeEntry, type Entry, readerName, type ValuesFile, variableOf } from "../secrets/values-file.ts";
-import { readRootChain } from "../sign/root-chain.ts";
+import { readValuesFile, siteRule } from "../secrets/read-values-file.ts";
+import {
+  keyFileOf,
+  ownKeys,
+  ownName,
+  readerOf,
+  readOrCreateKey,
+  requireReaderKeys,
+  storeKey,
+} from "../secrets/reader-key.ts";
+import { Sealer } from "../secrets/sealer.ts";
+import {
+  describeEntry,
+  type Entry,
+  formerName,
+  readerName,
+  VALUES_PATH,
+  type ValuesFile,
+  variableOf,
+  withKnownTo,
+} from "../secrets/values-file.ts";
+import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { withWorkplaceOptions } from "./release.ts";
 
 export function addSecretAccessCommands(command: Command, context: CliContext): void {
-  command
+  const keyCommand = command
     .command("key")
     .description("create your key for the values if you have none, and show how to get access")
-    .action(async () => {
-      const { fleet } = (await readRootChain(context.repo())).newest.document;
-      const { recipient } = await readOrCreateKey(context, fleet);
-      const grant = `skerry secret grant ${await ownName(context.repo())} ${recipient}`;
-      context.print(`your key is in ${keyFileOf(context, fleet)}`, `to give you access, a reader runs: ${grant}`);
-    });
+    .option(
+      "--replace [name]",
+      "after a theft or loss: make a new key, and end the access of the old one of this reader",
+    );
+  withWorkplaceOptions(keyCommand).action(async (options: WorkplaceOptions & { replace?: string | true }) => {
+    const { replace } = options;
+    if (replace !== undefined) return replaceOwnKey(await openWorkplace(context, options), replace);
+    const { fleet } = (await readRootChain(context.repo())).newest.document;
+    const { recipient } = await readOrCreateKey(context, fleet, options.dryRun);
+    const grant = `skerry secret grant ${await ownName(context.repo())} ${recipient}`;
+    context.print(`your key is in ${keyFileOf(context, fleet)}`, `to give you access, a reader runs: ${grant}`);
+    context.print("if you were a reader, and your key was stolen or lost, run `skerry secret key --replace` instead");
+  });
   withWorkplaceOptions(
     command.command("grant <name> <age-key>").description("let another operator or a pipeline read and set all values"),
   ).action(async (name: string, key: string, options: WorkplaceOptions) => {
@@ -35,7 +59,10 @@ export function addSecretAccessCommands(command: Command, context: CliContext): 
       const [other] = Object.entries(file.readers).find((each) => (each[0] === name) !== (each[1] === key)) ?? [];
       if (other === undefined) return { ...file, readers: { ...file.readers, [name]: key } };
       throw new AppError("usage", `the reader ${other} has ${other === name ? "another key" : "this key"}`, {
-        fix: other === name ? "use another name" : "nothing needs to be done",
+        fix:
+          other === name
+            ? `if that key was stolen or lost, first run \`skerry secret revoke ${name}\`; else use another name`
+            : "nothing needs to be done",
       });
     });
   });
@@ -50,19 +77,49 @@ export function addSecretAccessCommands(command: Command, context: CliContext): 
       }
       if (Object.keys(readers).length === 0) {
         throw new AppError("usage", `${name} is the last reader`, {
-          fix: "run `skerry secret grant` for another one first",
+          fix: "to replace a stolen or lost key, run `skerry secret key --replace`; else grant another reader first",
         });
       }
-      const { entries } = file;
-      if (entries.length > 0) context.print(`${name} can still read these in the history of Git, so rotate them:`);
-      context.print(entries.map((entry) => `  ${variableOf(entry)}: ${describeEntry(entry)}`));
-      const known = entries.map((entry) => ({ ...entry, knownTo: [...new Set([...(entry.knownTo ?? []), name])] }));
-      return { ...file, readers, entries: known };
+      return { ...file, readers, entries: markAsKnown(context, file.entries, name) };
     });
   });
 }
 
-/** The values stay the same, so no site record changes. */
+function markAsKnown(context: CliContext, entries: readonly Entry[], name: string): Entry[] {
+  if (entries.length > 0) context.print(`${name} can still read these in the history of Git, so rotate them:`);
+  context.print(entries.map((entry) => `  ${variableOf(entry)}: ${describeEntry(entry)}`));
+  return entries.map((entry) => withKnownTo(entry, [name]));
+}
+
+/** Each call makes another key: one that is on the disk already may be the stolen one. */
+async function replaceOwnKey(place: Workplace, given: string | true): Promise<void> {
+  const { context, checkout } = place;
+  const { folder } = checkout.repository;
+  const roots = await readRootChain(folder);
+  const before = await readValuesFile(folder, roots);
+  const keys = await ownKeys(context, before.fleet);
+  const reader = readerOf(before, keys);
+  const name = given === true ? (reader ?? (await ownName(folder))) : given;
+  if (ownValue(before.readers, name) === undefined) {
+    throw new AppError("not-found", `there is no reader ${name}`, {
+      fix: `add your name from \`skerry secret ls\`. If your access was revoked, delete ${keyFileOf(context, before.fleet)}, and run \`skerry secret key\``,
+    });
+  }
+  if (reader !== undefined && reader !== name) {
+    throw new AppError("usage", `you are the reader ${reader}, not ${name}`, {
+      fix: `to end the access of another reader, run \`skerry secret revoke ${name}\``,
+    });
+  }
+  const key = generateAgeIdentity();
+  if (!place.dryRun) {
+    await place.keys.require(siteRule(roots.newest.document), VALUES_PATH);
+    await storeKey(context, before.fleet, key);
+  }
+  const readers = { ...before.readers, [name]: key.recipient };
+  const file = { ...before, readers, entries: markAsKnown(context, before.entries, formerName(name)) };
+  await publishReaders(place, roots, file, keys, `Replace the key of ${name} for the secret values`);
+}
+
 async function changeReaders(
   place: Workplace,
   subject: string,
@@ -71,16 +128,37 @@ async function changeReaders(
   const { context, checkout } = place;
   const roots = await readRootChain(checkout.repository.folder);
   const before = await readValuesFile(checkout.repository.folder, roots);
-  const { readers, entries: changed } = change(before);
-  const sealer = sealerOf(context, before);
-  const entries: Entry[] = [];
-  for (const entry of changed) entries.push(encryptEntry(entry, await sealer.open(entry), readers));
-  context.print(`readers: ${Object.keys(readers).join(", ")}`);
-  await publishValues(
+  const file = change(before);
+  await publishReaders(
     place,
     roots,
-    nextDocument({ ...before, number: before.number + 1, readers, entries }),
-    [],
+    file,
+    file.entries.length === 0 ? [] : await requireReaderKeys(context, before),
     subject,
   );
+}
+
+/** The values stay the same, so no site record changes. `keys`: those of the user. */
+async function publishReaders(
+  place: Workplace,
+  roots: RootChain,
+  file: ValuesFile,
+  keys: readonly AgeIdentity[],
+  subject: string,
+): Promise<void> {
+  const { context } = place;
+  const opened = await new Sealer(file, () => Promise.resolve(keys)).openReadable(file.entries);
+  const contents = new Map(opened.map(({ entry, content }) => [entry, content]));
+  const entries = file.entries.map((entry) => {
+    const content = contents.get(entry);
+    return content === undefined ? entry : encryptEntry(entry, content, file.readers);
+  });
+  const unread = new Set(file.entries.flatMap((entry) => (contents.has(entry) ? [] : variableOf(entry))));
+  if (unread.size > 0) {
+    context.printNotes("warning", [
+      `you cannot decrypt ${[...unread].join(", ")}. The sites keep their values, but you can give none to a new site until you set them again`,
+    ]);
+  }
+  context.print(`readers: ${Object.keys(file.readers).join(", ")}`);
+  await publishValues(place, roots, nextDocument({ ...file, number: file.number + 1, entries }), [], subject);
 }

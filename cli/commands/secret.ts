@@ -4,34 +4,39 @@ import { Command, Option } from "commander";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
 import { dnsLabel, formatTimestamp, variableName } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import type { CliContext } from "../context.ts";
-import { nameSites, pendingChanges, readSignedSites, type SignedSite } from "../release/change-records.ts";
+import { nameSites, readSignedSites, type SignedSite } from "../release/change-records.ts";
 import { warnOfOldAgents } from "../release/old-agents.ts";
 import { signersOf } from "../release/own-keys.ts";
 import { openWorkplace, type Workplace, type WorkplaceOptions } from "../release/workplace.ts";
 import { nextDocument, publishValues } from "../secrets/change-values.ts";
-import { type EntryContent, encryptEntry, randomValue } from "../secrets/entry-content.ts";
+import { type OpenEntry, randomValue } from "../secrets/entry-content.ts";
 import { parseValue, parseValueList } from "../secrets/read-input.ts";
 import { readPartlySigned, readValuesFile, siteRule } from "../secrets/read-values-file.ts";
-import { ownName, readOrCreateKey, requireReaderKey } from "../secrets/reader-key.ts";
-import { sealChanges, sealerOf } from "../secrets/seal-records.ts";
+import { ownName, readOrCreateKey, requireReaderKeys } from "../secrets/reader-key.ts";
+import { changedRecords, sealerOf } from "../secrets/seal-records.ts";
 import { Sealer } from "../secrets/sealer.ts";
+import { setEntry } from "../secrets/set-entry.ts";
 import {
   describeEntry,
   type Entry,
+  entriesFor,
   isOf,
+  NAMED_SITES,
   selects,
   VALUES_PATH,
+  type ValuesFile,
   type Variable,
   variableOf,
-  withEntry,
 } from "../secrets/values-file.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readBytes, readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import { withWorkplaceOptions } from "./release.ts";
 import { addSecretAccessCommands } from "./secret-access.ts";
 import { addSecretInspectCommands } from "./secret-inspect.ts";
+import { addSecretRevertCommand } from "./secret-revert.ts";
 
 interface SetOptions extends WorkplaceOptions {
   selector?: string;
@@ -39,6 +44,7 @@ interface SetOptions extends WorkplaceOptions {
   random?: true;
   fromFile?: string;
   from?: string;
+  also?: string[];
   /** False with `--no-return`. */
   return: boolean;
 }
@@ -66,9 +72,20 @@ export function secretCommand(context: CliContext): Command {
         "fromFile",
       ]),
     )
+    .option(
+      "--also <bundle[/NAME]>",
+      "give this variable the same value at each site, as for a database and its client; repeat it for several",
+      (variable: string, before: readonly string[] = []) => [...before, variable],
+    )
     .option("--no-return", "after a leak: a site that has started with the new value refuses the older ones");
   withWorkplaceOptions(set).action(async (bundle: string, name: string, options: SetOptions) => {
-    if (set.args.length > 2 || !variableName.safeParse(name).success || !dnsLabel.safeParse(bundle).success) {
+    const others = (options.also ?? []).map((text) => ({
+      bundle: text.replace(/\/.*/s, ""),
+      name: /\/(.*)/s.exec(text)?.[1] ?? name,
+    }));
+    const isValid = (each: Variable) =>
+      variableName.safeParse(each.name).success && dnsLabel.safeParse(each.bundle).success;
+    if (set.args.length > 2 || ![{ bundle, name }, ...others].every(isValid)) {
       throw new AppError(
         "usage",
         "name a bundle and a variable; a value is never an argument, because others can see it",
@@ -77,7 +94,7 @@ export function secretCommand(context: CliContext): Command {
         },
       );
     }
-    await setValue(await openWorkplace(context, options), { bundle, name }, options);
+    await setValue(await openWorkplace(context, options), { bundle, name }, others, options);
   });
   withWorkplaceOptions(
     command.command("unset <bundle> <NAME>").description("remove all values of a secret variable from Git and records"),
@@ -87,46 +104,74 @@ export function secretCommand(context: CliContext): Command {
   withWorkplaceOptions(
     command.command("sign").description("add your signature to the values, and give them to each site that lacks them"),
   ).action(async (options: WorkplaceOptions) => signValues(await openWorkplace(context, options)));
+  addSecretRevertCommand(command, context);
   addSecretInspectCommands(command, context);
   addSecretAccessCommands(command, context);
   return command;
 }
 
-async function setValue(place: Workplace, variable: Variable, options: SetOptions): Promise<void> {
+/** `others` get the same content. Random values derive from its seed, so they are the same, too. */
+async function setValue(
+  place: Workplace,
+  variable: Variable,
+  others: readonly Variable[],
+  options: SetOptions,
+): Promise<void> {
   const { context, checkout } = place;
   const { folder } = checkout.repository;
   const roots = await readRootChain(folder);
   const before = await readValuesFile(folder, roots);
-  await requireDeclared(place, variable);
+  const variables = [variable, ...others];
+  for (const each of variables) await requireDeclared(place, each);
   if (!place.dryRun) await place.keys.require(siteRule(roots.newest.document), VALUES_PATH);
   const sites = await readSignedSites(place, roots.newest);
-  const { entry, content } = await readEntry(context, variable, options);
-  const selected = sites.filter(({ record }) => selects(entry, record));
-  checkSites(context, entry, selected, sites, options);
-  const isFirst = before.number === 0;
-  const key = await (isFirst
-    ? readOrCreateKey(context, before.fleet, place.dryRun)
-    : requireReaderKey(context, before));
-  const readers = isFirst ? { [await ownName(folder)]: key.recipient } : before.readers;
+  const { entry: first, content } = await readEntry(context, variable, options);
+  const entries = [first, ...others.map((each) => ({ ...first, ...each, id: newId() }))];
+  for (const entry of entries) checkSites(context, before, entry, sites, options);
+  const created = before.number === 0 ? await readOrCreateKey(context, before.fleet, place.dryRun) : null;
+  const keys = created === null ? await requireReaderKeys(context, before) : [created];
+  const readers = created === null ? before.readers : { [await ownName(folder)]: created.recipient };
+  const opened = await new Sealer(before, () => Promise.resolve(keys)).openReadable(before.entries);
   const records = sites.map(({ record }) => record);
-  const file = withEntry(
-    { ...before, number: before.number + 1, readers },
-    encryptEntry(entry, content, readers),
-    records,
-  );
-  context.print(`set ${variableOf(variable)}: ${describeEntry(entry)}; readers: ${Object.keys(readers).join(", ")}`);
-  const replaced = before.entries.filter(({ id }) => file.entries.every((each) => each.id !== id));
-  context.print(replaced.map((each) => `this replaces ${describeEntry(each)}`));
-  const changes = await changedRecords(new Sealer(file, () => Promise.resolve(key)), sites);
-  const ids = new Set(selected.map(({ record }) => record.id));
+  const start = { ...before, number: before.number + 1, readers };
+  let file: ValuesFile = start;
+  for (const entry of entries) {
+    const { file: next, same } = setEntry(file, opened, { entry, content }, records);
+    if (next === file)
+      context.print(`${variableOf(entry)} has this value already; nothing is new, and nothing is rotated`);
+    else printSet(context, entry, file, next, same);
+    file = next;
+  }
+  if (file === start) file = before;
+  else warnOfPartners(context, opened, variables);
+  const changes = await changedRecords(new Sealer(file, () => Promise.resolve(keys)), sites);
+  // An interrupted call has left records to publish, also if the file stays.
+  if (file === before && changes.length === 0) return;
+  const ids = new Set(records.flatMap((record) => (entries.some((entry) => selects(entry, record)) ? record.id : [])));
   const effect = `they keep running what they have, and take no version with ${variable.name}`;
   await warnOfOldAgents(context, { needed: "0.4.0", isConcerned: ({ id }) => ids.has(id), effect });
-  await publishValues(place, roots, nextDocument(file), changes, `Set ${variableOf(variable)}`);
+  await publishValues(place, roots, nextDocument(file), changes, `Set ${variables.map(variableOf).join(", ")}`);
 }
 
-async function changedRecords(sealer: Sealer, sites: readonly SignedSite[], checksAll = false) {
-  const unchanged = sites.map((site) => ({ ...site, next: site.record }));
-  return pendingChanges(await sealChanges(sealer, unchanged, checksAll));
+function printSet(context: CliContext, entry: Entry, before: ValuesFile, after: ValuesFile, same: string[]): void {
+  context.print(`set ${variableOf(entry)}: ${describeEntry(entry)}; readers: ${Object.keys(after.readers).join(", ")}`);
+  const replaced = before.entries.filter(({ id }) => after.entries.every((each) => each.id !== id));
+  context.print(replaced.map((each) => `this replaces ${describeEntry(each)}`));
+  if (same.length === 0) return;
+  context.printNotes("warning", [`${variableOf(entry)} stays the same at ${listFirst(same, NAMED_SITES)}`]);
+}
+
+/** Variables that were set in one command have the same seed. */
+function warnOfPartners(context: CliContext, opened: readonly OpenEntry[], variables: readonly Variable[]): void {
+  const isSet = ({ entry }: OpenEntry): boolean => variables.some((each) => isOf(each, entry));
+  const seeds = new Set(opened.filter(isSet).map(({ content }) => content.seed));
+  const partners = opened.filter((each) => !isSet(each) && seeds.has(each.content.seed));
+  context.printNotes(
+    "warning",
+    [...new Set(partners.map(({ entry }) => variableOf(entry)))].map(
+      (name) => `${name} had the same value, and keeps the old one; to change both, run this with --also ${name}`,
+    ),
+  );
 }
 
 /** Finds a misspelt name before it is in thousands of records. */
@@ -149,16 +194,20 @@ async function requireDeclared({ context, checkout }: Workplace, { bundle, name 
   });
 }
 
+function newId(): string {
+  return randomBytes(8).toString("hex");
+}
+
 /** The entry is not encrypted yet. */
 async function readEntry(
   context: CliContext,
   variable: Variable,
   { selector = "", site: named, random, fromFile, from, return: mayReturn }: SetOptions,
-): Promise<{ entry: Entry; content: EntryContent }> {
+): Promise<OpenEntry> {
   const seed = randomBytes(32).toString("hex");
   const common = {
     ...variable,
-    id: randomBytes(8).toString("hex"),
+    id: newId(),
     setAt: formatTimestamp(context.now),
     ...(!mayReturn && { noReturn: true as const }),
     encrypted: "",
@@ -187,11 +236,12 @@ async function readValue(context: CliContext, name: string, file: string | undef
 
 function checkSites(
   context: CliContext,
+  before: ValuesFile,
   entry: Entry,
-  selected: readonly SignedSite[],
   all: readonly SignedSite[],
   { from }: SetOptions,
 ): void {
+  const selected = all.filter(({ record }) => selects(entry, record));
   const ids = new Set(selected.map(({ record }) => record.id));
   const others = entry.kind === "list" ? entry.sites.filter((id) => !ids.has(id)) : [];
   const fix = `correct it, or let sites run the bundle: \`skerry bundle add ${entry.bundle}\``;
@@ -206,6 +256,13 @@ function checkSites(
     context.printNotes("left out", [
       `${others.join(", ")}: they get their values once a record lets them run ${entry.bundle}`,
     ]);
+  }
+  const keeping = all.filter(
+    ({ record }) => !ids.has(record.id) && entriesFor(before, record).some((each) => isOf(each, entry)),
+  );
+  // A row may be missing or misspelt, and after a leak each such site matters.
+  if (keeping.length > 0 && (from !== undefined || entry.noReturn)) {
+    context.printNotes("warning", [`these sites keep their old value of ${variableOf(entry)}: ${nameSites(keeping)}`]);
   }
   const withoutBox = selected.filter(({ record }) => record.box === undefined);
   if (withoutBox.length === 0) return;

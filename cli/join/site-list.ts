@@ -83,7 +83,7 @@ function readRows(
   fleetLabels: ReadonlySet<string>,
   required: readonly Field[],
 ): { sites: ListedSite[]; columns: (Column & { title: string })[] } {
-  const [header = { cells: [], line: 1 }, ...body] = readSheet(text, file, countRequired);
+  const [header = { cells: [], line: 1, trimmed: [] }, ...body] = readSheet(text, file, countRequired);
   const columns = readHeader(header, file, fleetLabels, required);
   const schema = required.includes("bundles") ? listedSite : z.extend(listedSite, { bundles: z.array(z.string()) });
   const errors: AppError[] = [];

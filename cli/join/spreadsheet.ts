@@ -4,6 +4,8 @@ import { AppError } from "../../shared/errors.ts";
 export interface SheetRow {
   cells: string[];
   line: number;
+  /** The columns of the cells that have lost spaces at their ends, because they have no quotes. */
+  trimmed: number[];
 }
 
 const DELIMITERS = [",", ";", "\t", "|"];
@@ -22,7 +24,8 @@ export function readSheet(
   rateHeader: (cells: string[]) => number,
   clean: (cell: string) => string = textOf,
 ): SheetRow[] {
-  const lines = text.replace(/^\u{feff}/u, "").split(/\r\n|\r|\n/);
+  // Each line keeps its end, which may be part of a quoted cell.
+  const lines = text.replace(/^\u{feff}/u, "").split(/(?<=\n|\r(?!\n))/);
   const [header] = lines
     .slice(0, TITLE_LINES)
     .flatMap((line, index) =>
@@ -34,24 +37,36 @@ export function readSheet(
     .toSorted((a, b) => b.rating - a.rating);
   if (header === undefined || header.rating === 0) return [];
   // Empty lines in place of the title keep the numbers of the others.
-  const table = lines.map((line, index) => (index < header.index ? "" : line)).join("\n");
+  const table = lines.map((line, index) => (index < header.index ? "\n" : line)).join("");
   try {
     const rows = parse(table, {
       delimiter: header.delimiter,
+      record_delimiter: ["\r\n", "\n", "\r"],
       info: true,
+      raw: true,
       relax_column_count: true,
       relax_quotes: true,
       skip_empty_lines: true,
       trim: true,
-    }) as unknown as { record: string[]; info: { lines: number } }[];
+    }) as unknown as { record: string[]; raw: string; info: { lines: number } }[];
     return rows
-      .map(({ record, info }) => ({ cells: record.map(clean), line: info.lines }))
+      .map(({ record, raw, info }) => ({
+        cells: record.map(clean),
+        line: info.lines,
+        trimmed: trimmedColumns(raw, header.delimiter),
+      }))
       .filter(({ cells }) => cells.some((cell) => cell !== ""));
   } catch (cause) {
     if (!(cause instanceof Error)) throw cause;
     const line = "lines" in cause ? `:${String(cause.lines)}` : "";
     throw new AppError("malformed", `not a valid CSV file: ${cause.message}`, { where: `${file}${line}`, cause });
   }
+}
+
+function trimmedColumns(row: string, delimiter: string): number[] {
+  const cell = new RegExp(`[${delimiter}](?: *"(?:[^"]|"")*" *(?=[${delimiter}]|$)|([^${delimiter}]*))`, "g");
+  const cells = [...(delimiter + row.replaceAll(/^\s*[\r\n]|[\r\n]+$/g, "")).matchAll(cell)];
+  return cells.flatMap(([, bare = ""], column) => (bare === bare.trim() ? [] : column));
 }
 
 /** A formula, or the error of one, such as `#N/A`. */

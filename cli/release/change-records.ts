@@ -72,8 +72,12 @@ export async function readSites(
   for (const id of ids ?? names.flatMap((name) => siteOfPath(`sites/${name}`) ?? [])) {
     const path = `sites/${id}.json`;
     const file = await readSignedDocument(join(folder, path), names);
-    const published = validRecord(atOrigin.get(path) ?? null, id, root);
-    const record = file === null ? null : (validRecord(file, id, root) ?? published);
+    const valid = validRecord(file, id, root);
+    const theirs = atOrigin.get(path) ?? null;
+    const isPublished =
+      valid !== null && file !== null && theirs !== null && Buffer.compare(file.body, theirs.body) === 0;
+    const published = isPublished ? valid : validRecord(theirs, id, root);
+    const record = file === null ? null : (valid ?? published);
     numbers.set(id, record?.number ?? 0);
     if (record !== null) sites.set(id, { record, published: published ?? record });
     else if (file !== null) {

@@ -1,4 +1,6 @@
 /** The files that the first release of a bundle writes. People change them later. */
+import { parseAllDocuments } from "yaml";
+import { variableName } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { versionInYaml } from "./edit-yaml.ts";
 
@@ -17,6 +19,14 @@ scope: [{ sites: {} }] # the sites that may run it; {} matches all
 health: { holdFor: 30s, deadline: 10m }
 restartOnChange: true # Pods restart when a ConfigMap or Secret of theirs changes
 `;
+}
+
+/** Declares each `${NAME}` that a Secret in these YAML texts uses. */
+export function secretVariablesLine(texts: readonly string[]): string {
+  const secrets = texts.flatMap((text) => parseAllDocuments(text)).filter((each) => each.get("kind") === "Secret");
+  const used = secrets.flatMap((each) => String(each.get("stringData")).match(/(?<=(?<!\$)\$\{)\w+(?=[ }])/g) ?? []);
+  const names = [...new Set(used)].filter((name) => variableName.safeParse(name).success);
+  return names.length === 0 ? "" : `secretVariables: [${names.join(", ")}] # \`skerry secret set\` gives them values\n`;
 }
 
 function contentOf(name: string, path: string, files: readonly string[]): string {

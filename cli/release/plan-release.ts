@@ -10,7 +10,7 @@ import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory } from "../git/bundle-history.ts";
-import { filesAt, type Repository, readCommittedText } from "../git/repository.ts";
+import { filesAt, type Repository, readCommittedText, readTexts } from "../git/repository.ts";
 import { findVersion, readSigners, type VersionContent } from "../inspect/versions.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import type { Checkout } from "./checkout.ts";
@@ -18,7 +18,7 @@ import { chooseVersion } from "./choose-version.ts";
 import { type Draft, openDraft, withFile } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { AGENT_BUNDLE, agentDelegation, firstDelegation, namespacesOf, withDelegation } from "./extend-root.ts";
-import { firstBundleYaml } from "./first-files.ts";
+import { firstBundleYaml, secretVariablesLine } from "./first-files.ts";
 import { repairLines } from "./repair-keys.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
 import { readSecondKey, withSecondKey } from "./second-key.ts";
@@ -166,11 +166,15 @@ export async function openBundle(context: CliContext, repository: Repository, na
     });
   }
   const draft = await openDraft(repository, path);
-  const files = (await filesAt(draft.folder, draft.treeish, `${path}/`)).map((file) =>
-    file.path.slice(path.length + 1),
-  );
+  const committed = await filesAt(draft.folder, draft.treeish, `${path}/`);
+  const files = committed.map((file) => file.path.slice(path.length + 1));
   if (files.includes("bundle.yaml")) return draft;
-  return withFile(draft, `${path}/bundle.yaml`, firstBundleYaml(name, path, files) + (await repairLines(context)));
+  const manifests = await readTexts(
+    draft.folder,
+    committed.filter((file) => /\.(?:ya?ml|json)$/.test(file.path)),
+  );
+  const text = firstBundleYaml(name, path, files) + secretVariablesLine(manifests.map((file) => file.text));
+  return withFile(draft, `${path}/bundle.yaml`, text + (await repairLines(context)));
 }
 
 /** What still means something in a version without objects. */

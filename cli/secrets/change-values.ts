@@ -51,6 +51,7 @@ export async function publishValues(
   document: SignedDocument,
   changes: readonly RecordChange[],
   subject: string,
+  needsRun = true,
 ): Promise<void> {
   const { context, checkout, keys } = place;
   if (changes.length > 0) context.print(`sign ${nameSites(changes)}`);
@@ -62,7 +63,7 @@ export async function publishValues(
   if (changes.length === 0) await checkout.push();
   else await publishRecords(place, changes, `Change the secret values of ${sites}`, SIGN_COMMAND);
   if (waits !== null) throw waits;
-  await printNextRuns(place, changes);
+  if (needsRun) await printNextRuns(place, changes);
 }
 
 /** A site keeps the values of its old record until it is assigned again. */

@@ -21,6 +21,11 @@ const entryContent = z.strictObject({
 
 export type EntryContent = z.infer<typeof entryContent>;
 
+export interface OpenEntry {
+  entry: Entry;
+  content: EntryContent;
+}
+
 /** The first line of the plaintext. With it, a ciphertext is of no use in another entry. */
 function placeOf(entry: Entry): string {
   const { id, bundle, name, kind } = entry;
@@ -33,14 +38,15 @@ export function encryptEntry(entry: Entry, content: EntryContent, readers: Value
 }
 
 /** No error quotes the plaintext. */
-export function decryptEntry(entry: Entry, key: AgeIdentity): EntryContent {
+export function decryptEntry(entry: Entry, keys: readonly AgeIdentity[]): EntryContent {
   const where = `${VALUES_PATH} ${variableOf(entry)}`;
   const place = placeOf(entry);
   try {
-    const text = ageDecrypt(entry.encrypted, [key]).toString();
+    const text = ageDecrypt(entry.encrypted, keys).toString();
     if (text.startsWith(place)) return entryContent.parse(JSON.parse(text.slice(place.length)));
   } catch (error) {
-    if (error instanceof AppError) throw withDetails(error, { where });
+    const fix = "set the value again; or let a reader who can decrypt it run the line that `skerry secret key` prints";
+    if (error instanceof AppError) throw withDetails(error, { where, ...(error.code === "key" && { fix }) });
   }
   throw new AppError("signature", "the value was encrypted for another bundle, variable or selector", {
     where,

@@ -1,5 +1,6 @@
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { secretsOf } from "../../shared/documents/site-secrets.ts";
+import { type OpenEntry, valueAt } from "./entry-content.ts";
 import { type Entry, entriesFor, type ValuesFile, type Variable, variableOf } from "./values-file.ts";
 
 /** A variable of which a site has had one value or more. */
@@ -15,36 +16,47 @@ export function sitesByEntry(file: ValuesFile, records: readonly SiteRecord[]): 
   return sites;
 }
 
+/** A box key opens each record that was signed for it, so `history` has all those of a site. */
+export function entriesInRecords(history: readonly Pick<SiteRecord, "values">[]): (Variable & { id: string })[] {
+  return history.flatMap((record) =>
+    Object.entries(secretsOf(record).bundles).flatMap(([bundle, { values }]) =>
+      Object.entries(values).map(([name, { entry }]) => ({ bundle, name, id: entry })),
+    ),
+  );
+}
+
+export interface KnownToSite {
+  had: ReturnType<typeof entriesInRecords>;
+  /** The values of those entries at the site, as far as the user can decrypt them. */
+  values: ReadonlySet<string>;
+}
+
 /**
- * A box key opens each record that was signed for it, so `history` has all records of the site.
- * `records`: the present ones of the fleet.
+ * Compares values, because the same value can be set again, or for another variable. Where the user
+ * cannot decrypt an entry, it compares ids. `records`: the present ones of the fleet.
  */
 export function exposureOf(
   site: string,
-  history: readonly Pick<SiteRecord, "values">[],
+  { had, values }: KnownToSite,
   file: ValuesFile,
+  opened: readonly OpenEntry[],
   records: readonly SiteRecord[],
 ): Exposure[] {
-  const had = history.flatMap((record) =>
-    Object.entries(secretsOf(record).bundles).flatMap(([bundle, { values }]) =>
-      Object.entries(values).map(([name, { entry }]) => ({ bundle, name, entry })),
-    ),
+  const exposures = new Map(
+    had.map(({ bundle, name }): [string, Exposure] => [variableOf({ bundle, name }), { bundle, name, stillAt: [] }]),
   );
-  const inUse = [
-    ...sitesByEntry(
-      file,
-      records.filter(({ id, retired }) => id === site || retired !== true),
-    ),
-  ];
-  const variables = new Map(had.map(({ bundle, name }) => [variableOf({ bundle, name }), { bundle, name }]));
-  return [...variables]
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, variable]) => {
-      const known = inUse.filter(([entry]) => variableOf(entry) === key && had.some((each) => each.entry === entry.id));
-      const stillAt = known.flatMap(([entry, sites]) => {
-        const isShared = entry.kind === "shared" || (entry.kind === "list" && entry.repeats === true);
-        return isShared ? sites : sites.filter((id) => id === site);
-      });
-      return { ...variable, stillAt };
-    });
+  const concerned = records.filter(({ id, retired }) => id === site || retired !== true);
+  for (const [entry, sites] of sitesByEntry(file, concerned)) {
+    const content = opened.find((each) => each.entry === entry)?.content;
+    const isShared = entry.kind === "shared" || (entry.kind === "list" && entry.repeats === true);
+    const wasHere = had.some(({ id }) => id === entry.id);
+    const stillAt = sites.filter((id) =>
+      content === undefined ? wasHere && (isShared || id === site) : values.has(valueAt(entry, content, id)),
+    );
+    if (stillAt.length === 0) continue;
+    const { bundle, name } = entry;
+    const before = exposures.get(variableOf(entry))?.stillAt ?? [];
+    exposures.set(variableOf(entry), { bundle, name, stillAt: [...before, ...stillAt] });
+  }
+  return [...exposures].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, exposure]) => exposure);
 }

@@ -8,15 +8,24 @@ import { isFormula, readSheet, type SheetRow } from "../join/spreadsheet.ts";
 /** Enough for a private key with its chain of certificates. */
 const VALUE_MAX_BYTES = 16 * 1024;
 const SITE_COLUMN = /^(?:site|site[ _-]?id|id)$/i;
+/** Such as `1.23457E+15`. */
+const ROUNDED_NUMBER = /^-?\d(?:[.,]\d+)?E[+-]\d+$/;
 
 function problemOf(value: string): string | null {
   if (value === "") return "the value is empty";
+  const count = (word: string): number => value.split(`-----${word} `).length;
+  if (/^\s*-----BEGIN /.test(value) && count("BEGIN") > count("END")) return "the key or certificate is cut off";
   return Buffer.byteLength(value) > VALUE_MAX_BYTES ? `the value has more than ${VALUE_MAX_BYTES} bytes` : null;
 }
 
 /** The line end of `echo` or an editor is no part of a password. Several lines keep theirs. */
 export function parseValue(bytes: Buffer, where: string): string {
-  if (!isUtf8(bytes)) throw new AppError("malformed", "the value is not text in UTF-8", { where, fix: "use base64" });
+  if (!isUtf8(bytes)) {
+    throw new AppError("malformed", "the value is not text in UTF-8", {
+      where,
+      fix: "put a binary file into a Secret that SOPS encrypts, as docs/bundles/secrets.md shows for a keystore",
+    });
+  }
   const text = bytes.toString().replace(/^\u{feff}/u, "");
   const value = /^([^\n]*?)\r?\n$/.exec(text)?.[1] ?? text;
   const problem = problemOf(value);
@@ -41,13 +50,16 @@ export function parseValueList(text: string, file: string, name: string): Map<st
   const [siteColumn = 0, valueColumn = 0] = columnsOf(header.cells);
   const width = header.cells.findLastIndex(Boolean) + 1;
   const values = new Map<string, string>();
-  const errors = rows.flatMap(({ cells, line }) => {
+  const errors = rows.flatMap(({ cells, line, trimmed }) => {
     const [site, value] = [cells[siteColumn]?.trim() ?? "", cells[valueColumn] ?? ""];
     const problem = [
       cells.slice(width).some(Boolean) && "the row has too many cells: quote a value that contains the separator",
       !siteId.safeParse(site).success && "the column site does not have the id of a site",
       values.has(site) && "an earlier row has the same site",
       value.startsWith("#") && isFormula(value) && "the value is the error of a formula",
+      /^#{3,}$/.test(value) && "the value is what a spreadsheet shows in a column that is too narrow",
+      ROUNDED_NUMBER.test(value) && "the value is a number that a spreadsheet has rounded: format the column as text",
+      trimmed.includes(valueColumn) && "the value has spaces around it: remove them, or put the whole value in quotes",
       problemOf(value),
     ].find((each) => typeof each === "string");
     values.set(site, value);

@@ -8,7 +8,7 @@ import { roleSigners } from "../../shared/verify/root.ts";
 import { requireThreshold } from "../../shared/verify/threshold.ts";
 import { documentAt } from "../git/document-history.ts";
 import { findBlobs } from "../git/repository.ts";
-import { gitText, gitTextOrNull } from "../git/run-git.ts";
+import { gitText } from "../git/run-git.ts";
 import { missingSigners, type SigningRule, signersOf, waitsForSigner } from "../release/own-keys.ts";
 import { requirePinnedRoot } from "../release/pinned-root.ts";
 import { CHECKOUT_AND_MAIN, howToRestore, newerInHistory } from "../sign/newer-in-history.ts";
@@ -40,21 +40,6 @@ async function isSignedInRole(folder: string, document: SignedDocument, roots: R
   const left = (await gitText(folder, log)).split("\n").at(-1) || "HEAD";
   const [before] = await findBlobs(folder, [`${left}:${VALUES_PATH}`]);
   return before?.equals(document.body) === true;
-}
-
-/** Each content that a file had, with its commit. `from`: an argument of `git log`. */
-export async function versionsOf(
-  folder: string,
-  path: string,
-  from: string,
-): Promise<{ commit: string; bytes: Buffer }[]> {
-  const log = ["-c", "log.showSignature=false", "log", "--full-history", "--format=%H", from, "--", path];
-  const commits = ((await gitTextOrNull(folder, log)) ?? "").split("\n").filter((line) => line !== "");
-  const blobs = await findBlobs(
-    folder,
-    commits.map((commit) => `${commit}:${path}`),
-  );
-  return commits.flatMap((commit, index) => (blobs[index] ? [{ commit, bytes: blobs[index] }] : []));
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   parseAgeIdentity,
 } from "../../shared/crypto/age-key.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
 import { syncFolderOf } from "../../shared/files/sync-folder.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
@@ -35,32 +36,50 @@ async function readKey(where: string): Promise<AgeIdentity | null> {
 
 /** A dry run does not store a new key. */
 export async function readOrCreateKey(context: CliContext, fleet: string, dryRun = false): Promise<AgeIdentity> {
-  const file = keyFileOf(context, fleet);
-  const present = await readKey(file);
+  const present = await readKey(keyFileOf(context, fleet));
   const key = present ?? generateAgeIdentity();
-  if (present !== null || dryRun) return key;
+  if (present === null && !dryRun) await storeKey(context, fleet, key);
+  return key;
+}
+
+/** The key before it stays in another file, because only that one opens the history of Git. */
+export async function storeKey(context: CliContext, fleet: string, key: AgeIdentity): Promise<void> {
+  const file = keyFileOf(context, fleet);
+  const before = await readKey(file);
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   context.journal("build.write", "before");
+  if (before !== null) {
+    await writeWhole(`${file}.${before.recipient.slice(-8)}.old`, formatAgeIdentity(before), 0o600);
+    syncFolderOf(file);
+  }
   await writeWhole(file, formatAgeIdentity(key), 0o600);
   syncFolderOf(file);
   context.journal("build.write", "after");
   context.print(`created your key ${file}: back it up, no other key opens the values`);
-  return key;
+}
+
+/** The user's key, and those that it has replaced. */
+export async function ownKeys(context: CliContext, fleet: string): Promise<AgeIdentity[]> {
+  const file = keyFileOf(context, fleet);
+  const former = (await listFolder(dirname(file))).filter((name) => /^secrets\.age\.\w+\.old$/.test(name));
+  const keys = await Promise.all([file, ...former.map((name) => join(dirname(file), name))].map(readKey));
+  return keys.filter((key) => key !== null);
+}
+
+/** Undefined if none of the keys is that of a reader. */
+export function readerOf({ readers }: ValuesFile, keys: readonly AgeIdentity[]): string | undefined {
+  return Object.entries(readers).find(([, line]) => keys.some(({ recipient }) => recipient === line))?.[0];
 }
 
 /** Throws `key` unless the user is one of the readers. */
-export async function requireReaderKey(context: CliContext, { fleet, readers }: ValuesFile): Promise<AgeIdentity> {
-  const where = keyFileOf(context, fleet);
-  const key = await readKey(where);
-  if (key !== null && Object.values(readers).includes(key.recipient)) return key;
-  throw new AppError(
-    "key",
-    `this needs the values of secrets, which only ${Object.keys(readers).join(" or ")} can read`,
-    {
-      where,
-      fix: "restore your key from its backup, or ask for access: `skerry secret key` shows how",
-    },
-  );
+export async function requireReaderKeys(context: CliContext, file: ValuesFile): Promise<AgeIdentity[]> {
+  const keys = await ownKeys(context, file.fleet);
+  if (readerOf(file, keys) !== undefined) return keys;
+  const readers = Object.keys(file.readers).join(" or ");
+  throw new AppError("key", `this needs the values of secrets, which only ${readers} can read`, {
+    where: keyFileOf(context, file.fleet),
+    fix: "restore your key from its backup, or ask for access: `skerry secret key` shows how",
+  });
 }
 
 /** The address that Git knows of the user. */

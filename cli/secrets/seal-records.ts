@@ -7,19 +7,19 @@ import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { CliContext } from "../context.ts";
 import { documentAt } from "../git/document-history.ts";
-import type { RecordChange } from "../release/change-records.ts";
+import { pendingChanges, type RecordChange, type SignedSite } from "../release/change-records.ts";
 import { requirePinnedRoot } from "../release/pinned-root.ts";
 import type { Workplace } from "../release/workplace.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readSignedDocument } from "../sign/signed-files.ts";
 import { readSiteRecord, type SecretsOfDraft } from "../sign/write-site-records.ts";
 import { hasSiteSigner, readValuesFile, SIGN_COMMAND } from "./read-values-file.ts";
-import { requireReaderKey } from "./reader-key.ts";
+import { requireReaderKeys } from "./reader-key.ts";
 import { Sealer } from "./sealer.ts";
 import { VALUES_PATH, type ValuesFile } from "./values-file.ts";
 
 export function sealerOf(context: CliContext, file: ValuesFile): Sealer {
-  return new Sealer(file, () => requireReaderKey(context, file));
+  return new Sealer(file, () => requireReaderKeys(context, file));
 }
 
 /** With the values that their new labels and bundles select. */
@@ -31,8 +31,17 @@ export async function withCurrentValues(
   return sealChanges(sealerOf(context, await readValuesFile(folder, await readRootChain(folder))), changes);
 }
 
-/** `checksAll`: as for `secretsFor`. */
-export async function sealChanges(
+/** The records that do not have the values of the sealer yet. `checksAll`: as for `secretsFor`. */
+export async function changedRecords(
+  sealer: Sealer,
+  sites: readonly SignedSite[],
+  checksAll = false,
+): Promise<RecordChange[]> {
+  const unchanged = sites.map((site) => ({ ...site, next: site.record }));
+  return pendingChanges(await sealChanges(sealer, unchanged, checksAll));
+}
+
+async function sealChanges(
   sealer: Sealer,
   changes: readonly RecordChange[],
   checksAll = false,

@@ -5,7 +5,7 @@ import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { NO_SECRETS, type SiteSecrets, secretsOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import { decryptEntry, type EntryContent, valueAt } from "./entry-content.ts";
+import { decryptEntry, type EntryContent, type OpenEntry, valueAt } from "./entry-content.ts";
 import { type Entry, entriesFor, type SelectedSite, selects, VALUES_PATH, type ValuesFile } from "./values-file.ts";
 
 /** A record may have 64 KiB. */
@@ -14,19 +14,38 @@ const SECRETS_MAX_BYTES = 48 * 1024;
 /** Gives sites the values that a verified file has for them. */
 export class Sealer {
   readonly #file: ValuesFile;
-  readonly #readKey: () => Promise<AgeIdentity>;
+  readonly #readKeys: () => Promise<readonly AgeIdentity[]>;
+  #keys: Promise<readonly AgeIdentity[]> | undefined;
   readonly #contents = new Map<Entry, EntryContent>();
 
-  /** `readKey` is called only if a value must be decrypted. */
-  constructor(file: ValuesFile, readKey: () => Promise<AgeIdentity>) {
+  /** `readKeys` is called only if a value must be decrypted. */
+  constructor(file: ValuesFile, readKeys: () => Promise<readonly AgeIdentity[]>) {
     this.#file = file;
-    this.#readKey = readKey;
+    this.#readKeys = readKeys;
   }
 
   async open(entry: Entry): Promise<EntryContent> {
-    const content = this.#contents.get(entry) ?? decryptEntry(entry, await this.#readKey());
+    this.#keys ??= this.#readKeys();
+    const content = this.#contents.get(entry) ?? decryptEntry(entry, await this.#keys);
     this.#contents.set(entry, content);
     return content;
+  }
+
+  /** Those of the entries that the user can decrypt. Others may be for a key that was lost. */
+  async openReadable(entries: readonly Entry[]): Promise<OpenEntry[]> {
+    const opened: OpenEntry[] = [];
+    for (const entry of entries) {
+      try {
+        opened.push({ entry, content: await this.open(entry) });
+      } catch (error) {
+        if (!(error instanceof AppError) || error.code !== "key") throw error;
+      }
+    }
+    return opened;
+  }
+
+  async #isLost(entry: Entry): Promise<boolean> {
+    return entry.knownTo !== undefined && (await this.openReadable([entry])).length === 0;
   }
 
   /**
@@ -58,7 +77,7 @@ export class Sealer {
       bundles.set(bundle, part);
       const present = ownValue(kept, bundle)?.values[name];
       const isNew = present?.entry !== entry.id;
-      if (present !== undefined && !isNew && !checksAll) {
+      if (present !== undefined && !isNew && (!checksAll || (await this.#isLost(entry)))) {
         part.values[name] = present;
         continue;
       }

@@ -90,12 +90,22 @@ export function withEntry(file: ValuesFile, added: Entry, sites: readonly Select
   return { ...file, entries: [...kept, added] };
 }
 
+export function withKnownTo(known: Entry, formerReaders: readonly string[]): Entry {
+  const knownTo = [...new Set([...(known.knownTo ?? []), ...formerReaders])];
+  return knownTo.length === 0 ? known : { ...known, knownTo };
+}
+
+/** In `knownTo`, this stands for the key that a reader has replaced. */
+export function formerName(reader: string): string {
+  return `old-key-of-${reader}`.slice(0, 100);
+}
+
 /** `pos/DB_PASSWORD` */
 export function variableOf({ bundle, name }: Variable): string {
   return `${bundle}/${name}`;
 }
 
-const NAMED_SITES = 5;
+export const NAMED_SITES = 5;
 
 /** `a random value for each site with region=north` */
 export function describeEntry(entry: Entry): string {

@@ -6,7 +6,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { rootPath, type TrustedRoot, verifyNextRoot } from "../../shared/verify/root.ts";
 import { parseVerifiedRecord, verifySiteRecord } from "../../shared/verify/site-record.ts";
-import { commitsOf, documentAt, documentChanges, writtenContents } from "../git/document-history.ts";
+import { claimedNumber, commitsOf, documentAt, documentChanges, writtenContents } from "../git/document-history.ts";
 import {
   CHECKOUT_AND_MAIN,
   type DocumentKind,
@@ -65,8 +65,8 @@ export interface LostRecord {
 }
 
 /**
- * By site, the records of the history that are newer than those of the checkout. `numbers`: those of
- * its signed records, by site. `scope`: as for `newerInHistory`.
+ * By site, the records of the history that are newer than those of the checkout. `numbers`: those
+ * of its signed records, by site. `scope`: as for `newerInHistory`.
  */
 export async function lostRecords(
   folder: string,
@@ -74,10 +74,7 @@ export async function lostRecords(
   numbers: ReadonlyMap<string, number>,
   scope: "all" | "these",
 ): Promise<Map<string, LostRecord>> {
-  const verify = (document: SignedDocument, path: string) => verifySiteRecord(document, siteOfPath(path) ?? "", root);
-  const kind = { prefix: "sites/", branches: [CHECKOUT_AND_MAIN, RECORD_BRANCHES], verify };
-  const present = new Map([...numbers].map(([id, number]) => [`sites/${id}.json`, number]));
-  const newer = [...(await newerInHistory(folder, root, kind, present, scope)).values()];
+  const newer = [...(await newerInHistory(folder, root, recordKind(root), byPath(numbers), scope)).values()];
   return new Map(
     newer.map((each) => {
       const record = parseVerifiedRecord(each.document);
@@ -89,4 +86,33 @@ export async function lostRecords(
       return [record.id, { record, error }];
     }),
   );
+}
+
+/** By site, the signed records of the history that have these numbers. */
+export async function recordsByNumber(
+  folder: string,
+  root: TrustedRoot,
+  numbers: ReadonlyMap<string, number>,
+): Promise<Map<string, SiteRecord>> {
+  const kind = recordKind(root);
+  const wanted = byPath(numbers);
+  const verify = (document: SignedDocument, path: string): unknown => {
+    if (claimedNumber(document.body) === wanted.get(path)) return kind.verify(document, path);
+    throw new AppError("record", "the record has another number", { where: path });
+  };
+  const below = new Map([...wanted].map(([path, number]) => [path, number - 1]));
+  const found = [...(await newerInHistory(folder, root, { ...kind, verify }, below, "these")).values()];
+  return new Map(found.map(({ document }) => parseVerifiedRecord(document)).map((record) => [record.id, record]));
+}
+
+function recordKind(root: TrustedRoot): DocumentKind {
+  return {
+    prefix: "sites/",
+    branches: [CHECKOUT_AND_MAIN, RECORD_BRANCHES],
+    verify: (document, path) => verifySiteRecord(document, siteOfPath(path) ?? "", root),
+  };
+}
+
+function byPath(numbers: ReadonlyMap<string, number>): Map<string, number> {
+  return new Map([...numbers].map(([id, number]) => [`sites/${id}.json`, number]));
 }

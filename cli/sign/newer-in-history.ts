@@ -5,6 +5,7 @@
  */
 import { resolve } from "node:path";
 import * as z from "zod/mini";
+import { textPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
@@ -44,15 +45,15 @@ export interface NewerDocument {
 /** Under this root, the history of `commits` has no signed document above these numbers. */
 const searchedHistory = z.object({
   root: z.string(),
-  commits: z.array(z.string().check(z.regex(/^[0-9a-f]+$/))),
+  commits: z.array(textPattern("must be the id of a commit", /^[0-9a-f]+$/)),
   numbers: z.record(z.string(), z.number()),
 });
 
 /**
  * By path, the newest signed document of the history, where it has a higher number than `present`
- * gives. With `scope` "all", a path that `present` lacks counts as deleted. The clone then notes how
- * far it has searched, so that the next search reads only new commits. The result never depends on
- * that note.
+ * gives. With `scope` "all", a path that `present` lacks counts as deleted. The clone then notes
+ * how far it has searched, so that the next search reads only new commits. The result never depends
+ * on that note.
  */
 export async function newerInHistory(
   folder: string,

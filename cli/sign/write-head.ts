@@ -24,8 +24,8 @@ export interface WrittenHead {
 /**
  * Writes `head.json` with the newest valid version of each bundle, as of the last fetch. A head of
  * the same day (UTC) with the same content stays as it is, so that a second signer signs the same
- * bytes. The number continues from the highest one in the work tree, at origin or in the history, so
- * that a timer can run this in a fresh checkout.
+ * bytes. The number continues from the highest one in the work tree, at origin or in the history,
+ * so that a timer can run this in a fresh checkout.
  */
 export async function writeHead(
   repository: Repository,

@@ -21,6 +21,7 @@ import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
 import { planWaves } from "./plan-waves.ts";
 import { rolloutStep } from "./rollout-step.ts";
+import { secretHistory } from "./secret-history.ts";
 import { secretSet } from "./secret-set.ts";
 import { startup } from "./startup.ts";
 import { storeBench } from "./store.ts";
@@ -44,6 +45,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   verify,
   join: joinBench,
   "secret-set": secretSet,
+  "secret-history": secretHistory,
   store: storeBench,
   page: pageBench,
   fleet,

@@ -76,6 +76,8 @@ codes:
       cure: To go back, commit the lower `version` in the rollout file, or run `skerry rollout revert`.
     - cause: A `head.json` or an order is older than the last one that was accepted.
       cure: Sign a new one.
+    - cause: The history of Git has a newer root or `sealed/values.json` than your checkout.
+      cure: Run `git pull`. If somebody has reverted or deleted the file, restore it with the line in the message.
   floor:
     - cause: The version is below the lowest one that the site may return to (`floor`).
       cure: Publish the old content as a new version.
@@ -117,6 +119,8 @@ codes:
       cure: Sign a record with the keys that the agent prints at its first start, and publish it.
     - cause: The record is older than the one that the site has.
       cure: Sign it again. `--number` sets a higher number.
+    - cause: The history of Git has a newer record than your checkout.
+      cure: Run `git pull`. If somebody has reverted or deleted the file, restore it with the line in the message.
     - cause: The record says `retired`, so the site takes nothing new.
       cure: If the site is in use again, remove `retired`, sign the record and publish it.
     - cause: The record lacks a group for which a secret is encrypted.

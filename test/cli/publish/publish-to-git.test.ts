@@ -284,6 +284,8 @@ describe("publish", () => {
     expect(JSON.parse(shown(`${siteBranch}:${record}`))).toMatchObject({ number: 2, labels: { ring: "two" } });
     fleet.git("checkout", "--quiet", "--", "sites");
     expect((await fleet.skerry("publish")).out).toEqual(["already up to date"]);
+    // As in a clone that has not fetched record 2.
+    fleet.git("update-ref", "-d", `refs/remotes/origin/${siteBranch}`);
     await sign("ring: three");
     expect((await fleet.skerry("publish")).err).toEqual([expect.stringMatching(/^equivocation: number 2 .*s-0017/)]);
   });

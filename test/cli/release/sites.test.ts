@@ -109,7 +109,7 @@ test("`site retire` signs only what was signed, and pushes main only with --push
   await other.ok("site", "label", "s-3", "region=west", ...ADA);
   const retire = (site: string, ...flags: string[]) =>
     fleet.skerry("site", "retire", site, "--reason", "closed", ...flags, ...ADA);
-  expect((await retire("s-3")).err).toEqual([expect.stringContaining("record 2 is published, and this checkout")]);
+  expect((await retire("s-3")).err).toEqual([expect.stringContaining("record 2 of s-3 was signed, and this checkout")]);
   expect((await retire("s-1", "--push")).err).toEqual([expect.stringMatching(/^busy: .*git pull/)]);
   await fleet.write("sites/s-1.json", fleet.read("sites/s-1.json").replace('"pos"', '"*"'));
   fleet.commit("more bundles");

@@ -2,16 +2,11 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { apiServer } from "../../../hub/http/server.ts";
 import { recordFloor } from "../../../shared/documents/site-secrets.ts";
-import { systemClock } from "../../../shared/process/system-clock.ts";
-import { rollingHub } from "../../hub/http/hub.ts";
-import { siteJoins } from "../../hub/http/joins.ts";
 import { memberOf } from "../../hub/rollout/samples.ts";
-import { quiet } from "../../support/quiet-log.ts";
 import { ROOT_YAML } from "../fleet-fixture.ts";
 import { ADA, BOB } from "../release/release-fleet.ts";
-import { boxOf, operator, SET, secretFleet } from "./secret-fleet.ts";
+import { boxOf, hubOf, operator, SET, secretFleet } from "./secret-fleet.ts";
 
 test("one command sets a value for all sites, a selector, a list, or a random one for each", async () => {
   const { fleet, ada, values, valueAt, recordOf } = await secretFleet();
@@ -101,17 +96,12 @@ test("mistakes are refused before anything is signed", async () => {
 
 test("selected sites whose agent is too old are named before anything is signed", async () => {
   const { fleet } = await secretFleet();
-  const hub = rollingHub();
+  const { hub, url } = await hubOf(fleet);
   const members = Object.entries({ "s-1": "0.3.0", "s-2": "0.4.0", "s-3": "0.3.0" }).map(([id, agent]) =>
     memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
   );
   hub.show({ members, runs: [] });
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
-  const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
-  const connections = () => new Map();
-  const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
-  onTestFinished(() => api.stop());
-  const ada = operator(fleet, "ada", { SKERRY_HUB: api.url });
+  const ada = operator(fleet, "ada", { SKERRY_HUB: url });
   const { err } = await ada.run([...SET, "--random", "-l", "region=south", "--dry-run"]);
   expect(err).toMatch(/an agent before 0\.4\.0, .*: s-1 \(0\.3\.0\); upgrade/);
 });

@@ -1,0 +1,86 @@
+/** Adds a value to `sealed/values.json`. A value that a site has already does not count as new. */
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { encryptEntry, type OpenEntry, valueAt } from "./entry-content.ts";
+import {
+  type Entry,
+  entriesFor,
+  isOf,
+  type SelectedSite,
+  selects,
+  type ValuesFile,
+  withEntry,
+  withKnownTo,
+} from "./values-file.ts";
+
+export interface SetResult {
+  /** The given file itself if nothing is new. */
+  file: ValuesFile;
+  /** The selected sites whose value stays the same. */
+  same: string[];
+}
+
+/** `added` is not encrypted yet. `opened`: the entries of the file that the user can decrypt. */
+export function setEntry(
+  file: ValuesFile,
+  opened: readonly OpenEntry[],
+  added: OpenEntry,
+  sites: readonly SelectedSite[],
+): SetResult {
+  const { entry, content } = added;
+  const own = file.entries.filter((each) => isOf(each, entry));
+  const byId = new Map(sites.map((site) => [site.id, site]));
+  /** The entry that gives this site the same value today. */
+  const sameAt = (id: string): Entry | undefined => {
+    const site = byId.get(id);
+    const last = own.findLast((each) => (each.kind === "list" ? each.sites.includes(id) : site && selects(each, site)));
+    const present = opened.find((each) => each.entry === last);
+    return present && valueAt(present.entry, present.content, id) === valueAt(entry, content, id) ? last : undefined;
+  };
+  const same = sitesOf(entry, sites).filter(sameAt);
+  // Only a new entry raises the floor of a site.
+  const canStay = (present: Entry): boolean => entry.noReturn === undefined || present.noReturn === true;
+  const encrypted = (each: Entry): Entry =>
+    encryptEntry(withKnownTo(each, formerReaders(opened, { entry: each, content }, sites)), content, file.readers);
+  if (entry.kind === "list") {
+    const changing = entry.sites.filter((id) => {
+      const present = sameAt(id);
+      return present?.kind !== "list" || !canStay(present);
+    });
+    return {
+      file: changing.length === 0 ? file : withEntry(file, encrypted({ ...entry, sites: changing }), sites),
+      same,
+    };
+  }
+  const twin = opened.find(
+    (each) =>
+      each.entry.kind === "shared" &&
+      isOf(each.entry, entry) &&
+      equalJson(each.entry.selector, entry.selector) &&
+      each.content.value === content.value &&
+      canStay(each.entry),
+  )?.entry;
+  const next = withEntry(file, twin ?? encrypted(entry), sites);
+  const isSame =
+    twin !== undefined &&
+    next.entries.length === file.entries.length &&
+    sites.every((site) => !selects(twin, site) || entriesFor(file, site).includes(twin));
+  return { file: isSame ? file : next, same };
+}
+
+function sitesOf(entry: Entry, sites: readonly SelectedSite[]): string[] {
+  return entry.kind === "list" ? entry.sites : sites.flatMap((site) => (selects(entry, site) ? site.id : []));
+}
+
+function valuesOf({ entry, content }: OpenEntry, sites: readonly SelectedSite[]): string[] {
+  return content.value === undefined ? sitesOf(entry, sites).map((id) => valueAt(entry, content, id)) : [content.value];
+}
+
+/** A former reader who knows a value still knows it after it was set again. */
+function formerReaders(opened: readonly OpenEntry[], added: OpenEntry, sites: readonly SelectedSite[]): string[] {
+  const values = new Set(valuesOf(added, sites));
+  return opened.flatMap((each) =>
+    each.entry.knownTo !== undefined && valuesOf(each, sites).some((value) => values.has(value))
+      ? each.entry.knownTo
+      : [],
+  );
+}
