@@ -5,7 +5,7 @@ import { type Credential, currentValue } from "../../shared/files/follow-files.t
 import { HttpClient, readBody } from "../../shared/http/http-client.ts";
 import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import type { Clock } from "../../shared/ports.ts";
-import { type Claims, claimAt, type ProviderUser, userOf } from "./provider-claims.ts";
+import { accessClaims, type Claims, claimAt, type ProviderUser, userOf } from "./provider-claims.ts";
 import { isAccessDenied, isRefusedAs, providerError } from "./provider-error.ts";
 import type { SignInFlow } from "./sign-in-flow.ts";
 
@@ -24,6 +24,8 @@ export interface ProviderOptions {
 
 /** Asked for where the provider offers them. */
 const OPTIONAL_SCOPES = ["profile", "email", "groups", "offline_access"];
+/** The end of the path at which Keycloak lets people sign in. */
+const KEYCLOAK_PATH = "/protocol/openid-connect/auth";
 
 /** An OpenID provider: authorization code with PKCE. Errors are for the person who signs in. */
 export class IdentityProvider {
@@ -41,9 +43,7 @@ export class IdentityProvider {
   /** The address of the provider to which the browser goes. */
   async start({ state, nonce, verifier }: SignInFlow, callback: string): Promise<URL> {
     const configuration = await this.configuration();
-    const offered = configuration.serverMetadata().scopes_supported ?? ["profile", "email"];
-    const { scopes = OPTIONAL_SCOPES.filter((name) => offered.includes(name)) } = this.options;
-    const scope = [...new Set(["openid", ...scopes])].join(" ");
+    const scope = [...new Set(["openid", ...this.scopes(configuration)])].join(" ");
     return client.buildAuthorizationUrl(configuration, {
       redirect_uri: callback,
       scope,
@@ -76,6 +76,29 @@ export class IdentityProvider {
     });
   }
 
+  /**
+   * Revokes an offline token, which would otherwise stay valid for weeks. Other refresh tokens end
+   * with the person's session at the provider, which their other sessions at the hub may share.
+   */
+  revoke(refreshToken: string): Promise<void> {
+    return this.ask(async (configuration) => {
+      const canRevoke = configuration.serverMetadata().revocation_endpoint !== undefined;
+      if (canRevoke && this.scopes(configuration).includes("offline_access"))
+        await client.tokenRevocation(configuration, refreshToken, { token_type_hint: "refresh_token" });
+    });
+  }
+
+  /**
+   * Most providers give a refresh token only for `offline_access`. Keycloak always gives one, and
+   * with that scope the token would outlive the person's sign-out there.
+   */
+  private scopes(configuration: client.Configuration): readonly string[] {
+    const { scopes_supported: offered = ["profile", "email"], authorization_endpoint: address } =
+      configuration.serverMetadata();
+    const unwanted = address?.endsWith(KEYCLOAK_PATH) === true ? "offline_access" : null;
+    return this.options.scopes ?? OPTIONAL_SCOPES.filter((name) => offered.includes(name) && name !== unwanted);
+  }
+
   /** The provider may leave groups out of the ID token, or send those of the sign-in again. */
   private async readUser(
     configuration: client.Configuration,
@@ -89,7 +112,11 @@ export class IdentityProvider {
       return {};
     };
     const more = hasUserInfo ? await client.fetchUserInfo(configuration, token, claims.sub).catch(withoutUserInfo) : {};
-    return { ...userOf({ ...claims, ...more }, this.options), refreshToken: refreshToken ?? null };
+    const { groupsClaim } = this.options;
+    const known = { ...claims, ...more };
+    // By default, Keycloak names a person's roles only in the access token.
+    const groups = claimAt(known, groupsClaim) ?? claimAt(accessClaims(token, claims.sub), groupsClaim);
+    return { ...userOf({ ...known, [groupsClaim]: groups }, this.options), refreshToken: refreshToken ?? null };
   }
 
   private async ask<T>(work: (configuration: client.Configuration) => Promise<T>): Promise<T> {

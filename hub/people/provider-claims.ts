@@ -49,6 +49,21 @@ export function userOf(
   };
 }
 
+/**
+ * The claims of an access token that is a JWT about this person; null for any other. The hub got
+ * the token from the provider itself, like the ID token, so it needs no check of the signature.
+ */
+export function accessClaims(token: string, subject: string): unknown {
+  const [, payload = ""] = token.split(".");
+  try {
+    const claims: unknown = JSON.parse(Buffer.from(payload, "base64url").toString());
+    return claimAt(claims, "sub") === subject ? claims : null;
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    throw error;
+  }
+}
+
 /** `name` may have dots itself, as an address has, or be a path such as `realm_access.roles`. */
 export function claimAt(claims: unknown, name: string): unknown {
   if (typeof claims !== "object" || claims === null) return undefined;

@@ -13,6 +13,12 @@ export function providerError(error: unknown, issuer: string): AppError {
   }
   if (error instanceof AuthorizationResponseError) {
     const words = error.error_description ?? error.error;
+    if (error.error === "invalid_scope") {
+      return new AppError("config", `the identity provider refuses a scope of the hub: ${words.slice(0, 200)}`, {
+        cause: error,
+        fix: "ask an administrator to list the allowed ones in `login.provider.scopes`, such as [profile, email]",
+      });
+    }
     return new AppError("sender", `the identity provider refuses: ${words.slice(0, 200)}`, {
       cause: error,
       fix: AGAIN,

@@ -21,7 +21,7 @@ export interface SessionsOptions {
   writer: { commit(effect: "session", change: SessionChange): Promise<void> };
   store: { findPerson(hash: string): Promise<TokenOwner | null>; listPeople(): Promise<readonly TokenOwner[]> };
   /** Null where people sign in with tokens only. */
-  provider: Pick<IdentityProvider, "refresh"> | null;
+  provider: Pick<IdentityProvider, "refresh" | "revoke"> | null;
   /** What the members of a group may do. */
   groups: readonly (Grant & { group: string })[];
   clock: Pick<Clock, "now">;
@@ -111,6 +111,7 @@ export class Sessions {
     const owner = session && (await this.ownerOf(session));
     if (owner) await this.options.writer.commit("session", { audit: [this.entry("sign-out", owner.name, origin)] });
     await this.end(secret);
+    if (session?.by.kind === "provider") await this.revoke(session.by, secret);
   }
 
   /** Somebody guesses tokens. */
@@ -188,6 +189,17 @@ export class Sessions {
       log.warn({ person: by.name, code: error.code }, `reading the groups of ${by.name} failed: ${formatError(error)}`);
       if (error.code === "sender") await this.end(secret);
       else this.retryAt.set(by, clock.now() + RETRY_MS);
+    }
+  }
+
+  /** The session has ended already, and the hub has deleted its only copy of the token. */
+  private async revoke({ name, refreshToken }: ProviderProof, secret: string): Promise<void> {
+    const { provider, log } = this.options;
+    try {
+      if (refreshToken !== null) await provider?.revoke(unseal(refreshToken, secret));
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      log.warn({ person: name, code: error.code }, `revoking the token of ${name} failed: ${formatError(error)}`);
     }
   }
 

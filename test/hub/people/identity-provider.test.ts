@@ -110,6 +110,47 @@ it("asks for the scopes of the configuration", async () => {
   expect(address.searchParams.get("scope")).toBe("openid email roles");
 });
 
+it("names the key `scopes` where the provider refuses one", async () => {
+  const refused = new URL(`${CALLBACK}?error=invalid_scope&state=${flowOf("s").state}`);
+  refused.searchParams.set("iss", provider.issuer);
+  await expect(client().finish(flowOf("s"), refused)).rejects.toMatchObject({
+    code: "config",
+    fix: expect.stringContaining("`login.provider.scopes`"),
+  });
+});
+
+it("asks for an offline token, and revokes it", async () => {
+  const hub = client();
+  expect((await hub.start(flowOf("s"), CALLBACK)).searchParams.get("scope")).toContain("offline_access");
+  const { refreshToken, subject } = await signIn(hub);
+  await hub.revoke(refreshToken ?? "");
+  await expect(hub.refresh(refreshToken ?? "", subject)).rejects.toMatchObject({ code: "sender" });
+});
+
+it("asks Keycloak for no offline token, which would outlive a sign-out there", async () => {
+  await provider.stop();
+  provider = await TestProvider.start(CALLBACK, 0, { routes: { authorization: "/protocol/openid-connect/auth" } });
+  expect((await client().start(flowOf("s"), CALLBACK)).searchParams.get("scope")).toBe("openid profile email");
+});
+
+it("finds roles that are only in the access token, as with Keycloak's defaults", async () => {
+  await provider.stop();
+  provider = await TestProvider.start(CALLBACK, 0, {
+    features: {
+      userinfo: { enabled: false },
+      resourceIndicators: {
+        defaultResource: () => "urn:hub",
+        getResourceServerInfo: () => ({ scope: "", accessTokenFormat: "jwt" }),
+      },
+    },
+    extraTokenClaims: () => ({ realm_access: { roles: ["platform"] }, groups: ["other"] }),
+  });
+  provider.accounts.set("u-1", { groups: ["shops"] });
+  expect((await signIn(client({ groupsClaim: "realm_access.roles" }))).groups).toEqual(["platform"]);
+  expect((await signIn()).groups).toEqual(["shops"]);
+  expect((await signIn(client({ groupsClaim: "none" }))).groups).toEqual([]);
+});
+
 it("a refresh that is refused as Dex does it ends the access", async () => {
   provider.refuse = ({ url }) => (url === "/token" ? [400, "invalid_request"] : null);
   await expect(client().refresh("ended", "u-1")).rejects.toMatchObject({ code: "sender" });
@@ -120,7 +161,7 @@ it("needs no access to the user info if the ID token has the groups", async () =
   provider.refuse = refuse;
   await expect(signIn()).rejects.toMatchObject({ code: "malformed" });
   await provider.stop();
-  provider = await TestProvider.start(CALLBACK, 0, true);
+  provider = await TestProvider.start(CALLBACK, 0, { conformIdTokenClaims: false });
   provider.accounts.set("u-1", { groups: ["shops"] });
   provider.refuse = refuse;
   expect((await signIn()).groups).toEqual(["shops"]);

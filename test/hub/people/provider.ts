@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { Provider } from "oidc-provider";
+import { type Configuration, Provider } from "oidc-provider";
 import { type MockInstance, vi } from "vitest";
 
 /** What the provider says about a person. */
@@ -21,7 +21,7 @@ export class TestProvider {
   }
 
   /** `callback`: the address of the hub to which it sends browsers back. */
-  static async start(callback: string, port = 0, hasClaimsInToken = false): Promise<TestProvider> {
+  static async start(callback: string, port = 0, more: Configuration = {}): Promise<TestProvider> {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
     const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -37,7 +37,7 @@ export class TestProvider {
           grant_types: ["authorization_code", "refresh_token"],
         },
       ],
-      conformIdTokenClaims: !hasClaimsInToken,
+      features: { revocation: { enabled: true } },
       claims: { openid: ["sub"], email: ["email", "email_verified"], profile: ["preferred_username", "groups"] },
       findAccount: (_context, id) => {
         const account = test.accounts.get(id);
@@ -45,6 +45,7 @@ export class TestProvider {
       },
       issueRefreshToken: async () => true,
       cookies: { keys: ["a-cookie-key"] },
+      ...more,
     });
     const serve = provider.callback();
     server.on("request", (request, response) => {

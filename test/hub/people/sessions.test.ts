@@ -25,12 +25,14 @@ let people: Person[];
 /** The answer of the identity provider to the next refresh. */
 let refreshed: ProviderUser | AppError;
 let refreshes: string[];
+let revoked: string[];
 
 beforeEach(() => {
   now = 1_000 * HOUR;
   stored = new Map();
   refreshed = ADA;
   refreshes = [];
+  revoked = [];
   const hash = createHash("sha256").update("a-token").digest("hex");
   people = [{ name: "bea", hash, roles: ["viewer"], emails: [], createdAt: 0 }];
 });
@@ -53,6 +55,10 @@ function start(more: Partial<SessionsOptions> = {}): Sessions {
         refreshes.push(token);
         if (refreshed instanceof AppError) throw refreshed;
         return refreshed;
+      },
+      revoke: async (token) => {
+        if (refreshed instanceof AppError) throw refreshed;
+        revoked.push(token);
       },
     },
     groups: [
@@ -109,6 +115,15 @@ it("a group that is taken away takes its role at the next refresh; the last one 
   now += 5 * MINUTE;
   expect(await sessions.find(secret, look)).toBeNull();
   expect(refreshes).toEqual(["r1", "r2"]);
+});
+
+it("a sign-out revokes the token at the provider, and also works while the provider is away", async () => {
+  const sessions = start();
+  const [first, second] = [await sessions.startWithUser(ADA, ORIGIN), await sessions.startWithUser(ADA, ORIGIN)];
+  await sessions.signOut(first, ORIGIN);
+  refreshed = new AppError("unreachable", "no route");
+  await sessions.signOut(second, ORIGIN);
+  expect([revoked, stored.size]).toEqual([["r1"], 0]);
 });
 
 it("while the provider is away the groups count for an hour; a refusal ends the session", async () => {
