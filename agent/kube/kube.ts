@@ -59,6 +59,12 @@ export interface Rights {
   mayI(right: Right): Promise<boolean>;
 }
 
+/** When a certificate is valid, ms. */
+export interface Validity {
+  from: number;
+  until: number;
+}
+
 /** What the servers of the cluster say about themselves. */
 export interface Servers {
   /** Of the API server at the start of the last watch, ms. Null before that, and without TLS. */
@@ -67,7 +73,7 @@ export interface Servers {
    * `/stats/summary` of a kubelet. The API server passes it on only with the right `nodes/proxy`,
    * which also allows commands in every Pod. Throws as `Kube`.
    */
-  kubeletStats(host: string, port: number): Promise<JsonObject>;
+  kubeletStats(host: string, port: number): Promise<{ summary: JsonObject; certificate: Validity | null }>;
 }
 
 export interface KindRef {

@@ -1,9 +1,10 @@
 import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
+import type { Socket } from "node:net";
 import { type ConnectionOptions, TLSSocket } from "node:tls";
 import { AppError } from "../../shared/errors.ts";
 import type { Answer } from "./classify-api-error.ts";
-import { KubeError } from "./kube.ts";
+import { KubeError, type Validity } from "./kube.ts";
 import {
   connectionError,
   type RequestLimits,
@@ -45,8 +46,8 @@ const MAX_HEADER_BYTES = 64 * 1024;
 
 /** Follows no redirects, so that credentials reach no other server. */
 export class Transport {
-  /** Of the server at the start of the last stream, ms. */
-  certificateEndsAt: number | null = null;
+  /** Of the server, as of its first answer or the start of the last stream. */
+  certificate: Validity | null = null;
   private readonly access: ServerAccess;
   private readonly limits: RequestLimits;
   private readonly agent: HttpAgent;
@@ -111,9 +112,6 @@ export class Transport {
         request.on("response", resolve).on("error", reject).end();
       });
       response.socket.setKeepAlive(true, IDLE_MS);
-      const { socket } = response;
-      const endsAt = socket instanceof TLSSocket ? Date.parse(socket.getPeerCertificate().valid_to) : Number.NaN;
-      if (Number.isFinite(endsAt)) this.certificateEndsAt = endsAt;
       const answer = readHead(response);
       if (answer.status >= 300)
         return { ...answer, body: await readBody(response, this.limits.maxBodyBytes, this.host) };
@@ -185,7 +183,16 @@ export class Transport {
       throw connectionError(error, this.host);
     }
     this.open.add(request);
+    if (agent === false || this.certificate === null)
+      request.once("response", ({ socket }) => this.readCertificate(socket));
     return request.on("close", () => this.open.delete(request));
+  }
+
+  /** A resumed TLS session has no certificate. */
+  private readCertificate(socket: Socket): void {
+    if (!(socket instanceof TLSSocket)) return;
+    const { valid_from: from, valid_to: until } = socket.getPeerCertificate();
+    if (Number.isFinite(Date.parse(until))) this.certificate = { from: Date.parse(from), until: Date.parse(until) };
   }
 
   private async credentials(): Promise<Credentials> {

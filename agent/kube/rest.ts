@@ -77,10 +77,10 @@ export class RestKube implements Kube, Rights, Servers {
   }
 
   get certificateEndsAt(): number | null {
-    return this.transport.certificateEndsAt;
+    return this.transport.certificate?.until ?? null;
   }
 
-  async kubeletStats(host: string, port: number): Promise<JsonObject> {
+  async kubeletStats(host: string, port: number): ReturnType<Servers["kubeletStats"]> {
     const kubelet = this.transport.to(
       new URL(`https://${host.includes(":") ? `[${host}]` : host}:${port}`),
       KUBELET_LIMITS,
@@ -88,7 +88,7 @@ export class RestKube implements Kube, Rights, Servers {
     try {
       const answer = await kubelet.send({ method: "GET", path: "/stats/summary" });
       if (answer.status !== 200) throw errorFromAnswer(answer, host);
-      return parseJsonObject(answer.body) ?? {};
+      return { summary: parseJsonObject(answer.body) ?? {}, certificate: kubelet.certificate };
     } finally {
       kubelet.close();
     }

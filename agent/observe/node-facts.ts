@@ -16,6 +16,7 @@ import {
   PRESSURES,
   type SiteFacts,
 } from "../../shared/messages/facts.ts";
+import type { Validity } from "../kube/kube.ts";
 import { condition, isTrue, numberAt } from "./conditions.ts";
 
 export interface ObservedNode {
@@ -49,6 +50,22 @@ export function observeNode(node: KubeObject): ObservedNode {
 /** The hub would refuse the whole report for one text that is not valid. */
 export function factText(value: Json | undefined): string {
   return typeof value === "string" ? value.replaceAll(/[^ -~]/g, "?").slice(0, FACT_MAX_LENGTH) : "";
+}
+
+/**
+ * A kubelet that renews its own certificate does so when at least a tenth of its life is left. With
+ * a shorter life than this, the hub's warning would come before each renewal.
+ */
+const SHORT_LIVED_MS = 300 * 86_400_000;
+
+/**
+ * In k3s, the certificate that clients of the API server see renews itself. Those of the kubelets
+ * end with all the others, a year after the start that made them.
+ */
+export function firstCertificateEnd(ofApiServer: number | null, ofKubelets: readonly Validity[]): number | null {
+  const ends = ofKubelets.filter(({ from, until }) => until - from > SHORT_LIVED_MS).map(({ until }) => until);
+  if (ofApiServer !== null) ends.push(ofApiServer);
+  return ends.length === 0 ? null : Math.min(...ends);
 }
 
 /** Percent, of the fuller of the disks for Pods and for images. Null where the kubelet has none. */

@@ -6,8 +6,16 @@ import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
 import { clusterNode, isPlaceForAgent } from "../images/nodes.ts";
-import { type Kube, KubeError, type Rights, type Servers, type WatchEvent } from "../kube/kube.ts";
-import { diskStep, factText, freeInStats, type ObservedNode, observeNode, withNodes } from "../observe/node-facts.ts";
+import { type Kube, KubeError, type Rights, type Servers, type Validity, type WatchEvent } from "../kube/kube.ts";
+import {
+  diskStep,
+  factText,
+  firstCertificateEnd,
+  freeInStats,
+  type ObservedNode,
+  observeNode,
+  withNodes,
+} from "../observe/node-facts.ts";
 import { GRANT_COMMAND } from "../rights/missing-rights.ts";
 import { asDownNode } from "./down-nodes.ts";
 
@@ -52,6 +60,8 @@ export class FactsWatcher {
   /** By name; null until the API server has answered. */
   private nodes: Map<string, WatchedNode> | null = null;
   private readonly disks = new Map<string, number>();
+  /** Of the kubelets, by node. The last one stays while a kubelet does not answer. */
+  private readonly certificates = new Map<string, Validity>();
   private disksReadAt = Number.NEGATIVE_INFINITY;
   private mayListNodes = true;
   private mayReadDisks: boolean | null = null;
@@ -131,7 +141,9 @@ export class FactsWatcher {
       try {
         this.mayReadDisks ||= await kube.mayI({ group: "", resource: "nodes/stats", verb: "get" });
         if (!this.mayReadDisks) return;
-        this.setDisk(name, freeInStats(await kube.kubeletStats(kubelet.host, kubelet.port)));
+        const { summary, certificate } = await kube.kubeletStats(kubelet.host, kubelet.port);
+        this.setDisk(name, freeInStats(summary));
+        if (certificate !== null) this.certificates.set(name, certificate);
       } catch (error) {
         log.debug({ node: name, words: formatError(error) }, "cannot read the disk of a node");
       }
@@ -160,12 +172,14 @@ export class FactsWatcher {
         `the agent lacks the right to read the ${forbidden}, so the hub cannot show them`,
       );
     }
+    const ofKubelets = [...(this.nodes?.keys() ?? [])].flatMap((name) => this.certificates.get(name) ?? []);
+    const endsAt = firstCertificateEnd(kube.certificateEndsAt, ofKubelets);
     const hasOtherPlace = [...(this.nodes ?? [])].some(([name, node]) => name !== place?.node && node.mayTakeAgent);
     const facts = withNodes(
       {
         ...diskOf(VOLUME),
         ...(place && hasOtherPlace && { agent: { ...place, node: factText(place.node) } }),
-        ...(kube.certificateEndsAt !== null && { certificateEnds: formatTimestamp(kube.certificateEndsAt) }),
+        ...(endsAt !== null && { certificateEnds: formatTimestamp(endsAt) }),
         ...(forbidden !== null && { forbidden }),
       },
       [...(this.nodes ?? [])].map(([name, node]) => ({ ...node.facts, ...diskOf(name) })),

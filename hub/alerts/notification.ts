@@ -44,7 +44,7 @@ const TITLES: Readonly<Record<AlertKind, (first: string, total: number) => [open
   node: (first, total) => sitesWith(first, total, "a node that is not ready or under pressure"),
   disk: (first, total) => sitesWith(first, total, "a nearly full disk"),
   clock: (first, total) => sitesWith(first, total, "a wrong clock"),
-  kubeCertificate: (first, total) => sitesWith(first, total, "an API server whose certificate ends soon"),
+  kubeCertificate: (first, total) => sitesWith(first, total, "a certificate of Kubernetes that ends soon"),
 };
 
 function sitesWith(first: string, total: number, problem: string): [string, string] {

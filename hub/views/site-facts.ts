@@ -51,7 +51,7 @@ function certificateProblem({ certificateEnds }: SiteFacts, now: number): string
   if (certificateEnds === undefined) return null;
   const leftMs = Date.parse(certificateEnds) - now;
   if (leftMs > CERTIFICATE_SOON_MS) return null;
-  return `the certificate of its API server ${leftMs > 0 ? "ends" : "ended"} at ${certificateEnds}`;
+  return `a certificate of its API server or kubelets ${leftMs > 0 ? "ends" : "ended"} at ${certificateEnds}`;
 }
 
 /** Seconds, in whole minutes. */

@@ -41,7 +41,7 @@ export const siteFacts = z
     diskFree: z.optional(diskFree),
     /** Where the agent runs, at a site with several nodes. */
     agent: z.optional(z.strictObject({ node: text, canMove: z.boolean() })),
-    /** Of the API server. */
+    /** The first end among the API server and, from 0.5.0 on, the kubelets. */
     certificateEnds: z.optional(timestamp),
     /** The agent lacks the right to read the nodes, or their disks. */
     forbidden: z.optional(z.enum(["nodes", "disks"])),

@@ -40,7 +40,9 @@ async function report(id: string, facts: SiteFacts, clockErrorMs = 0): Promise<v
 test("a dead node, a full disk, a wrong clock and a certificate that ends are named everywhere", async () => {
   const list = await answer("site ls");
   expect(list).toMatch(new RegExp(`^s-1 +unhealthy +pos 1.1.0 +${DEAD}$`, "m"));
-  expect(list).toContain(`${FULL}; its clock is 10 min behind the hub's; the certificate of its API server ends at`);
+  expect(list).toContain(
+    `${FULL}; its clock is 10 min behind the hub's; a certificate of its API server or kubelets ends at`,
+  );
   const status = await answer("fleet status");
   for (const text of [`s-1: ${DEAD}`, `s-3: ${FULL}`, "1 site with a wrong clock"]) expect(status).toContain(text);
   expect(status).not.toContain("unhealthy objects");

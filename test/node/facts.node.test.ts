@@ -5,7 +5,7 @@ import { eventually } from "./wait.ts";
 
 const { node, fleet } = useShop();
 
-test("the hub shows the node, its disk as the kubelet sees it, and the certificate of the API server", async () => {
+test("the hub shows the node, its disk as the kubelet sees it, and the end of its certificates", async () => {
   const { node: stats } = JSON.parse(await node.kubectl("get", "--raw", "/api/v1/nodes/box/proxy/stats/summary"));
   const free = (100 * stats.fs.availableBytes) / stats.fs.capacityBytes;
   await eventually(async () => {
@@ -13,7 +13,7 @@ test("the hub shows the node, its disk as the kubelet sees it, and the certifica
     const [, from, to] = /node box, ready, disk (\d+) to (\d+) % free/.exec(shown) ?? [];
     expect([shown, Number(from) <= free && free <= Number(to)]).toEqual([shown, true]);
     expect(shown).toContain(`kernel ${release()}`);
-    expect(shown).toMatch(/API server its certificate ends at 20/);
+    expect(shown).toMatch(/certificates the first one ends at 20/);
     expect(shown).not.toMatch(/warning|not shown/);
   });
 });

@@ -7,7 +7,7 @@ export const MACHINE_WARNINGS = [
   "node", // a node is not ready, or under pressure
   "disk", // a disk is nearly full
   "clock", // the clock of the site differs from that of the hub
-  "kubeCertificate", // the certificate of the API server ends soon
+  "kubeCertificate", // a certificate of the API server or of a kubelet ends soon
 ] as const;
 
 /** What a site last said of its machines. */

@@ -21,7 +21,7 @@ const SITE_STATES = [
   ["unhealthy", "with unhealthy objects"],
   ["node", "with a node that is not ready or under pressure"],
   ["disk", "with a nearly full disk"],
-  ["kubeCertificate", "with an API server whose certificate ends soon"],
+  ["kubeCertificate", "with a certificate of Kubernetes that ends soon"],
   ["clock", "with a wrong clock"],
   ["unknown", "without a recent report"],
   ["barred", "blocked, because the root does not accept the site record"],

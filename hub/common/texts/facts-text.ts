@@ -31,7 +31,7 @@ export function siteFactRows(facts: FactsView): [title: string, text: string][] 
     "not shown": forbidden && `the agent may not read the ${forbidden}: run \`skerry-agent install\` at the site again`,
     "agent runs": agent && `on node ${agent.node}, and ${agent.canMove ? "can move to another" : STAYS}`,
     "agent's disk": diskFree === undefined ? undefined : describeDisk(diskFree),
-    "API server": certificateEnds && `its certificate ends at ${certificateEnds}`,
+    certificates: certificateEnds && `the first one ends at ${certificateEnds}`,
     clock: clockText(clockErrorSeconds),
     root: `${root}`,
   }).flatMap(([title, text]): [string, string][] => (text === undefined ? [] : [[title, text]]));

@@ -20,7 +20,7 @@ async function server() {
   return { cert, requests, port: (https.address() as AddressInfo).port };
 }
 
-test("knows the end of the API server's certificate, and gives its token only to a kubelet with the same CA", async () => {
+test("knows when certificates end, and gives its token only to a kubelet with the same CA", async () => {
   const [own, stranger] = [await server(), await server()];
   const tls = { ca: own.cert, rejectUnauthorized: false };
   const credentials = async () => ({ headers: { authorization: "Bearer token" }, tls });
@@ -28,8 +28,12 @@ test("knows the end of the API server's certificate, and gives its token only to
   const transport = new Transport({ server: new URL(`https://127.0.0.1:${own.port}`), credentials }, limits);
   const kube = new RestKube(transport);
   await transport.stream("/watch", new AbortController().signal, { open: () => {}, chunk: () => {} });
-  expect(kube.certificateEndsAt).toBe(new X509Certificate(own.cert).validToDate.getTime());
-  expect(await kube.kubeletStats("127.0.0.1", own.port)).toEqual({ node: { nodeName: "a" } });
+  const { validFromDate, validToDate } = new X509Certificate(own.cert);
+  expect(kube.certificateEndsAt).toBe(validToDate.getTime());
+  expect(await kube.kubeletStats("127.0.0.1", own.port)).toEqual({
+    summary: { node: { nodeName: "a" } },
+    certificate: { from: validFromDate.getTime(), until: validToDate.getTime() },
+  });
   await expect(kube.kubeletStats("127.0.0.1", stranger.port)).rejects.toMatchObject({ errorClass: "unreachable" });
   expect([own.requests.at(-1), stranger.requests]).toEqual(["/stats/summary Bearer token", []]);
 });

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { KubeError, type WatchOptions } from "../../../agent/kube/kube.ts";
+import { KubeError, type Validity, type WatchOptions } from "../../../agent/kube/kube.ts";
 import { FactsWatcher } from "../../../agent/process/facts-watcher.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
@@ -21,9 +21,14 @@ function node(name: string, ready = "True", osImage = "Ubuntu 24.04.3 LTS"): Kub
   return { apiVersion: "v1", kind: "Node", metadata: { name }, status };
 }
 
+function valid(from: string, until: string): Validity {
+  return { from: Date.parse(from), until: Date.parse(until) };
+}
+
 async function watching(nodes: KubeObject[], rights = ["list", "watch", "stats"], place?: SiteFacts["agent"]) {
   const clock = new FakeClock(Date.parse(SINCE));
   const site = { nodes, rights, free: 60, changes: 0, jumps: 0, lists: 0, warnings: [] as string[] };
+  const kubelet = { certificate: valid("2026-10-01T00:00:00Z", "2027-10-01T00:00:00Z") };
   const watches: WatchOptions[] = [];
   const need = (right: string) => {
     if (!site.rights.includes(right))
@@ -35,7 +40,11 @@ async function watching(nodes: KubeObject[], rights = ["list", "watch", "stats"]
     kube: {
       certificateEndsAt: Date.parse("2027-03-01T00:00:00Z"),
       mayI: async () => site.rights.includes("stats"),
-      kubeletStats: async () => ({ node: { fs: { availableBytes: site.free * 1e9, capacityBytes: 100e9 } } }),
+      kubeletStats: async () => {
+        if (kubelet.certificate.until <= clock.now())
+          throw new KubeError("unreachable", "certificate has expired", { status: 0, reason: "TLS" });
+        return { summary: { node: { fs: { availableBytes: site.free * 1e9, capacityBytes: 100e9 } } }, ...kubelet };
+      },
       watch: async (_, options) => {
         need("list");
         site.lists += 1;
@@ -59,7 +68,7 @@ async function watching(nodes: KubeObject[], rights = ["list", "watch", "stats"]
       await setImmediate();
     }
   };
-  return { site, clock, watches, pass, facts: () => validate(siteFacts, watcher.current(), "facts") };
+  return { site, kubelet, clock, watches, pass, facts: () => validate(siteFacts, watcher.current(), "facts") };
 }
 
 test("names a dead node at once, and a disk that fills within 10 minutes", async () => {
@@ -107,6 +116,23 @@ test("says where the agent runs as soon as a second node could take it", async (
   expect(facts().agent).toBeUndefined();
   watches[0]?.onEvent({ type: "modified", object: node("b") });
   expect(facts().agent).toEqual(place);
+});
+
+test("reports a kubelet's certificate that ends first, also after its end, until it is renewed", async () => {
+  const { kubelet, pass, facts } = await watching([node("a")]);
+  kubelet.certificate = valid("2025-11-02T08:15:00Z", "2026-11-02T08:15:00Z");
+  await pass(30);
+  expect(facts().certificateEnds).toBe("2026-11-02T08:15:00Z");
+  kubelet.certificate = valid(SINCE, "2027-11-02T08:00:00Z");
+  await pass(10);
+  expect(facts().certificateEnds).toBe("2027-03-01T00:00:00Z");
+});
+
+test("leaves out a short-lived certificate, which the kubelet renews itself", async () => {
+  const { kubelet, pass, facts } = await watching([node("a")]);
+  kubelet.certificate = valid(SINCE, "2026-11-09T08:00:00Z");
+  await pass(10);
+  expect(facts().certificateEnds).toBe("2027-03-01T00:00:00Z");
 });
 
 test("without any right to nodes it has the other facts", async () => {
