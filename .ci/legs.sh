@@ -56,6 +56,8 @@ install_packages() {
   need sbin/debootstrap debootstrap
   need bin/qemu-aarch64-static qemu-user-static
   need bin/docker-registry docker-registry
+  # containerd 2 comes from Debian's sid, and Ubuntu lacks the keys that sign it.
+  need share/keyrings/debian-archive-keyring.gpg debian-archive-keyring
   # The real node. A machine may have files of these names from elsewhere, so dpkg is asked.
   has() { [ "$(dpkg-query -Wf '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
   has containerd || has containerd.io || missing+=(containerd runc)
