@@ -26,4 +26,4 @@ tar -xzf "out/skerry-$version.tgz" -C out
 rm -r out/package
 node release/sbom.ts >"out/skerry-$version.cdx.json"
 awk -v title="## $version" '$0 == title { on = 1; next } /^## / { on = 0 } on' CHANGELOG.md >out/notes.md
-(cd out && sha256sum "skerry-$version"* skerry-*.tar >SHA256SUMS)
+(cd out && sha256sum "skerry-$version"* skerry-*-"$version"* >SHA256SUMS)

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** The package with a file: the last one on its path, because a package can contain others. */
@@ -7,6 +7,14 @@ const PACKAGE = /node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+(?=\/)/;
 /** The folders of the packages that these source files belong to. */
 export function packagesOf(files: readonly string[]): string[] {
   return [...new Set(files.flatMap((file) => PACKAGE.exec(file)?.[0] ?? []))].toSorted();
+}
+
+/** The folders of the packages that come with the programs in `dist/`. */
+export function shippedPackages(): string[] {
+  const sources = globSync("dist/**/*.map").flatMap((map): string[] => JSON.parse(readFileSync(map, "utf8")).sources);
+  if (sources.length === 0) throw new Error("dist/ has no source maps: run `npm run build` first");
+  // It is not bundled, but installed next to `dist/`.
+  return [...packagesOf(sources), "node_modules/better-sqlite3"];
 }
 
 /** The licenses of packages, which must accompany their code. */

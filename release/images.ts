@@ -1,6 +1,6 @@
 /**
  * Builds the images of agent and hub for amd64 and arm64, with buildah. Writes one OCI archive for
- * each image and platform.
+ * each image and platform, and the SBOM of each image.
  *
  *   node release/images.ts --registry NAME [--to FOLDER] [--push] [--revision COMMIT]
  *                          [-- BUILD-OPTION...]
@@ -72,7 +72,10 @@ function build(program: string, arch: string, tag: string): void {
   ]);
 }
 
-/** Starts the program in its image, with an emulator if the image is for another platform. */
+/**
+ * Starts the program in its image, with an emulator if the image is for another platform. Copies
+ * the SBOM, which is the same for all platforms, out of the image for this one.
+ */
 function tryOut(program: string, { arch, emulator, tag }: { arch: string; emulator: string; tag: string }): string {
   const isForeign = arch !== HERE;
   if (isForeign && !existsSync(emulator)) return `not started: this machine is ${HERE} and has no ${emulator}`;
@@ -83,6 +86,10 @@ function tryOut(program: string, { arch, emulator, tag }: { arch: string; emulat
     const command = ["/nodejs/bin/node", `dist/skerry-${program}.js`, "--version"];
     const version = buildah(["run", ...volume, container, "--", ...prefix, ...command]);
     if (version !== VERSION) throw new Error(`${tag} is version ${version}, not ${VERSION}`);
+    if (!isForeign) {
+      const sbom = buildah(["run", container, "--", "/usr/bin/busybox", "cat", "/app/sbom.cdx.json"]);
+      writeFileSync(join(to, `skerry-${program}-${VERSION}.cdx.json`), `${sbom}\n`);
+    }
   } finally {
     buildah(["rm", container]);
   }

@@ -1,14 +1,13 @@
-/** `node release/sbom.ts`: prints the SBOM (CycloneDX) of the programs in `dist/`. */
+/**
+ * `node release/sbom.ts [BUSYBOX-VERSION]`: prints the SBOM (CycloneDX) of the programs in `dist/`.
+ * For an image, name the version of Debian's source package of BusyBox.
+ */
 import { execFileSync } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
-import { packagesOf } from "./bundled-packages.ts";
+import { readFileSync } from "node:fs";
+import { shippedPackages } from "./bundled-packages.ts";
 
-const sources = globSync("dist/**/*.map").flatMap((map): string[] => JSON.parse(readFileSync(map, "utf8")).sources);
-if (sources.length === 0) throw new Error("dist/ has no source maps: run `npm run build` first");
-// It is not bundled, but installed next to `dist/`.
-const packages = [...packagesOf(sources), "node_modules/better-sqlite3"];
 const refs = new Set(
-  packages.map((folder) => {
+  shippedPackages().map((folder) => {
     const { name, version } = JSON.parse(readFileSync(`${folder}/package.json`, "utf8"));
     return `${name}@${version}`;
   }),
@@ -21,4 +20,11 @@ sbom.components = sbom.components.filter((component) => refs.has(component["bom-
 sbom.dependencies = sbom.dependencies
   .filter(({ ref }) => refs.has(ref))
   .map(({ ref, dependsOn }) => ({ ref, dependsOn: dependsOn.filter((other) => refs.has(other)) }));
+const [busyboxVersion] = process.argv.slice(2);
+if (busyboxVersion !== undefined) {
+  const purl = `pkg:deb/debian/busybox@${encodeURIComponent(busyboxVersion)}?arch=source`;
+  const licenses = [{ license: { id: "GPL-2.0-only" } }];
+  const busybox = { "bom-ref": purl, type: "application", name: "busybox", version: busyboxVersion, purl, licenses };
+  sbom.components.push(busybox);
+}
 process.stdout.write(`${JSON.stringify(sbom, null, 2)}\n`);

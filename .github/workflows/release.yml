@@ -43,7 +43,8 @@ jobs:
             echo "registry=$registry"
             echo "agent=$(cat out/skerry-agent.digest)"
             echo "hub=$(cat out/skerry-hub.digest)"
-            echo "sbom=$(echo out/*.cdx.json)"
+            echo "agent-sbom=$(echo out/skerry-agent-*.cdx.json)"
+            echo "hub-sbom=$(echo out/skerry-hub-*.cdx.json)"
           } >>"$GITHUB_OUTPUT"
       - name: Attest where the agent's image comes from
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
@@ -60,13 +61,13 @@ jobs:
         with:
           subject-name: ${{ steps.build.outputs.registry }}/skerry-agent
           subject-digest: ${{ steps.build.outputs.agent }}
-          sbom-path: ${{ steps.build.outputs.sbom }}
+          sbom-path: ${{ steps.build.outputs.agent-sbom }}
       - name: Attest what the hub's image contains
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-name: ${{ steps.build.outputs.registry }}/skerry-hub
           subject-digest: ${{ steps.build.outputs.hub }}
-          sbom-path: ${{ steps.build.outputs.sbom }}
+          sbom-path: ${{ steps.build.outputs.hub-sbom }}
       - name: Attest where the files come from
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with: { subject-checksums: out/SHA256SUMS }

@@ -57,6 +57,19 @@ it("lists the packages that the programs contain, and no others", async () => {
   expect(names).not.toContain("vitest");
 });
 
+it.each(["agent", "hub"])("the image of the %s has BusyBox in its SBOM, with license and source", async (program) => {
+  const file = join(checkout, "out", `skerry-${program}-${VERSION}`);
+  const sbom = JSON.parse(await readFile(`${file}.cdx.json`, "utf8"));
+  const { version } = sbom.components.find(({ name }: { name: string }) => name === "busybox");
+  const [command = "", ...args] = await loadImage(`${file}-amd64.tar`, "busybox");
+  expect((await run(command, [...args, "--help"])).stdout).toContain(`BusyBox v${/\d+\.\d+\.\d+/.exec(version)}`);
+  const read = async (name: string) =>
+    (await run(command, [...args, "cat", `/usr/share/doc/busybox-static/${name}`])).stdout;
+  expect(await read("copyright")).toContain("Erik Andersen");
+  expect(await read("GPL-2")).toContain("GNU GENERAL PUBLIC LICENSE");
+  expect(await read("SOURCE")).toContain(`/busybox/${version}/`);
+});
+
 it("the programs of the images start, join and roll out a version", async () => {
   const programs = join(folder, "programs");
   // There is no image for `skerry`.
