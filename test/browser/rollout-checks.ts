@@ -246,6 +246,19 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "a site that runs its first version of a bundle cannot be sent back",
+    run: async (stage) => {
+      const { members = [], ...scene } = paused(Date.now());
+      for (const item of members[0]?.site.report?.body.items ?? []) delete item.previous;
+      stage.hub.show({ ...scene, members: members.map((each) => ({ ...each, description: { hostname: "box" } })) });
+      const page = await stage.open({}, "sites/s-0001");
+      // This text comes with the same answer of the hub as the button would.
+      await page.getByText("machine box").waitFor();
+      await page.getByRole("button", { name: "Suspend pos" }).waitFor();
+      await counts(page.getByRole("button", { name: "Revert pos here" }), 0);
+    },
+  },
+  {
     what: "texts of sites and people stay texts",
     run: async (stage) => {
       const page = await stage.open({}, "events");

@@ -41,7 +41,7 @@ export function memberFor({ id, labels }: Shop, doing: Doing | undefined, now: n
     case "runs2":
       return siteOf(
         id,
-        { digest: short(2), since: formatTimestamp(now - 400_000), healthyFor: 380 },
+        { digest: short(2), previous: short(1), since: formatTimestamp(now - 400_000), healthyFor: 380 },
         { ...more, assigned: 2 },
       );
     case "applying":

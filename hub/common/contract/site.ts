@@ -79,6 +79,8 @@ export const siteDetails = z.extend(siteView, {
       lastFailure: z.nullable(siteFailure),
       /** Short digests of the versions here that allow no logs at this site. From 0.4.0 on. */
       withoutLogs: z.optional(z.array(shortDigest)),
+      /** The site has committed no other version, so it cannot go back. From 0.5.0 on. */
+      isFirstVersion: z.optional(z.literal(true)),
       /** Newest first, as far as the last 1000 events of the site reach. */
       history: z.array(pastVersion),
       /**

@@ -107,7 +107,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           site={site}
           bundle={name}
           isSuspended={suspensionsOf(view, name).length > 0}
-          canRevert={isSame}
+          canRevert={isSame && details !== null && details.isFirstVersion !== true}
         />
       )}
       {objects !== null && (

@@ -26,7 +26,7 @@ interface RepairProps {
   site: string;
   bundle: string;
   isSuspended: boolean;
-  /** The site runs the version that it is assigned. */
+  /** The site runs the version that it is assigned, and may have one to go back to. */
   canRevert: boolean;
 }
 
