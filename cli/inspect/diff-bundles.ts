@@ -1,6 +1,8 @@
 import { compareVersions, type VersionContent } from "../../hub/common/mirror/compare-versions.ts";
 import { jsonPointer } from "../../shared/documents/validate.ts";
+import { agentDeploymentRef, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
 import { type Difference, formatValue } from "../../shared/kubernetes/json-differences.ts";
+import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 
 export type BundleVersion = VersionContent;
 
@@ -11,9 +13,22 @@ const VALUE_MAX_LENGTH = 200;
 export const DELETES =
   "the sites delete the objects of the bundle; volumes and namespaces stay unless `prune.allow` names them";
 
+const AGENTS_STAY =
+  "the agents stay as they are, because an agent never deletes its own Deployment; to go back, run `skerry agent bundle` with the older version, and release that";
+
+const AGENT_DEPLOYMENT = `${formatRef(agentDeploymentRef(FIRST_DEPLOYMENT))}-`;
+
+/** What a version with `remove: true` does at sites that run one of these versions. */
+export function removalEffect(running: readonly BundleVersion[], removal: BundleVersion): string {
+  const names = running.flatMap((version) => compareVersions(version, removal).changes.map(({ name }) => name));
+  return names.some((name) => name.startsWith(AGENT_DEPLOYMENT)) ? AGENTS_STAY : DELETES;
+}
+
 /** One line per object: `+` added, `-` removed, `~` changed, followed by its changed fields. */
 export function diffBundles(before: BundleVersion, after: BundleVersion): string[] {
-  return compareVersions(before, after).changes.flatMap(({ name, action, fields }) => [
+  const stays = (name: string) => after.manifest.remove === true && name.startsWith(AGENT_DEPLOYMENT);
+  const changes = compareVersions(before, after).changes.filter(({ name }) => !stays(name));
+  return changes.flatMap(({ name, action, fields }) => [
     `${SIGNS[action]} ${name}`,
     ...fields.map((field) => `    ${formatDifference(field)}`),
   ]);

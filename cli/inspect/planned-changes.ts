@@ -9,7 +9,7 @@ import { downloadLines } from "../images/download-size.ts";
 import { hubImages } from "../images/hub-images.ts";
 import { imageMirrorOf } from "../images/version-images.ts";
 import { readText } from "../sign/signed-files.ts";
-import { DELETES, diffBundles } from "./diff-bundles.ts";
+import { type BundleVersion, DELETES, diffBundles, removalEffect } from "./diff-bundles.ts";
 import { findVersion } from "./versions.ts";
 
 /**
@@ -33,12 +33,15 @@ export async function plannedChanges(
     const digest = runs.find((item) => item.bundle === bundle)?.digest;
     return digest && versions.find((each) => each.bundle === bundle && each.digest.startsWith(digest))?.version;
   });
-  const lines = target.manifest.remove === true ? [DELETES] : [];
+  const lines: string[] = [];
+  const replaced: BundleVersion[] = [];
   for (const [from, { length }] of running) {
     const before = from === undefined || from === version ? null : await orNull(findVersion(repository, bundle, from));
     if (before === null) continue;
+    replaced.push(before);
     lines.push(`changes since ${from} (sites: ${length}):`, ...diffBundles(before, target).map((line) => `  ${line}`));
   }
+  if (target.manifest.remove === true) lines.unshift(removalEffect(replaced, target));
   const { platforms, hub: isAtHub = true } = (await imageMirrorOf(repository.folder, target.manifest)) ?? {};
   if (hub === null || platforms === undefined || !isAtHub) return lines;
   const counts = new Map([...running].map(([from, { length }]) => [from, length]));

@@ -16,7 +16,7 @@ import { lastChange } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
 import { verifyImageSignatures } from "../images/verify-signatures.ts";
 import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
-import { DELETES, diffBundles } from "../inspect/diff-bundles.ts";
+import { diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
@@ -114,7 +114,7 @@ async function printPlan({ context }: Workplace, plan: ReleasePlan): Promise<voi
   const base = { manifest: { ...(before ?? built).manifest, floor: manifest.floor }, files: before?.files ?? [] };
   const lines = diffBundles(base, built);
   context.print((lines.length > 0 ? lines : ["the same content"]).map((line) => `  ${line}`));
-  if (manifest.remove === true) context.print(`  ${DELETES}`);
+  if (manifest.remove === true) context.print(`  ${removalEffect([base], built)}`);
 }
 
 /** Anyone who can push can change a rollout file, so its signers see all of it. */

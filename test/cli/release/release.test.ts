@@ -230,6 +230,24 @@ test("of several rollouts, a release changes those that bundle.yaml names, and a
   expect(await fleet.ok("release", "--all")).toEqual(["pos@1.4.4: nothing is new"]);
 });
 
+test("a removal of the agent's bundle announces no deletion, and names the way back", async () => {
+  const agent =
+    "  - { pattern: agent, keys: [ada, bob], threshold: 2, epoch: 1, namespaces: [skerry-system], kinds: [Deployment.apps] }\n";
+  const fleet = await releaseFleet(ROOT_YAML + agent);
+  await fleet.ok(
+    "agent",
+    "bundle",
+    "--version",
+    "0.5.0",
+    "--image",
+    `example.com/agent:0.5.0@sha256:${"ab".repeat(32)}`,
+  );
+  await fleet.ok("release", "agent", ...ADA, ...BOB);
+  const out = (await fleet.ok("bundle", "remove", "agent", "--dry-run")).join("\n");
+  expect(out).toMatch(/the agents stay as they are.*skerry agent bundle/);
+  expect(out).not.toMatch(/- apps\/v1 Deployment|the sites delete/);
+});
+
 test("nothing is signed on top of a first root that somebody has replaced", async () => {
   const fleet = await released();
   const other = fleet.clone("other");
