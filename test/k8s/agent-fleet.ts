@@ -1,14 +1,18 @@
-import { readFileSync } from "node:fs";
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rbacFor } from "../../agent/rights/rbac-rules.ts";
 import type { BundleView } from "../../hub/common/contract/fleet.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { VERSION } from "../../shared/version.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
 import { AGENT_DELEGATION, type AgentVersion, rollOutAgent } from "../lab/demo/agent-version.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { DELEGATION } from "../lab/demo/fleet.ts";
 import { type Stage, setStage, siteOf, until } from "../lab/demo/stage.ts";
 import type { Undo } from "../lab/demo/undo.ts";
+import { releasedPrograms } from "../support/released-programs.ts";
 import { type AgentPods, playAgentPods } from "./agent-pods.ts";
 
 const NAMESPACE = "/api/v1/namespaces/skerry-system";
@@ -33,11 +37,26 @@ export interface AgentFleet {
   sites: ClusterSite[];
   /** The commands of an operator, for a version of the agent. `edit` changes its Deployment. */
   rollOut(version: string, edit?: (yaml: string) => string): Promise<void>;
+  /** `skerry rollout revert agent`. */
+  revert(): Promise<void>;
 }
 
-/** Sites `s-1`, `s-2`, each a wave of its own, with the agent of deploy/agent.yaml. */
-export async function startAgentFleet(clusters: readonly Cluster[], undo: Undo): Promise<AgentFleet> {
+/**
+ * Sites `s-1`, `s-2`, each a wave of its own, with the agent of deploy/agent.yaml. `released`: the
+ * installed agent, and each image with this tag, is the program of that release.
+ */
+export async function startAgentFleet(
+  clusters: readonly Cluster[],
+  undo: Undo,
+  released?: string,
+): Promise<AgentFleet> {
+  const programs = new Map(released === undefined ? [] : [[released, releasedPrograms(released, undo)]]);
+  const dir = mkdtempSync(join(tmpdir(), "skerry-token-"));
+  undo.add(() => rmSync(dir, { recursive: true }));
+  const hubTokenFile = join(dir, "token");
+  writeFileSync(hubTokenFile, randomUUID());
   const stage = await setStage({
+    hubTokenFile,
     clusters: [],
     rollout: "",
     delegations: [DELEGATION, AGENT_DELEGATION],
@@ -45,13 +64,20 @@ export async function startAgentFleet(clusters: readonly Cluster[], undo: Undo):
     undo,
   });
   const { fleet, hub } = stage;
-  const sites = await Promise.all(clusters.map((cluster, index) => install(stage, cluster, `s-${index + 1}`, undo)));
+  const sites = await Promise.all(
+    clusters.map((cluster, index) => install(stage, cluster, `s-${index + 1}`, programs, undo)),
+  );
   for (const { id, reportKey } of sites) await fleet.signSite({ id, labels: { wave: id }, reportKey });
   await fleet.publishTrust();
   const waves = sites.map(({ id }) => `  - { name: ${id}, sites: { wave: ${id} } }\n`).join("");
+  // Only tests with this tree's agent wait for a deadline to pass.
+  const deadline = released === undefined ? "40s" : "10m";
   const rollOut = (version: string, edit?: AgentVersion["edit"]) =>
-    rollOutAgent(fleet, { version, waves: `waves:\n${waves}`, deadline: "40s", ...(edit && { edit }) });
-  return { hub, sites, rollOut };
+    rollOutAgent(fleet, { version, waves: `waves:\n${waves}`, deadline, ...(edit && { edit }) });
+  const access = ["--hub", hub.url, "--token-file", hubTokenFile, "--who", "ada"];
+  const revert = async () =>
+    void (await fleet.skerry("rollout", "revert", "agent", "--reason", "it is slow", ...access));
+  return { hub, sites, rollOut, revert };
 }
 
 /** With exactly the rights that `skerry-agent rbac` writes. */
@@ -59,12 +85,14 @@ async function install(
   { fleet, hub }: Stage,
   cluster: Cluster,
   id: string,
+  programs: ReadonlyMap<string, string>,
   undo: Undo,
 ): Promise<ClusterSite & { reportKey: string }> {
   const file = join(import.meta.dirname, "../../deploy/agent.yaml");
   const text = readFileSync(file, "utf8")
     .replace("fleet: shops", "fleet: demo")
     .replace("s-0017", id)
+    .replace(`skerry-agent:${VERSION}`, `skerry-agent:${[...programs.keys()][0] ?? VERSION}`)
     .replace(/digest: "0+"/, `digest: ${fleet.rootDigest}`)
     .replace("https://git.example.com/fleet.git", await fleet.git("remote", "get-url", "origin"));
   const objects = readYamlDocuments(text, file).map(({ value }) => value as unknown as KubeObject);
@@ -73,7 +101,7 @@ async function install(
   undo.add(() => removeNamespace(cluster));
   const rights = rbacFor([DELEGATION, AGENT_DELEGATION], []).objects.map(renamed);
   for (const object of [...objects.slice(0, 2), ...rights, ...objects.slice(2)]) await apply(cluster, object);
-  const pods = playAgentPods(cluster, { config: "poll: 1s\nreconnect: { within: 0s, atMost: 2s }\n" });
+  const pods = playAgentPods(cluster, { config: "poll: 1s\nreconnect: { within: 0s, atMost: 2s }\n", programs });
   undo.add(() => pods.stop());
   const reportKey = await until("the agent has a report key", MINUTE, async () => {
     return /"reportKey":"([^"]+)"/.exec(readFileSync(pods.logFile("skerry-agent"), "utf8"))?.[1];

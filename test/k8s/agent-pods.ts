@@ -10,7 +10,7 @@ import { freePort } from "../support/free-port.ts";
 
 const NAMESPACE = "/api/v1/namespaces/skerry-system";
 const PODS = `${NAMESPACE}/pods`;
-const DIST = join(import.meta.dirname, "../../dist/skerry-agent.js");
+const DIST = join(import.meta.dirname, "../../dist");
 const VOLUMES = "/api/v1/persistentvolumes";
 const VOLUME = "skerry-agent-pods";
 
@@ -28,6 +28,8 @@ interface AgentPodOptions {
   node?: string;
   /** Between two looks at the pods. */
   pauseMs?: number;
+  /** Folders of released programs, by the tag of their image. Other tags run `dist/`. */
+  programs?: ReadonlyMap<string, string>;
 }
 
 export interface AgentPods {
@@ -51,7 +53,7 @@ export interface AgentPods {
  */
 export function playAgentPods(
   cluster: Cluster,
-  { config: extraConfig = "", node = "node-1", pauseMs = 200 }: AgentPodOptions = {},
+  { config: extraConfig = "", node = "node-1", pauseMs = 200, programs }: AgentPodOptions = {},
 ): AgentPods {
   const dir = mkdtempSync(join(tmpdir(), "skerry-agent-pods-"));
   const volume = join(dir, "volume");
@@ -116,7 +118,9 @@ export function playAgentPods(
     );
     // Where the tests themselves run in a Pod, the agent must not use the DNS of that cluster.
     env["KUBERNETES_SERVICE_HOST"] = "";
-    running.program = startProgram(name, DIST, ["run", "--config", config], logFile(deploymentOf(name)), env);
+    const tag = /skerry-agent:([^@]+)/.exec(String(container["image"]))?.[1] ?? "";
+    const program = join(programs?.get(tag) ?? DIST, "skerry-agent.js");
+    running.program = startProgram(name, program, ["run", "--config", config], logFile(deploymentOf(name)), env);
   }
 
   async function report(name: string, running: Running): Promise<void> {

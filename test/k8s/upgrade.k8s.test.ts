@@ -1,21 +1,28 @@
 import { afterEach, expect, it, type TestContext } from "vitest";
+import { deploymentNameOf } from "../../shared/kubernetes/agent-deployment.ts";
+import { VERSION } from "../../shared/version.ts";
 import { clustersOf } from "../lab/demo/clusters.ts";
-import { lastRun, until } from "../lab/demo/stage.ts";
+import { lastRun, siteOf, until } from "../lab/demo/stage.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { freePort } from "../support/free-port.ts";
 import { type AgentFleet, type ClusterSite, startAgentFleet } from "./agent-fleet.ts";
 import { sitesOfThisRun } from "./sites.ts";
 
 const MINUTE = 60_000;
+const RELEASED = "0.3.0";
 const undo = new Undo();
 
 afterEach(() => undo.all(), 5 * MINUTE);
 
-async function fleetOf(count: number, { skip }: TestContext): Promise<AgentFleet & { site: ClusterSite }> {
+async function fleetOf(
+  count: number,
+  { skip }: TestContext,
+  released?: string,
+): Promise<AgentFleet & { site: ClusterSite }> {
   const found = await sitesOfThisRun();
   skip(found.length < count, `needs ${count} sites: leave out --sites`);
   skip(found[0]?.workloads !== true, "no controllers and nodes here");
-  const fleet = await startAgentFleet(clustersOf(found.slice(0, count), undo), undo);
+  const fleet = await startAgentFleet(clustersOf(found.slice(0, count), undo), undo, released);
   const [site] = fleet.sites;
   if (site === undefined) throw new Error("a fleet has sites");
   return { ...fleet, site };
@@ -58,6 +65,39 @@ it("a new agent takes over after its trial, also if both are killed", { timeout:
   await site.pods.kill("skerry-agent-0-3-0");
   await site.pods.kill("skerry-agent-0-3-1");
   await upgraded(fleet, site, "0.3.1", "skerry-agent-0-3-1");
+});
+
+/** Waits until only the Deployment of this version is left, and its program has said hello. */
+async function runs({ hub, site }: AgentFleet & { site: ClusterSite }, version: string): Promise<void> {
+  const deployment = deploymentNameOf(version);
+  await until(`only ${deployment} is left`, 5 * MINUTE, async () => (await site.deployments()).join() === deployment);
+  expect(await site.acting()).toBe(deployment);
+  await until(`the hub knows that ${version} runs`, MINUTE, async () => {
+    const bundle = await site.bundle();
+    return (
+      siteOf(await hub.view(), site.id)?.agent === version &&
+      bundle?.version === version &&
+      bundle.state === "committed"
+    );
+  });
+}
+
+it("a release of the installed version takes the first upgrade back", { timeout: 15 * MINUTE }, async (context) => {
+  const fleet = await fleetOf(1, context, RELEASED);
+  for (const version of [VERSION, RELEASED]) {
+    await fleet.rollOut(version);
+    await runs(fleet, version);
+  }
+});
+
+it("`revert` works if the installed version was released first", { timeout: 15 * MINUTE }, async (context) => {
+  const fleet = await fleetOf(1, context, RELEASED);
+  for (const version of [RELEASED, VERSION]) {
+    await fleet.rollOut(version);
+    await runs(fleet, version);
+  }
+  await fleet.revert();
+  await runs(fleet, RELEASED);
 });
 
 it("the old agent stays where the new one reaches no source", { timeout: 10 * MINUTE }, async (context) => {
