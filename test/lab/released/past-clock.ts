@@ -4,7 +4,7 @@
  */
 import { registerHooks } from "node:module";
 
-const BUILD_DATE = /Date\.parse\("\d{4}-[\d:.T-]+Z"\)/;
+const BUILD_DATE = /Date\.parse\("2\d{3}-[\d:.T-]+Z"\)/;
 
 const [past = 0, since] = String(process.env["SKERRY_TEST_CLOCK"]).split(" ").map(Number);
 const realNow = Date.now;

@@ -15,6 +15,7 @@ export const OPENED_AT = {
   "0.1.0": "2026-12-18T03:02:47Z",
   "0.2.0": "2026-12-25T12:48:10Z",
   "0.3.0": "2026-12-26T04:16:00Z",
+  "0.4.0": "2026-12-26T12:45:30Z",
 } as const;
 export type Release = keyof typeof OPENED_AT;
 
@@ -40,10 +41,18 @@ export interface StoredFleet {
   startAgent(site: string): Program;
 }
 
+interface Opening {
+  /** The folder of the programs. The default is `dist/`. */
+  programs?: string;
+  isClockStopped?: boolean;
+  /** The time at which the clocks start. The default is shortly after the copy. */
+  at?: string;
+}
+
 export async function openStoredFleet(
   release: Release,
   undo: Undo,
-  { programs = join(TREE, "dist"), isClockStopped = false }: { programs?: string; isClockStopped?: boolean } = {},
+  { programs = join(TREE, "dist"), isClockStopped = false, at = OPENED_AT[release] }: Opening = {},
 ): Promise<StoredFleet> {
   const dir = mkdtempSync(join(tmpdir(), "skerry-released-"));
   undo.add(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
@@ -68,8 +77,8 @@ export async function openStoredFleet(
   const token = release === "0.1.0" ? TOKEN_OF_0_1_0 : read("tokens/ada");
   writeFileSync(join(dir, "token"), token);
   const env = {
-    SKERRY_TEST_CLOCK: [Date.parse(OPENED_AT[release]), ...(isClockStopped ? [] : [Date.now()])].join(" "),
-    GIT_COMMITTER_DATE: OPENED_AT[release],
+    SKERRY_TEST_CLOCK: [Date.parse(at), ...(isClockStopped ? [] : [Date.now()])].join(" "),
+    GIT_COMMITTER_DATE: at,
     SKERRY_HUB: hubUrl,
     SKERRY_TOKEN_FILE: join(dir, "token"),
     XDG_CONFIG_HOME: join(dir, "config"),

@@ -94,6 +94,28 @@ const USES: Record<Release, { site: string; uses: readonly string[] }> = {
       ...json("skerry rollout revert pos --reason x"),
     ],
   },
+  "0.4.0": {
+    site: "s-3",
+    uses: [
+      ...SINCE_0_2_0,
+      ...gets("fleet/export?with=scope", "sites/s-2", "sites/s-3", "sites/s-4", "rollouts/kiosk/runs/kiosk-2"),
+      ...gets("rollouts/loyalty/runs/loyalty-2", "rollouts/loyalty/runs/loyalty-2/return"),
+      ...gets("rollouts/signage/runs/signage-3", "rollouts/stock/runs/stock-2"),
+      ...json(
+        ...["kiosk", "loyalty", "signage", "stock"].map((name) => `skerry rollout status ${name}`),
+        "skerry rollout history signage",
+        "skerry site show s-2",
+        "skerry site show s-3",
+        "skerry secret ls",
+        "skerry fleet pause --from 2027-04-01 --until 2027-04-06 --reason x",
+        "skerry fleet resume --freeze 2027-04-02 --reason x",
+        "skerry site revert s-1 stock --reason x",
+      ),
+      // `pos` is paused already.
+      ...CHANGES_SINCE_0_2_0.map((command) => command.replace("pause pos", "pause loyalty")),
+      ...json("skerry rollout revert pos --reason x", "skerry fleet resume --reason x"),
+    ],
+  },
 };
 
 /** Uses a stored fleet as scripts do, and notes what they get. Its clock must stand still. */
