@@ -3,7 +3,8 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { CliContext } from "../context.ts";
-import type { HubOptions } from "../hub-client.ts";
+import { HubClient, type HubOptions } from "../hub-client.ts";
+import { waitForRecords } from "../inspect/wait-for-records.ts";
 import { readSignedSites } from "../release/change-records.ts";
 import { openWorkplace, type Workplace, type WorkplaceOptions } from "../release/workplace.ts";
 import { nextDocument, publishValues } from "../secrets/change-values.ts";
@@ -66,6 +67,8 @@ async function revertValues(place: Workplace, bundle: string, options: HubOption
   const changes = await changedRecords(sealerOf(context, file), sites);
   if (file === before && changes.length === 0) return;
   await publishValues(place, roots, nextDocument(file), changes, `Restore the secret values of ${bundle}`, false);
+  // A run that is resumed before the hub has polled would still assign the rejected values.
+  if (!place.dryRun) await waitForRecords(context, new HubClient(context, options));
 }
 
 /** The entries keep their ids, so a site finds the same values in its next record. */

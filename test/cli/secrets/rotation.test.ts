@@ -91,7 +91,7 @@ test("after a reverted rotation, the values that the sites run can be read, and 
   const ada = operator(fleet, "ada", { SKERRY_HUB: url });
   const run = (...records: number[]): void => {
     const members = records.map((record, at) =>
-      withReport(memberOf(`s-${at + 1}`), reportOf({ record }, undefined), 0),
+      withReport(memberOf(`s-${at + 1}`, {}, { record: 4 }), reportOf({ record }, undefined), 0),
     );
     hub.show({ members, runs: [] });
   };
