@@ -5,12 +5,18 @@ import {
   type ObjectRef,
   objectAt,
 } from "../../shared/kubernetes/kube-object.ts";
-import type { FieldPath, ObjectPath } from "../../shared/kubernetes/managed-fields.ts";
+import {
+  type FieldPath,
+  isOurApply,
+  managedFieldsEntries,
+  type ObjectPath,
+} from "../../shared/kubernetes/managed-fields.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import { type Kube, KubeError, type Ownership } from "../kube/kube.ts";
 import type { Step } from "../plan/apply-plan.ts";
+import { caBundlesOf, withCaBundles } from "../plan/ca-bundles.ts";
 import type { InventoryRow } from "../store/store.ts";
 import { safePropagation } from "./claim-guard.ts";
 import { withHashOfMarks, withLiveMarks, withNewMarks } from "./config-marks.ts";
@@ -65,7 +71,7 @@ export function restoresSameContent(step: Step, inventory: readonly InventoryRow
 /** Applies one object. Throws the refusal of the API server where no remedy is left. */
 export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<ApplyResult> {
   const needsLive = step.readFirst === true || step.restart?.is === "config" || mayAdoptForeignFields(step);
-  const live = needsLive ? await deps.kube.get(step.ref) : null;
+  const live = needsLive || step.caBundles !== undefined ? await deps.kube.get(step.ref) : null;
   const desired = await markedObject(step, live, deps.kube);
   const differences = differencesBefore(step, desired, live);
   if (isHealing(step)) {
@@ -77,8 +83,21 @@ export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<App
     if (!deps.mayHeal(formatRef(step.ref), differences)) return { outcome: "left", ...untouched };
   }
   const versions = live === null || isHealing(step) ? null : storedVersions(desired, live);
-  const written = await new ObjectWriter(step, desired, deps).write(live);
+  const written = await new ObjectWriter(step, withInjectedCa(step, desired, live), deps).write(live);
   return { ...(versions !== null && { lasting: versions.message }), ...written, differences };
+}
+
+/**
+ * A `caBundle` that others own is not sent. One that we have restored is ours, so each later apply
+ * must send it, or the API server would remove it.
+ */
+function withInjectedCa({ caBundles }: ApplyStep, desired: KubeObject, live: KubeObject | null): KubeObject {
+  if (caBundles === undefined) return desired;
+  const present = (live && caBundlesOf(live)) ?? {};
+  const ours = live === null ? undefined : managedFieldsEntries(live).find(isOurApply);
+  if (JSON.stringify(ours?.fields ?? {}).includes('"f:caBundle"'))
+    return withCaBundles(desired, { ...caBundles, ...present });
+  return withCaBundles(desired, Object.fromEntries(Object.entries(caBundles).filter(([name]) => !(name in present))));
 }
 
 /** With the annotations that restart Pods. The correction of drift adds no restart. */

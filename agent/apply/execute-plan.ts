@@ -30,6 +30,8 @@ export interface ExecutorDeps {
   journal: Journal;
   /** Called in the transaction before Jobs are sent, and in the one that stores their results. */
   recordJobs(jobs: readonly JobUpdate[]): void;
+  /** Called in the transaction that takes deleted objects out of the inventory. */
+  recordPruned(rows: readonly InventoryRow[]): void;
   /** Whether these fields of the object may be healed now, or were healed too often. */
   mayHeal(object: string, differences: readonly FieldDifference[]): boolean;
   recordHeal(object: string, differences: readonly FieldDifference[]): void;
@@ -85,20 +87,27 @@ export async function executePlan(plan: ApplyPlan, deps: ExecutorDeps, isOutOfTi
       }
     };
     await Promise.all(Array.from({ length: Math.min(PARALLEL_STEPS, queue.length) }, worker));
-    saveResults(plan.bundle, results, deps);
+    saveResults(plan.bundle, results, deps, previous);
   }
   return failures;
 }
 
-function saveResults(bundle: string, results: StageResults, { store, recordJobs, recordEvents }: ExecutorDeps): void {
+function saveResults(bundle: string, results: StageResults, deps: ExecutorDeps, previous: Inventory): void {
+  const { store, recordJobs, recordPruned, recordEvents } = deps;
   const { applied, untracked, jobs, completed } = results;
   if (applied.length + untracked.length + jobs.length + completed.length === 0) return;
+  const pruned = completed.flatMap(({ step }) => (hasDeleted(step) && previous.get(formatRef(step.ref))) || []);
   store.transaction("inventory.settle", () => {
     if (applied.length > 0) store.saveInventory(bundle, applied);
     if (untracked.length > 0) store.deleteFromInventory(bundle, untracked);
     if (jobs.length > 0) recordJobs(jobs);
+    if (pruned.length > 0) recordPruned(pruned);
     recordEvents(completed);
   });
+}
+
+function hasDeleted(step: Step): boolean {
+  return step.do === "forget" ? step.gone : step.do === "delete" && step.because !== "blocking";
 }
 
 type Inventory = ReadonlyMap<string, InventoryRow>;

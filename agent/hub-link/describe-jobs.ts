@@ -1,4 +1,5 @@
 import type { BundleState, JobRecord } from "../store/store.ts";
+import type { GiveUpReason } from "../target/bundle-state.ts";
 
 const MAX_JOBS = 16;
 
@@ -17,10 +18,14 @@ export function describeJobs(records: readonly JobRecord[]): string[] {
 const MAX_REASON_LENGTH = 160;
 
 /** Adds what a rollback does not undo to the reason for it. */
-export function withIrreversibleEffects(reason: string, { jobs = [], running, passed }: BundleState): string {
+export function withIrreversibleEffects(
+  { message: reason, awaitedJob }: Pick<GiveUpReason, "message" | "awaitedJob">,
+  { jobs = [], running, passed }: BundleState,
+): string {
   const effects: string[] = [];
   const completedJobs = describeJobs(jobs.filter(({ digest }) => digest === running.digest));
   if (completedJobs.length > 0) effects.push(`Jobs that ran: ${completedJobs.join(", ")}`);
   if (passed !== undefined) effects.push(`no rollback: phase ${passed.phase} of ${passed.version} is irreversible`);
+  else if (awaitedJob !== undefined) effects.push(`no rollback while ${awaitedJob} may still succeed`);
   return effects.length === 0 ? reason : [reason.slice(0, MAX_REASON_LENGTH), ...effects].join("; ");
 }

@@ -85,6 +85,7 @@ function driftMessage({ step, outcome, differences = "" }: CompletedStep, isBund
   if (outcome === "left") return `contested: ${differences} again and again; restored less often`;
   // An object that the last version never applied has not drifted.
   if (step.because === "changed" || (step.because === "unsettled" && !isBundleSettled)) return null;
+  if (step.because === "absent" && !isHealing(step) && !isBundleSettled) return null;
   if (differences !== "") return `${differences}; restored`;
   if (step.because === "absent") return "deleted; created again";
   return step.because === "drift" ? "edited; restored" : "edited or deleted; restored";

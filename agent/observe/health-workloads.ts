@@ -92,7 +92,10 @@ export function replicaSet(_object: KubeObject, spec: JsonObject, status: JsonOb
 export function job(_object: KubeObject, spec: JsonObject, status: JsonObject): HealthVerdict {
   const broken = condition(status, "Failed");
   if (isTrue(broken)) return failed(withReason("job failed", broken));
-  if (isTrue(condition(status, "Complete"))) return HEALTHY;
+  // `Complete` and `Failed` wait until all Pods have ended, which one on a dead node never does.
+  if (isTrue(condition(status, "Complete")) || isTrue(condition(status, "SuccessCriteriaMet"))) return HEALTHY;
+  const failing = condition(status, "FailureTarget");
+  if (isTrue(failing)) return progressing(withReason("is failing, and waits for its pods to end", failing));
   if (spec["suspend"] === true) return progressing("is suspended");
   const completions = numberAt(spec, "completions", numberAt(spec, "parallelism", 1));
   return progressing(`${numberAt(status, "succeeded")} of ${completions} completions`);

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { KubeObject, ObservedPod } from "../../shared/kubernetes/kube-object.ts";
+import type { DownNode, KubeObject, ObservedPod } from "../../shared/kubernetes/kube-object.ts";
 import { KindWatch, type WatchDeps, type WatchHandlers } from "./kind-watch.ts";
 import { observePod } from "./observe-pod.ts";
 
@@ -17,6 +17,8 @@ export class LivePods {
   /** Namespaces in which RBAC refuses the watch. It goes on trying, because rights can come. */
   readonly forbidden = new Set<string>();
   private grouped: ReadonlyMap<string, readonly ObservedPod[]> | null = null;
+  /** A Pod on one of these nodes is not ready, but it is not starting either. */
+  downNodes: readonly DownNode[] = [];
   private readonly deps: WatchDeps;
   private readonly onChange: (workload: string) => void;
 
@@ -75,11 +77,15 @@ export class LivePods {
 
   private update(object: KubeObject): void {
     const previous = this.pods.get(uidOf(object));
-    const pod = observePod(object, previous, this.pods.values(), this.deps.clock.monotonic());
+    const pod = observePod(object, previous, this.reachablePods(), this.deps.clock.monotonic());
     if (isDeepStrictEqual(pod, previous)) return;
     this.pods.set(pod.uid, pod);
     this.grouped = null;
     this.onChange(pod.workload);
+  }
+
+  private *reachablePods(): Iterable<ObservedPod> {
+    for (const pod of this.pods.values()) if (!this.downNodes.some(({ name }) => name === pod.node)) yield pod;
   }
 
   private remove(uid: string): void {

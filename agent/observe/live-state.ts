@@ -53,7 +53,6 @@ export class LiveState {
   /** The Jobs that install charts, once a bundle has a HelmChart. */
   private helmJobs: LiveState | null = null;
   private readonly pods: LivePods;
-  private downNodes: readonly DownNode[] = [];
   private nodeDownAt = Number.NEGATIVE_INFINITY;
   private closed = false;
   private readonly deps: LiveStateDeps;
@@ -118,8 +117,8 @@ export class LiveState {
 
   setDownNodes(nodes: readonly DownNode[]): void {
     if (nodes.length > 0) this.nodeDownAt = Number.POSITIVE_INFINITY;
-    else if (this.downNodes.length > 0) this.nodeDownAt = this.deps.clock.monotonic();
-    this.downNodes = nodes;
+    else if (this.pods.downNodes.length > 0) this.nodeDownAt = this.deps.clock.monotonic();
+    this.pods.downNodes = nodes;
   }
 
   view(): LiveView {
@@ -135,7 +134,7 @@ export class LiveState {
       unseen,
       pods: this.pods.byWorkload(),
       podsForbidden: this.pods.forbidden,
-      downNodes: this.downNodes,
+      downNodes: this.pods.downNodes,
       nodeDownAt: this.nodeDownAt,
       ...(this.helmJobs !== null && { helmJobs: this.helmJobs.view() }),
     };

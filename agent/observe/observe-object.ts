@@ -16,6 +16,8 @@ import { serviceClaimsOf } from "../../shared/kubernetes/service-claims.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import { BUNDLE_LABEL, type RenderedBundle } from "../../shared/render/render.ts";
+import { caBundlesOf } from "../plan/ca-bundles.ts";
+import { STARTED_BY } from "../plan/jobs.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
 import { healthOf, mayLackStatus } from "./health.ts";
 import { helmJobHealth, helmJobOf } from "./helm-job.ts";
@@ -53,6 +55,8 @@ export function observeObject(
   const keep = keepMarkOf(object);
   const serviceClaims = serviceClaimsOf(object);
   const scaleTarget = scaleTargetOf(object);
+  const caBundles = caBundlesOf(object);
+  const startedBy = objectAt(object.metadata, "annotations")[STARTED_BY];
   const hasGrace = rule === undefined && mayLackStatus(object);
   return {
     ref,
@@ -64,6 +68,8 @@ export function observeObject(
     ...(mayBeInTheWay(object) && { mayBeInTheWay: true }),
     ...(serviceClaims.length > 0 && { serviceClaims }),
     ...(scaleTarget !== undefined && { scaleTarget }),
+    ...(caBundles !== undefined && { caBundles }),
+    ...(typeof startedBy === "string" && { startedBy }),
     bundle,
     ...(keep !== undefined && { keep }),
     ...(replicas !== undefined && { replicas }),

@@ -7,6 +7,7 @@ import type { DecryptedObject } from "../../shared/render/encrypted-secret.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { InventoryRow, JobRecord } from "../store/store.ts";
+import type { CaBundles } from "./ca-bundles.ts";
 import type { ClaimsByBundle } from "./claims.ts";
 import type { CommittedObjects } from "./committed-objects.ts";
 
@@ -24,8 +25,9 @@ export interface ApplyPlan {
   readonly notApplied: string | null;
   /** No step may delete other volume claims than these. */
   readonly allow: PruneAllow;
-  /** The last irreversible phase that is complete. */
+  /** The last irreversible phase that is complete, or in which a Job has changed data. */
   readonly irreversiblePhase: string | null;
+  readonly openJob: OpenJob | null;
   /** The failure of an object that later phases wait for. */
   readonly failedPhase: string | null;
   /**
@@ -33,6 +35,14 @@ export interface ApplyPlan {
    * is healed.
    */
   readonly drifted: readonly { readonly object: string; readonly message: string }[];
+}
+
+/** A Job of an irreversible phase that was started and has no stored result: it may succeed. */
+export interface OpenJob {
+  readonly object: string;
+  readonly phase: string;
+  /** Kubernetes calls it failed, so its result is due in a moment. */
+  readonly isFailing: boolean;
 }
 
 export type ApplyReason = "absent" | "changed" | "drift" | "unsettled";
@@ -54,6 +64,8 @@ export type Step =
       /** Changes of these fields are no drift. */
       readonly overlooked?: IgnoredFields;
       readonly restart?: RestartRole;
+      /** What others had filled in. It is sent where the object would otherwise lack it. */
+      readonly caBundles?: CaBundles;
     }
   /** Reports drift that is not healed. */
   | {
@@ -133,10 +145,12 @@ export interface PlanInput {
   /** The desired version is committed, or a rollback to it is complete. */
   isSettled: boolean;
   committed: CommittedObjects;
-  /** Empty without an update: drift is healed in all phases at once. */
+  /** Empty once the version is settled: drift is healed in all phases at once. */
   phases: readonly Phase[];
   /** `run`: this update runs Jobs. `records`: the Jobs of the last updates. */
   jobs: { run: boolean; records: readonly JobRecord[] };
+  /** By object. */
+  caBundles?: Readonly<Record<string, CaBundles>>;
   /** Of the other bundles. */
   claims: ClaimsByBundle;
   /** Objects that failed in the last apply, by name. `until`: monotonic, ms. */

@@ -24,6 +24,7 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
   if (isDrifted && desired.drift === "report") return { do: "look", ...target };
   const readFirst = isDrifted || hasForeignFields(context, (overlooked?.ignored.length ?? 0) > 0);
   const ifImmutable = immutableRemedy(wanted, row, input.committed);
+  const caBundles = input.caBundles?.[name];
   return {
     do: "apply",
     ...target,
@@ -31,6 +32,7 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
     ...(readFirst && { readFirst }),
     ...(ifImmutable !== null && { ifImmutable }),
     ...(wanted.restart !== undefined && { restart: wanted.restart }),
+    ...(caBundles !== undefined && { caBundles }),
   };
 }
 

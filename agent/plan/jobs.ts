@@ -1,14 +1,30 @@
-import { formatRef, type ObjectRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import {
+  formatRef,
+  type LiveView,
+  type ObjectRef,
+  type ObservedPod,
+  objectAt,
+  unseenReason,
+} from "../../shared/kubernetes/kube-object.ts";
+import { phaseOf } from "../../shared/kubernetes/object-selector.ts";
 import type { JobRecord } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { applyStep, deletionMessage } from "./apply-step.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { stageOf } from "./stages.ts";
 
+/** The annotation of a Job with the digest of its version, for a site that has lost its disk. */
+export const STARTED_BY = "skerry.dev/started-by";
+
 /** The record of a Job that this version has started. */
-function jobRecordOf({ ref }: { ref: ObjectRef }, { desired, jobs }: PlanInput): JobRecord | undefined {
+export function jobRecordOf({ ref }: { ref: ObjectRef }, { desired, jobs }: PlanInput): JobRecord | undefined {
   const name = formatRef(ref);
   return jobs.records.find(({ object, digest }) => digest === desired.digest && formatRef(object) === name);
+}
+
+/** The Pods of an earlier Job with the same name do not count. */
+export function podsOfJob(name: string, { uid }: JobRecord, live: LiveView): ObservedPod[] {
+  return (live.pods?.get(name) ?? []).filter(({ revision }) => revision === uid);
 }
 
 /** False where this version runs no Jobs: a Job with this name then belongs to another version. */
@@ -44,26 +60,36 @@ function deleteFinished({ wanted: { ref }, row, observed }: ObjectContext, { des
 
 function startJob(context: ObjectContext, input: PlanInput): Step | WaitingObject | null {
   const { wanted, row, observed } = context;
-  const { ref, object, hash } = wanted;
-  const stage = stageOf(ref);
-  if (observed !== undefined && observed.bundle !== input.desired.bundle) return applyStep(context, input);
-  if (observed !== undefined && row !== undefined)
-    return { do: "delete", stage, ref, uid: observed.uid, because: "predecessor" };
+  const { ref } = wanted;
+  const { bundle, digest } = input.desired;
+  if (observed !== undefined && observed.bundle !== bundle) return applyStep(context, input);
+  if (observed !== undefined && (row !== undefined || (observed.startedBy ?? digest) !== digest))
+    return { do: "delete", stage: stageOf(ref), ref, uid: observed.uid, because: "predecessor" };
   // A Job without an inventory row was started before the site lost its disk. Starting it again
   // adopts it.
-  return { do: "start", stage, ref, object, hash };
+  return startStep(wanted, digest);
+}
+
+function startStep({ ref, object, hash }: ObjectContext["wanted"], digest: string): Step {
+  const annotations = { ...objectAt(object.metadata, "annotations"), [STARTED_BY]: digest };
+  const marked = { ...object, metadata: { ...object.metadata, annotations } };
+  return { do: "start", stage: stageOf(ref), ref, object: marked, hash };
 }
 
 function followJob(context: ObjectContext, input: PlanInput, record: JobRecord): Step | WaitingObject | null {
   const { wanted, name, observed, verdict } = context;
-  const { ref, object, hash } = wanted;
+  const { ref } = wanted;
   const stage = stageOf(ref);
-  if (record.uid === null) return { do: "start", stage, ref, object, hash };
+  if (record.uid === null) return startStep(wanted, record.digest);
   if (observed?.uid !== record.uid) {
     const message = "disappeared before its result was seen: check whether it did its work";
     return { reason: "job", object: name, message };
   }
   if (verdict.health === "healthy") return { do: "finish", stage, ref, result: "complete" };
-  if (verdict.health === "failed") return { do: "finish", stage, ref, result: "failed" };
-  return applyStep(context, input);
+  if (verdict.health !== "failed") return applyStep(context, input);
+  // Before 1.31, Kubernetes calls a Job failed while its Pods still run, and may change data.
+  const isIrreversible = input.phases[phaseOf(ref, input.phases)]?.noReturn === true;
+  const running = isIrreversible ? podsOfJob(name, record, input.live).find((pod) => !pod.hasEnded) : undefined;
+  if (running === undefined) return { do: "finish", stage, ref, result: "failed" };
+  return { reason: "deletion", object: name, message: `has failed, but its Pod ${running.ref.name} has not ended` };
 }

@@ -1,19 +1,16 @@
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../shared/kubernetes/object-selector.ts";
-import type { Phase, PlanInput, Step, WaitingObject } from "./apply-plan.ts";
+import type { ApplyPlan, Phase, PlanInput, Step, WaitingObject } from "./apply-plan.ts";
+import { irreversibleJobs } from "./irreversible-jobs.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { isNamespaceOrDefinition } from "./stages.ts";
 
 /** What each object needs, in the order of the bundle; null where it is as desired. */
 export type ObjectSteps = readonly (Step | WaitingObject | null)[];
 
-export interface PhaseProgress {
+export interface PhaseProgress extends Pick<ApplyPlan, "irreversiblePhase" | "openJob" | "failedPhase"> {
   /** Why an object must wait for an earlier phase; null where it need not. */
   waitMessage(index: number): string | null;
-  /** The last irreversible phase that is complete. */
-  irreversiblePhase: string | null;
-  /** The failure of an object that later phases wait for. */
-  failedPhase: string | null;
 }
 
 /** Configuration comes no later than the first workload that restarts for it. */
@@ -29,20 +26,20 @@ function phasesOfObjects(contexts: readonly ObjectContext[], phases: readonly Ph
 }
 
 /** A phase is complete when all of its objects are applied and healthy. */
-export function phaseProgress(
-  { phases }: PlanInput,
-  contexts: readonly ObjectContext[],
-  steps: ObjectSteps,
-): PhaseProgress {
-  if (phases.length === 0) return { waitMessage: () => null, irreversiblePhase: null, failedPhase: null };
+export function phaseProgress(input: PlanInput, contexts: readonly ObjectContext[], steps: ObjectSteps): PhaseProgress {
+  const { phases } = input;
+  if (phases.length === 0)
+    return { waitMessage: () => null, irreversiblePhase: null, openJob: null, failedPhase: null };
   const phaseByObject = phasesOfObjects(contexts, phases);
   const isComplete = (index: number) => steps[index] === null && contexts[index]?.verdict.health === "healthy";
   let current = phases.length;
   let firstIncomplete = -1;
   for (const [index, phase] of phaseByObject.entries())
     if (phase < current && !isComplete(index)) [current, firstIncomplete] = [phase, index];
-  const irreversiblePhase = phases.slice(0, current).findLast(({ noReturn }) => noReturn === true)?.name ?? null;
-  if (current === phases.length) return { waitMessage: () => null, irreversiblePhase, failedPhase: null };
+  const { passedPhase, openJob } = irreversibleJobs(input, contexts);
+  const passed = phases.slice(0, Math.max(current, passedPhase + 1));
+  const irreversiblePhase = passed.findLast(({ noReturn }) => noReturn === true)?.name ?? null;
+  if (current === phases.length) return { waitMessage: () => null, irreversiblePhase, openJob, failedPhase: null };
   const name = phases[current]?.name ?? "";
   const message = `phase ${name} is not complete: ${incompleteMessage(firstIncomplete, contexts, steps)}`;
   const failed = contexts.findIndex(
@@ -54,6 +51,7 @@ export function phaseProgress(
       return (phaseByObject[index] ?? 0) > current && !isNamespaceOrDefinition(wanted.ref) ? message : null;
     },
     irreversiblePhase,
+    openJob,
     failedPhase: failed === -1 ? null : `phase ${name}: ${incompleteMessage(failed, contexts, steps)}`,
   };
 }

@@ -61,6 +61,7 @@ export function plan(input: PlanInput): ApplyPlan {
     notApplied: notAppliedMessage(steps[0] ?? firstAttempt, waiting, input),
     allow: input.allow,
     irreversiblePhase: phases.irreversiblePhase,
+    openJob: phases.openJob,
     failedPhase: phases.failedPhase,
     drifted: contexts.flatMap((context) => findDrift(context, input) ?? []),
   };

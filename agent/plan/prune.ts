@@ -72,7 +72,7 @@ export function prune(
 }
 
 /** An object stays the same one when a version writes it with another `apiVersion`. */
-function identityOf(ref: ObjectRef): string {
+export function identityOf(ref: ObjectRef): string {
   return `${groupKindOf(ref)} ${ref.namespace}/${ref.name}`;
 }
 

@@ -1,3 +1,4 @@
+import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { RUNNING_NOT_ON_DISK } from "../../shared/messages/blocked.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
@@ -6,6 +7,7 @@ import { type EventDraft, eventOf } from "../hub-link/events.ts";
 import type { BundleReportInput } from "../hub-link/report.ts";
 import { waitingReason } from "../hub-link/waiting-on.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
+import { recentlyPruned, returnedObjects } from "../plan/pruned-objects.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";
 import type { BundleState } from "../store/store.ts";
 import type { Decision, DecisionInput } from "../target/decide.ts";
@@ -27,6 +29,7 @@ import {
   healthyForMs,
   newProgress,
   type Progress,
+  spentMs,
   updateProgress,
 } from "./progress.ts";
 import { recordTargetRefusal } from "./target-refusal.ts";
@@ -45,6 +48,7 @@ export interface BundleReconcilerDeps extends PlanApplierDeps {
 const MAX_ROUNDS = 8;
 const MIN_WAKE_MS = 10;
 const UPDATE_WAKE_MS = 200;
+const STORE_SPENT_EVERY_MS = 30_000;
 
 /**
  * Reconciles one bundle: decides what to run, applies it, and watches its health. Only `reconcile`
@@ -68,7 +72,7 @@ export class BundleReconciler {
     this.bundle = bundle;
     this.deps = deps;
     this.view = emptyView(bundle);
-    this.progress = newProgress(deps.clock.monotonic());
+    this.progress = this.storedProgress();
     this.resolver = new BundleResolver(bundle, deps, recordEvent);
     this.images = new BundleImages(bundle, { imageLoop: deps.imageLoop, resolver: this.resolver, recordEvent });
     this.checks = new CheckRunner({ ...deps, bundle, onChange });
@@ -101,6 +105,7 @@ export class BundleReconciler {
         continue;
       }
       if (state === null) return null;
+      if (evaluation !== null && this.saveObservations(state, evaluation, now)) continue;
 
       // Nothing is applied during a suspension, and at its end everything at once.
       if (context.suspension != null && !isMoving(state)) this.applier.forgetWaits();
@@ -125,6 +130,24 @@ export class BundleReconciler {
     return delays.length === 0 ? null : Math.max(MIN_WAKE_MS, Math.min(...delays));
   }
 
+  private storedProgress(): Progress {
+    const { clock, store } = this.deps;
+    return newProgress(clock.monotonic(), store.bundleState(this.bundle)?.spentMs);
+  }
+
+  /** Stores what the next process cannot find out again. Returns false where nothing is new. */
+  private saveObservations(state: BundleState, { caBundles }: Evaluation, now: number): boolean {
+    const { store } = this.deps;
+    const spent = Math.floor(spentMs(this.progress, now));
+    const news = {
+      ...(isMoving(state) && Math.abs(spent - (state.spentMs ?? 0)) >= STORE_SPENT_EVERY_MS && { spentMs: spent }),
+      ...(!equalJson(caBundles, state.caBundles ?? {}) && { caBundles }),
+    };
+    if (Object.keys(news).length === 0 || store.diskFailure() !== null) return false;
+    store.saveBundleState({ ...state, ...news });
+    return true;
+  }
+
   /** Null where the content of the running version is not on disk. */
   private evaluate(state: BundleState, { trust, claims }: DecisionContext): Evaluation | null {
     const { store, live, clock, trial } = this.deps;
@@ -132,14 +155,16 @@ export class BundleReconciler {
     const content = this.resolver.content(state.running, trust);
     if (content === null || "unfit" in content) return null;
     const { rendered } = content;
-    const inventory = store.inventory(this.bundle);
+    const pruned = recentlyPruned(state, clock.now());
+    const stored = store.inventory(this.bundle);
     live.setRules(this.bundle, rendered);
     live.watchPods(rendered.objects);
-    live.watchKinds([...rendered.objects.map(({ ref }) => ref), ...inventory.map(({ object }) => object)]);
+    live.watchKinds([...rendered.objects.map(({ ref }) => ref), ...[...stored, ...pruned].map(({ object }) => object)]);
+    const view = live.view();
     const now = clock.monotonic();
     const ofObjects = evaluate(state, content, {
-      live: live.view(),
-      inventory,
+      live: view,
+      inventory: [...stored, ...returnedObjects(this.bundle, pruned, stored, view)],
       committed: committedObjects(state, (revision) => this.resolver.content(revision, trust)),
       backoff: retries.waiting,
       toleratedDrift: drift.toleratedDrift,

@@ -8,6 +8,7 @@ import { recordedJobHealth } from "../observe/job-health.ts";
 import { type HealthSummary, healthOfObjects, summariseHealth } from "../observe/observe-object.ts";
 import { type PodHealth, withPodHealth } from "../observe/pod-health.ts";
 import { type ApplyPlan, type PlanInput } from "../plan/apply-plan.ts";
+import { type CaBundles, injectedCaBundles } from "../plan/ca-bundles.ts";
 import type { ClaimsByBundle } from "../plan/claims.ts";
 import { plan } from "../plan/plan.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
@@ -22,6 +23,8 @@ export interface Evaluation extends Omit<PodHealth, "health" | "awaited"> {
   summary: HealthSummary;
   /** Of each object, by its name. */
   health: PlanInput["health"];
+  /** What others have filled into the webhooks of the revision, by object. */
+  caBundles: Record<string, CaBundles>;
   /** Every object is as desired. */
   isApplied: boolean;
   /** A node that is down, where the revision waits for nothing else. */
@@ -73,6 +76,7 @@ export function evaluate(
     startedAt,
     now: context.now,
   });
+  const caBundles = injectedCaBundles(state.caBundles ?? {}, rendered, context.live);
   const result = plan({
     ...context,
     // The old agent is not pruned while it may have to take back.
@@ -83,8 +87,9 @@ export function evaluate(
     isSettled: isSettled(state),
     // After a commit, the objects to prune are those of the previous version. None is abandoned.
     committed: state.state === "committed" ? null : context.committed,
-    phases: moves ? (manifest.phases ?? []) : [],
+    phases: isSettled(state) ? [] : (manifest.phases ?? []),
     jobs,
+    caBundles,
     ownDeployment: context.trial.deployment,
     pruneShare: isRollback || isFailedAgent || removesBundle ? 1 : percentToFraction(manifest.prune.share),
     allow: manifest.prune.allow ?? [],
@@ -96,19 +101,18 @@ export function evaluate(
   // The summary names the first: a workload that waits for a node only where nothing else is wrong.
   const rank = (name: string): number => (awaited.has(name) ? (pods.awaitedNode === null ? 1 : -1) : 0);
   const summary = summariseHealth(awaited.size === 0 ? health : health.toSorted(([a], [b]) => rank(a) - rank(b)));
-  if (newAgent === null)
-    return { ...pods, manifest, flags, plan: result, summary, health, isApplied, newAgent, hasOwnAgent, refusal: null };
   return {
     ...pods,
     manifest,
     flags,
     plan: result,
-    summary: withTrialMessage(summary, context.trial),
+    summary: newAgent === null ? summary : withTrialMessage(summary, context.trial),
     health,
+    caBundles,
     isApplied,
     newAgent,
     hasOwnAgent,
-    refusal: context.trial.deployment === null ? NOT_UPGRADABLE : null,
+    refusal: newAgent !== null && context.trial.deployment === null ? NOT_UPGRADABLE : null,
   };
 }
 

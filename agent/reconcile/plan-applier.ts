@@ -7,6 +7,7 @@ import type { Kube } from "../kube/kube.ts";
 import type { Fingerprinter } from "../observe/fingerprint.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { type ApplyPlan, isPruning } from "../plan/apply-plan.ts";
+import { withPruned } from "../plan/pruned-objects.ts";
 import type { Counters } from "../status/counters.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
 import { withJobUpdates } from "../target/job-records.ts";
@@ -73,6 +74,10 @@ export class PlanApplier {
 
   private executorDeps(state: BundleState): ExecutorDeps {
     const { clock, store, tally, log } = this.deps;
+    const update = (change: (current: BundleState) => BundleState): void => {
+      const current = store.bundleState(this.bundle);
+      if (current !== null) store.saveBundleState(change(current));
+    };
     return {
       ...this.deps,
       ...this.drift.healingDeps(() => clock.monotonic()),
@@ -83,9 +88,9 @@ export class PlanApplier {
         if (events.some(({ kind }) => kind === "drift"))
           tally.driftHealed += completed.filter(({ step, outcome }) => isHealing(step) && outcome === "applied").length;
       },
-      recordJobs: (jobs) => {
-        const current = store.bundleState(this.bundle);
-        if (current !== null) store.saveBundleState(withJobUpdates(current, jobs));
+      recordJobs: (jobs) => update((current) => withJobUpdates(current, jobs)),
+      recordPruned: (rows) => {
+        if (store.diskFailure() === null) update((current) => withPruned(current, rows, clock.now()));
       },
     };
   }

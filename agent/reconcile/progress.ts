@@ -4,15 +4,19 @@ import type { Decision, UpdateProgress } from "../target/decide.ts";
 import type { Evaluation } from "./evaluate.ts";
 
 export const CONTENT_MISSING: HealthVerdict = { health: "progressing", reason: "the version is not on disk" };
+/** After a reboot or the death of a node, applications need time to become healthy again. */
+const RECOVERY_MS = 120_000;
 
 /**
- * What this process remembers of how a bundle's running revision goes. It is not stored, so every
- * time counts again after a restart. Times are monotonic, ms.
+ * What this process remembers of how a bundle's running revision goes. Only the time spent of the
+ * deadline is stored; every other time counts again after a restart. Times are monotonic, ms.
  */
 export interface Progress {
   readonly beganAt: number;
   /** The deadline counts from here. A download is not part of it, nor the wait for a node. */
   readonly deadlineFrom: number;
+  /** What earlier processes have used of the deadline. */
+  readonly spentBeforeMs: number;
   readonly healthySince: number | null;
   readonly permanentFailure: UpdateProgress["permanentFailure"];
   /** When an object's health changes with time alone. */
@@ -25,10 +29,11 @@ export interface Progress {
 /** What applying a plan means for the update. */
 export type PlanResult = Pick<Progress, "permanentFailure" | "isPlanUnfinished">;
 
-export function newProgress(now: number): Progress {
+export function newProgress(now: number, spentBeforeMs = 0): Progress {
   return {
     beganAt: now,
     deadlineFrom: now,
+    spentBeforeMs,
     healthySince: null,
     permanentFailure: null,
     recoveryTimes: [],
@@ -46,7 +51,7 @@ export function afterEvaluation(
   const isHealthy = evaluation?.isApplied === true && evaluation.summary.verdict.health === "healthy";
   return {
     ...progress,
-    deadlineFrom: isDownloading || evaluation?.awaitedNode != null ? now : progress.deadlineFrom,
+    ...((isDownloading || evaluation?.awaitedNode != null) && { deadlineFrom: now, spentBeforeMs: 0 }),
     healthySince: isHealthy ? Math.max(progress.healthySince ?? now, evaluation.crashedAt) : null,
     recoveryTimes: evaluation?.recoveryTimes ?? [],
     // The new plan has the steps that were left.
@@ -67,6 +72,10 @@ export function healthyForMs({ healthySince }: Progress, now: number): number {
   return healthySince === null ? 0 : now - healthySince;
 }
 
+export function spentMs({ deadlineFrom, spentBeforeMs }: Progress, now: number): number {
+  return spentBeforeMs + now - deadlineFrom;
+}
+
 /** Milliseconds until time alone can change a decision. Those that have passed are negative. */
 export function dueIn(progress: Progress, now: { monotonic: number; wall: number }): number[] {
   const delays = progress.recoveryTimes.map((time) => time - now.monotonic);
@@ -79,6 +88,9 @@ export function dueIn(progress: Progress, now: { monotonic: number; wall: number
 export function updateProgress(progress: Progress, evaluation: Evaluation | null, now: number): UpdateProgress {
   const health = evaluation?.manifest.health;
   const unknownJob = evaluation?.plan.waiting.find(({ reason }) => reason === "job");
+  const requiredHealthyMs = health === undefined ? 0 : durationMs(health.holdFor);
+  const deadlineMs = health === undefined ? Number.POSITIVE_INFINITY : durationMs(health.deadline);
+  const spentBeforeMs = Math.min(progress.spentBeforeMs, Math.max(0, deadlineMs - requiredHealthyMs - RECOVERY_MS));
   return {
     isApplied: evaluation?.isApplied ?? false,
     permanentFailure: progress.permanentFailure ?? evaluation?.refusal ?? null,
@@ -86,10 +98,11 @@ export function updateProgress(progress: Progress, evaluation: Evaluation | null
     failedPhase: evaluation?.plan.failedPhase ?? null,
     unknownJob: unknownJob === undefined ? null : `${unknownJob.object} ${unknownJob.message}`,
     passed: evaluation?.plan.irreversiblePhase ?? null,
+    openJob: evaluation?.plan.openJob ?? null,
     health: evaluation?.summary.verdict ?? CONTENT_MISSING,
     healthyForMs: healthyForMs(progress, now),
-    elapsedMs: now - progress.deadlineFrom,
-    requiredHealthyMs: health === undefined ? 0 : durationMs(health.holdFor),
-    deadlineMs: health === undefined ? Number.POSITIVE_INFINITY : durationMs(health.deadline),
+    elapsedMs: spentMs({ ...progress, spentBeforeMs }, now),
+    requiredHealthyMs,
+    deadlineMs,
   };
 }

@@ -37,7 +37,7 @@ export function transitionOf(
     case "give-up": {
       const next = giveUp(state, decision, since);
       const kind = next.state === "reverting" ? "reverting" : "failed";
-      const words = withIrreversibleEffects(decision.message, state);
+      const words = withIrreversibleEffects(decision, state);
       return {
         effect: "state.give-up",
         next,

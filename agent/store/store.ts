@@ -241,8 +241,21 @@ export interface BundleState {
    * after a rollback.
    */
   jobs?: readonly JobRecord[];
-  /** The last irreversible phase that was completed since the last commit. */
+  /** The last irreversible phase that has taken effect since the last commit. */
   passed?: { version: string; pair: VersionOrder; phase: string };
+  /** How much of its deadline the update or rollback has used, ms. It is stored twice a minute. */
+  spentMs?: number;
+  /** The last objects that the site has deleted, the oldest first. */
+  pruned?: readonly DeletedObject[];
+  /** The `caBundle` fields that others have filled in, by object and webhook. */
+  caBundles?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+}
+
+export interface DeletedObject {
+  object: ObjectRef;
+  uid: string;
+  /** Wall clock, ms. */
+  at: number;
 }
 
 export interface JobRecord {

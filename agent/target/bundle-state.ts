@@ -16,6 +16,8 @@ export interface GiveUpReason {
   needsPerson: boolean;
   /** The revision fails even if it is committed: it has an agent that cannot run the site. */
   undoesCommit?: boolean;
+  /** A Job of an irreversible phase that may still succeed. The site waits for its result. */
+  awaitedJob?: string;
   cause?: FailureCause;
   /** The run whose assignment asks for a retry already. Only a later request is one. */
   usedRetry?: string;
@@ -26,7 +28,7 @@ export function isSameRevision(a: Pick<Revision, "digest" | "values" | "record">
 }
 
 /**
- * `run`: the rollout run that asks for the update. `up`: the version is higher than the running
+ * `run`: the rollout run that asks for the update. `up`: the version is higher than the committed
  * one.
  */
 export function startUpdate(
@@ -35,13 +37,13 @@ export function startUpdate(
   { state: running, run, up }: { state: Revision; run: string; up: boolean },
   since: string,
 ): BundleState {
-  const { committed = null, previous = null, passed } = before ?? {};
+  const { committed = null, previous = null, passed, pruned, caBundles } = before ?? {};
   const failed = (before?.failed ?? []).map((revision) =>
     isSameRevision(running, revision) ? { ...revision, retried: run } : revision,
   );
   const jobs = jobRecordsAtStart(before, running, up);
-  const irreversible = passed === undefined ? {} : { passed };
-  return { bundle, running, state: "applying", since, committed, previous, failed, ...jobs, ...irreversible };
+  const kept = { ...(passed && { passed }), ...(pruned && { pruned }), ...(caBundles && { caBundles }) };
+  return { bundle, running, state: "applying", since, committed, previous, failed, ...jobs, ...kept };
 }
 
 export function startVerifying(before: BundleState, since: string): BundleState {
@@ -56,7 +58,7 @@ export function passIrreversiblePhase(before: BundleState, phase: string): Bundl
 
 /** Called when the running revision was healthy for long enough. */
 export function commit(before: BundleState, since: string): BundleState {
-  const { passed: _, ...rest } = before;
+  const { passed: _, spentMs: _spent, ...rest } = before;
   const { running, committed } = before;
   if (before.state === "reverting") return { ...rest, state: "reverted", since };
   const failed = before.failed.filter((revision) => !isSameRevision(running, revision)).map(withoutCause);
@@ -68,7 +70,7 @@ export function commit(before: BundleState, since: string): BundleState {
  * Gives up the running revision and rolls back to the committed one. The bundle stays as it is
  * where nothing is committed, after an irreversible phase, and where a person must decide.
  */
-export function giveUp(before: BundleState, reason: GiveUpReason, since: string): BundleState {
+export function giveUp({ spentMs: _, ...before }: BundleState, reason: GiveUpReason, since: string): BundleState {
   const { running, committed, passed } = before;
   // A rollback that fails has no other target. The site keeps trying, and the committed revision
   // does not count as failed.
@@ -77,7 +79,8 @@ export function giveUp(before: BundleState, reason: GiveUpReason, since: string)
   if (isCommitted || before.state === "reverting" || before.state === "reverted")
     return { ...before, state: "stuck", since };
   const failed = withFailure(before, reason);
-  if (reason.needsPerson || passed !== undefined) return { ...before, state: "stuck", since, failed };
+  if (reason.needsPerson || reason.awaitedJob !== undefined || passed !== undefined)
+    return { ...before, state: "stuck", since, failed };
   if (committed === null) return { ...before, state: "failed", since, failed };
   return { ...before, running: committed, state: "reverting", since, failed, up: false };
 }

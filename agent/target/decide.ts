@@ -1,6 +1,9 @@
+import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
+import { isSettled } from "../../shared/messages/report.ts";
 import { type ImageState, isMissing, PRESENT } from "../images/image-state.ts";
+import type { OpenJob } from "../plan/apply-plan.ts";
 import type { BundleState } from "../store/store.ts";
 import { type Blocked, blocked } from "./blocked.ts";
 import { type GiveUpReason, isSameRevision } from "./bundle-state.ts";
@@ -14,10 +17,12 @@ export type Decision =
   | Start
   /** All objects are applied. Their health is watched from now on. */
   | { do: "verify" }
-  /** An irreversible phase is complete. This is stored before anything else is applied. */
+  /** An irreversible phase has taken effect. This is stored before anything else happens. */
   | { do: "pass"; phase: string }
   | { do: "commit" }
   | ({ do: "give-up" } & GiveUpReason);
+
+type Failure = Decision & { do: "give-up" };
 
 export interface DecisionInput extends StartContext {
   /** null where nothing is assigned or adopted. */
@@ -40,8 +45,9 @@ export interface UpdateProgress {
   failedPhase: string | null;
   /** A Job that disappeared before its result was seen. */
   unknownJob: string | null;
-  /** The last irreversible phase that is complete. */
+  /** The last irreversible phase that is complete, or in which a Job has changed data. */
   passed: string | null;
+  openJob?: OpenJob | null;
   health: HealthVerdict;
   healthyForMs: number;
   elapsedMs: number;
@@ -51,19 +57,39 @@ export interface UpdateProgress {
 
 export function decide(input: DecisionInput): Decision {
   const { bundleState, progress } = input;
-  const start = checkStart(input);
-  if (start?.do === "start") return start;
-  if (bundleState === null) return start ?? blocked("nothing-assigned");
+  if (bundleState === null) return checkStart(input) ?? blocked("nothing-assigned");
+  if (isNewIrreversiblePhase(bundleState, progress)) return { do: "pass", phase: progress.passed };
+  const start = afterOpenJob(checkStart(input), bundleState, input);
+  if (start !== null && start.do !== "stay") return start;
   const next = withUsedRetry(checkProgress(bundleState, progress), bundleState, input.desired);
-  if (next.do === "give-up") return withoutForbiddenRollback(next, bundleState);
+  if (next.do === "give-up") return awaitingOpenJob(withoutForbiddenRollback(next, bundleState), progress);
   if (next.do !== "stay" || next.reason === "moving") return next;
   return start ?? next;
 }
 
-function withoutForbiddenRollback(
-  failure: Decision & { do: "give-up" },
-  { running, committed }: BundleState,
-): Decision {
+/**
+ * Another revision deletes the open Job, and the site then never learns its result. So an older
+ * version must wait, and before any other one starts, the phase counts as passed.
+ */
+function afterOpenJob(
+  start: Blocked | Start | null,
+  { running, passed }: BundleState,
+  { desired, progress: { openJob } }: DecisionInput,
+): Decision | null {
+  if (start?.do !== "start" || openJob == null || passed?.version === running.version) return start;
+  const { object, phase } = openJob;
+  if (desired?.origin === "adopted" || compareVersionOrder(start.state.pair, running.pair) >= 0)
+    return { do: "pass", phase };
+  const job = `${object} of the irreversible phase ${phase} of ${running.version}`;
+  return blocked("no-return", `refusing downgrade: ${job} may still succeed`);
+}
+
+function awaitingOpenJob(failure: Failure, { openJob, elapsedMs, deadlineMs }: UpdateProgress): Decision {
+  if (openJob == null) return failure;
+  return openJob.isFailing && elapsedMs < deadlineMs ? blocked("moving") : { ...failure, awaitedJob: openJob.object };
+}
+
+function withoutForbiddenRollback(failure: Failure, { running, committed }: BundleState): Failure {
   const reason = committed === null ? null : forbiddenReturn(running, committed);
   return reason === null ? failure : { ...failure, message: `${failure.message}; ${reason}`, needsPerson: true };
 }
@@ -102,13 +128,13 @@ function start(desired: DesiredState, { bundleState, versionMarks }: StartContex
 function checkProgress(state: BundleState, progress: UpdateProgress): Decision {
   switch (state.state) {
     case "applying":
-      return checkApplying(state, progress);
+      return checkApplying(progress);
     case "verifying":
-      return checkVerifying(state, progress);
+      return checkVerifying(progress);
     case "reverting":
       return isHealthyLongEnough(progress) ? { do: "commit" } : checkHealthDeadline(progress);
     case "stuck":
-      return isHealthyLongEnough(progress) ? { do: "commit" } : blocked("settled");
+      return checkStuck(state, progress);
     case "failed":
     case "committed":
     case "reverted":
@@ -116,9 +142,8 @@ function checkProgress(state: BundleState, progress: UpdateProgress): Decision {
   }
 }
 
-function checkApplying(state: BundleState, progress: UpdateProgress): Decision {
+function checkApplying(progress: UpdateProgress): Decision {
   const { failedPhase, isApplied, lastFailure, elapsedMs, deadlineMs } = progress;
-  if (isNewIrreversiblePhase(state, progress)) return { do: "pass", phase: progress.passed };
   const failure = checkFailures(progress);
   if (failure !== null) return failure;
   if (failedPhase !== null) return giveUp("unhealthy", failedPhase);
@@ -127,13 +152,27 @@ function checkApplying(state: BundleState, progress: UpdateProgress): Decision {
   return giveUp("kube", `not applied before the deadline${lastFailure === null ? "" : `: ${lastFailure}`}`);
 }
 
-function checkVerifying(state: BundleState, progress: UpdateProgress): Decision {
+function checkVerifying(progress: UpdateProgress): Decision {
   const { health } = progress;
-  if (isNewIrreversiblePhase(state, progress)) return { do: "pass", phase: progress.passed };
   if (isHealthyLongEnough(progress)) return { do: "commit" };
   const failure = checkFailures(progress);
   if (failure !== null) return failure;
   return health.health === "failed" ? giveUp("unhealthy", health.reason) : checkHealthDeadline(progress);
+}
+
+function checkStuck(state: BundleState, progress: UpdateProgress): Decision {
+  const { health, failedPhase } = progress;
+  if (isHealthyLongEnough(progress)) return { do: "commit" };
+  if (health.health !== "failed" || !hasAwaitedJobFailed(state)) return blocked("settled");
+  return giveUp("unhealthy", failedPhase ?? health.reason);
+}
+
+/** The site was stuck only because a Job could still succeed, so it can roll back after all. */
+function hasAwaitedJobFailed({ up, passed, jobs = [], running, committed }: BundleState): boolean {
+  if (up !== true || passed !== undefined) return false;
+  if (committed !== null && (isSameRevision(committed, running) || forbiddenReturn(running, committed) !== null))
+    return false;
+  return jobs.every(({ result }) => result !== null) && jobs.some(({ result }) => result === "failed");
 }
 
 function checkFailures({ unknownJob, permanentFailure }: UpdateProgress): Decision | null {
@@ -150,16 +189,17 @@ function checkHealthDeadline(progress: UpdateProgress): Decision {
   return giveUp("unhealthy", `not healthy before the deadline: ${reason}`);
 }
 
-function giveUp(code: ErrorCode, message: string): Decision & { do: "give-up" } {
+function giveUp(code: ErrorCode, message: string): Failure {
   return { do: "give-up", code, message, needsPerson: false };
 }
 
 /** Only an upgrade runs Jobs, so only an upgrade can complete an irreversible phase. */
 function isNewIrreversiblePhase(
-  { up, running, passed }: BundleState,
+  state: BundleState,
   progress: UpdateProgress,
 ): progress is UpdateProgress & { passed: string } {
-  if (up !== true || progress.passed === null) return false;
+  const { up, running, passed } = state;
+  if (up !== true || isSettled(state) || progress.passed === null) return false;
   return passed?.version !== running.version || passed.phase !== progress.passed;
 }
 

@@ -3,8 +3,9 @@ import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import type { BundleState, JobRecord, JobUpdate, Revision, VersionMarks } from "../store/store.ts";
 
 /**
- * Whether an update runs the Jobs of its version: an upgrade does, and each version at a site that
- * has committed none. The version marks tell what was committed before the site lost its disk.
+ * Whether an update runs the Jobs of its version: one above the committed version does, and each
+ * version at a site that has committed none. The version marks tell what was committed before the
+ * site lost its disk.
  */
 export function isUpgrade(
   state: BundleState | null,
@@ -12,7 +13,7 @@ export function isUpgrade(
   { pair }: Pick<Revision, "pair">,
 ): boolean {
   if (state?.committed == null) return marks === null || compareVersionOrder(pair, marks.pair) > 0;
-  return compareVersionOrder(pair, state.running.pair) > 0;
+  return compareVersionOrder(pair, state.committed.pair) > 0;
 }
 
 /**

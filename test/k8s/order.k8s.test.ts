@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, it } from "vitest";
 import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
 import { siteOn } from "../agent/reconcile/lab-site.ts";
-import { ORDER_ROOT, ownWebhook, SCRIPTS } from "../agent/reconcile/order.ts";
+import { ORDER_ROOT, ownWebhook, restoredWebhook, SCRIPTS } from "../agent/reconcile/order.ts";
 import { RECOVERY_SCRIPTS } from "../agent/reconcile/recovery.ts";
 import { metaOf } from "../contract/kube/objects.ts";
 import { type SiteAccess, sitesOfThisRun } from "./sites.ts";
@@ -40,6 +40,7 @@ describe("in order, on a real server", { timeout: 180_000 }, () => {
       ...SCRIPTS,
       ...RECOVERY_SCRIPTS,
       "a bundle brings the webhook that its own pods are asked about": ownWebhook,
+      "a restored webhook has the caBundle that a hook had filled in": restoredWebhook,
     }),
   )("%s", async (_title, script) => {
     if (!access.workloads) throw new Error("no controllers or nodes run here: give the other binaries");

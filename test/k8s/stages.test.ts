@@ -11,8 +11,8 @@ spec:
 `;
 
 test("pod-ready skips stuck pods, and keeps its other conditions", () => {
-  const changed = loadAll(leavingOutStuckPods([stage("pod-ready"), stage("pod-delete")].join("---\n")));
-  const [before] = loadAll(stage("pod-delete"));
+  const changed = loadAll(leavingOutStuckPods([stage("pod-ready"), stage("pod-complete")].join("---\n")));
+  const [before] = loadAll(stage("pod-complete"));
   expect(changed[1]).toEqual(before);
   expect(changed[0]).toMatchObject({
     metadata: { name: "pod-ready" },

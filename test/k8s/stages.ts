@@ -1,5 +1,6 @@
 import { dump, loadAll } from "js-yaml";
 import * as z from "zod/mini";
+import { LOST } from "../lab/kube/pods.ts";
 
 /** Pods with this label never become ready, here and in the lab. */
 export const STUCK_LABEL = "skerry.dev/test";
@@ -12,8 +13,8 @@ const Stage = z.looseObject({
 });
 
 /**
- * kwok's stages (YAML documents), where stuck pods and those of agents stay pending. Throws where a document is not a
- * stage, or pod- ready is missing.
+ * kwok's stages (YAML documents), where stuck pods and those of agents stay pending, and lost pods
+ * stay Terminating. Throws where a document is not a stage, or pod-ready is missing.
  */
 export function leavingOutStuckPods(stages: string): string {
   const parsed = loadAll(stages).map((document) => Stage.parse(document));
@@ -25,5 +26,10 @@ export function leavingOutStuckPods(stages: string): string {
     // `agent-pods.ts` runs these.
     { key: ".metadata.labels.app", operator: "NotIn", values: ["skerry-agent"] },
   );
+  const deletion = parsed.find((stage) => stage.metadata.name === "pod-delete");
+  for (const [label, value] of Object.entries(LOST)) {
+    const isNotLost = { key: `.metadata.labels["${label}"]`, operator: "NotIn", values: [value] };
+    deletion?.spec.selector.matchExpressions.push(isNotLost);
+  }
   return parsed.map((stage) => dump(stage)).join("---\n");
 }

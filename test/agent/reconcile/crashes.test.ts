@@ -70,6 +70,16 @@ describe("a crash loop", () => {
     expect(JSON.stringify(site.hold())).not.toContain(SECRET);
   });
 
+  it("is not excused by a Pod on a dead node, which is not ready but does not start either", async () => {
+    const site = await shop();
+    await site.edit(deployment("logs", "stuck"));
+    await site.until("a Pod", () => site.live().view().pods?.has("apps/v1 Deployment shop/logs") === true);
+    site.live().setDownNodes([{ name: site.lab.node.fail(), since: 0, hasRoomFor: () => false }]);
+    site.assign(2, [till("crash")], LATE);
+    await site.until("given up", () => site.failure() !== undefined);
+    expect(site.failure()?.words).toBe(LOOP);
+  });
+
   it("is rolled back also where log and warnings cannot be read", async () => {
     const site = await shop("pods/log", "events");
     site.assign(2, [till("crash")], LATE);

@@ -6,7 +6,6 @@ import { currentPodStatus } from "../../../agent/observe/pod-status.ts";
 import { asDownNode } from "../../../agent/process/down-nodes.ts";
 import { type DownNode, formatRef, type JsonObject, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { NO_RULES } from "../../../shared/render/health-rules.ts";
-import { NODE } from "../../lab/kube/pods.ts";
 import { fingerprint } from "../../support/secrets.ts";
 import { deployment, labSite } from "./lab-site.ts";
 
@@ -20,6 +19,7 @@ const DEAD = asDownNode({
     conditions: [{ type: "Ready", status: "Unknown", lastTransitionTime: "2999-01-01T12:00:00Z" }],
   },
 }) as DownNode;
+const NODE = "lab-node";
 const WAITS = "waits for node box3, which is not ready";
 
 describe("a workload with a node that is down", () => {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { JsonObject, KubeObject, ObjectRef } from "../../../shared/kubernetes/kube-object.ts";
-import { refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 import { deployment, type siteOn } from "./lab-site.ts";
 
@@ -274,6 +274,51 @@ export async function ownWebhook({ site, namespace, unique }: Stage): Promise<vo
   site.assign(2, [], { remove: true, files: [], prune: { share: "0%" } });
   await committed(site, "1.1.0");
   await gone(site, refOf(gate), refOf(service));
+}
+
+/** A chart's hook fills in the `caBundle` once, and does not run again when the webhook is restored. */
+export async function restoredWebhook({ site, namespace, unique }: Stage): Promise<void> {
+  const withWebhook = (webhook: JsonObject): KubeObject => ({
+    apiVersion: "admissionregistration.k8s.io/v1",
+    kind: "ValidatingWebhookConfiguration",
+    metadata: { name: `${unique}-gate` },
+    webhooks: [{ name: "gate.example.com", ...webhook }],
+  });
+  const clientConfig = { service: { namespace, name: "gate" } };
+  const gate = (timeoutSeconds: number) =>
+    withWebhook({ admissionReviewVersions: ["v1"], sideEffects: "None", timeoutSeconds, clientConfig });
+  const ref = refOf(gate(1));
+  const caBundle = async () =>
+    objectAt(objectsAt((await site.kube.get(ref)) ?? {}, "webhooks")[0] ?? {}, "clientConfig")["caBundle"];
+  const runHook = async (value: string) => {
+    await site.kube.apply(withWebhook({ clientConfig: { caBundle: value } }), {
+      manager: "certgen",
+      force: true,
+      dryRun: false,
+    });
+    await site.until("seen", () => JSON.stringify(site.hold()).includes(value));
+  };
+  const deleteAndRestore = async () => {
+    await site.kube.remove(ref, { uid: await uidOf(site, ref), propagation: "Background" });
+    site.restart();
+    await site.until("restored", async () => (await site.kube.get(ref)) !== null);
+  };
+  site.assign(1, [gate(1)], WAIT);
+  await committed(site, "1.0.0");
+  await runHook("Zmlyc3Q=");
+  await deleteAndRestore();
+  expect(await caBundle()).toBe("Zmlyc3Q=");
+  site.assign(2, [gate(2)], WAIT);
+  await committed(site, "1.1.0");
+  expect(await caBundle()).toBe("Zmlyc3Q=");
+
+  await runHook("c2Vjb25k");
+  await committed(site, "1.1.0");
+  expect(await caBundle()).toBe("c2Vjb25k");
+  await deleteAndRestore();
+  expect(await caBundle()).toBe("c2Vjb25k");
+  site.assign(3, [], { remove: true, files: [], prune: { share: "0%" } });
+  await gone(site, ref);
 }
 
 /** Allows the objects of the scripts. */

@@ -3,19 +3,22 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { request } from "node:https";
 import os from "node:os";
 import path from "node:path";
+import { VersionApi } from "@kubernetes/client-node";
 import { connect } from "../../../agent/kube/connect.ts";
 import { type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { type SiteAccess, sitesOfThisRun } from "../../k8s/sites.ts";
+import { adminOf, type SiteAccess, sitesOfThisRun } from "../../k8s/sites.ts";
 import { definition, metaOf, OURS, patiently, thing } from "./objects.ts";
 import { type KubeUnderTest, kubeContract } from "./suite.ts";
 
 const [site] = await sitesOfThisRun();
 if (site === undefined) throw new Error("no site was started");
 const foreign = (process.env["SKERRY_TEST_KUBECONFIG"] ?? "") !== "";
+const { minor } = await adminOf(site).makeApiClient(VersionApi).getCode();
 
 kubeContract("a real control plane", async () => await setup(site), {
   ...(site.workloads ? {} : { controllers: "no controllers or nodes run here" }),
   ...(foreign ? { stuck: "nodes of a cluster that is not ours run every pod" } : {}),
+  ...(Number.parseInt(minor, 10) < 31 ? { lateJobEnd: "it came with Kubernetes 1.31" } : {}),
 });
 
 async function setup(site: SiteAccess): Promise<KubeUnderTest> {

@@ -4,6 +4,7 @@ import { applying } from "./applying.ts";
 import { defining } from "./custom-kinds.ts";
 import { removing } from "./deleting.ts";
 import { collecting } from "./garbage-collection.ts";
+import { losingPods } from "./jobs.ts";
 import { owning } from "./managed-fields.ts";
 import { refusing } from "./refusing.ts";
 import { watching } from "./watching.ts";
@@ -34,9 +35,9 @@ export interface Ground {
 
 /**
  * Features that not every server has. `controllers`: those of Kubernetes run. `stuck`: pods with
- * this label never become ready.
+ * this label never become ready. `lateJobEnd`: a Job ends only after all its pods.
  */
-export type Leg = "controllers" | "stuck";
+export type Leg = "controllers" | "stuck" | "lateJobEnd";
 
 /**
  * Runs the same tests against the lab's API server and a real one. `missing`: features that are
@@ -73,6 +74,7 @@ export function kubeContract(
     if (has("controllers")) {
       describe("garbage collection", () => collecting(ground));
       describe("workloads", () => running(ground, has("stuck")));
+      if (has("stuck")) describe("Jobs on a dead node", () => losingPods(ground, has("lateJobEnd")));
     }
   });
 }

@@ -526,8 +526,7 @@
     kind: Job
     spec: {}
     status: { succeeded: 1, conditions: [{ type: SuccessCriteriaMet, status: "True" }] }
-  is: progressing
-  because: 1 of 1 completions
+  is: healthy
 - case: a Job that is complete
   object:
     apiVersion: batch/v1
@@ -550,7 +549,7 @@
     spec: {}
     status: { conditions: [{ type: FailureTarget, status: "True" }] }
   is: progressing
-  because: 0 of 1 completions
+  because: is failing, and waits for its pods to end
 - case: a Job that is suspended
   object:
     apiVersion: batch/v1

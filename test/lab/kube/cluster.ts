@@ -8,6 +8,7 @@ import { labServer } from "./http.ts";
 import { runJobs } from "./jobs.ts";
 import { runKubelet } from "./kubelet.ts";
 import { Loop } from "./loop.ts";
+import { type NodeFailures, nodeFailures } from "./nodes.ts";
 import type { Forbid } from "./rbac.ts";
 import { Resources } from "./resources.ts";
 import { runDeployments } from "./rollout.ts";
@@ -56,6 +57,9 @@ export interface LabCluster {
   server: string;
   token: string;
   faults: Faults;
+  node: NodeFailures;
+  /** The datastore, for tests that judge its writes or make it lose some. */
+  store: Store;
   /** Can be changed while the server runs. */
   forbid: Forbid[];
   state(): LabState;
@@ -127,6 +131,8 @@ export async function startLabCluster(options: LabOptions = {}): Promise<LabClus
     server: `http://127.0.0.1:${port}`,
     token,
     faults,
+    node: nodeFailures(resources),
+    store,
     forbid,
     state,
     closeWatches,

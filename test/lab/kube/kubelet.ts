@@ -4,7 +4,7 @@ import { mapAt, mapsAt } from "./defaults-pod.ts";
 import { isDeleting } from "./deletion.ts";
 import { timestamp } from "./lifecycle.ts";
 import type { Loop } from "./loop.ts";
-import { count, fateOf, phaseOf, specOf, statusOfObject } from "./pods.ts";
+import { count, fateOf, isLost, phaseOf, specOf, statusOfObject } from "./pods.ts";
 import type { Resources } from "./resources.ts";
 import { labelsOf } from "./selectors.ts";
 import { namespaceOf, uidOf } from "./store.ts";
@@ -24,6 +24,7 @@ export function runKubelet(
 ): void {
   const begun = new Map<string, number>();
   loop.control(PODS, (pod, target) => {
+    if (isLost(pod)) return undefined;
     const uid = uidOf(pod);
     if (isDeleting(pod)) {
       begun.delete(uid);

@@ -10,7 +10,8 @@ import { isMap } from "./schema.ts";
 import { labelsOf } from "./selectors.ts";
 import { namespaceOf, stringAt, uidOf } from "./store.ts";
 
-export const NODE = "lab-node";
+/** The label of a pod whose kubelet no longer answers, here and in the real control plane. */
+export const LOST = { "skerry.dev/test-node": "dead" };
 const PODS = kindNamed("pods");
 
 /** Ten characters that change with the template. */
@@ -79,7 +80,7 @@ export function createPod(resources: Resources, owner: KubeObject, name: string,
       ...(metadata["annotations"] === undefined ? {} : { annotations: metadata["annotations"] }),
       ownerReferences: [ownerOf(owner)],
     },
-    spec: { ...mapAt(template, "spec"), nodeName: NODE },
+    spec: { ...mapAt(template, "spec"), nodeName: resources.node },
   };
   const writing = { manager: "kube-controller-manager", subresource: "", dryRun: false };
   resources.create(PODS, namespaceOf(owner), structuredClone(pod), writing);
@@ -92,6 +93,10 @@ export function deletePod(resources: Resources, pod: KubeObject): void {
 
 export function phaseOf(pod: KubeObject): string {
   return stringAt(statusOfObject(pod), "phase");
+}
+
+export function isLost(pod: KubeObject): boolean {
+  return Object.entries(LOST).every(([key, value]) => labelsOf(pod)[key] === value);
 }
 
 export function isReady(pod: KubeObject): boolean {

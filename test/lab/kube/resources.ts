@@ -45,6 +45,8 @@ export interface Writing {
 /** Handles all writes: defaults, field ownership, validation, then the store. Throws `Refusal`. */
 export class Resources {
   private readonly allocator: Allocator = newAllocator();
+  /** The node that new pods are bound to. */
+  node = "lab-node";
   readonly store: Store;
   readonly catalog: Catalog;
   readonly now: () => Date;
