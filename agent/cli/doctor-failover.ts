@@ -5,8 +5,10 @@ import {
   FAILOVER_VARIABLE,
   NO_AGENT_LABEL,
   SET_UP_FAILOVER,
+  STATE_SECRET,
 } from "../../shared/kubernetes/agent-failover.ts";
 import { listCopies } from "../failover/copy-pods.ts";
+import { leftOutOf } from "../failover/state-secret.ts";
 import { clusterNode, isPlaceForAgent } from "../images/nodes.ts";
 import { connect, type KubeSettings } from "../kube/connect.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
@@ -25,7 +27,11 @@ export async function checkFailover(settings: KubeSettings, env: NodeJS.ProcessE
   }
 }
 
-export async function failoverFindings(kube: Pick<Kube, "list">, own: string, isSetUp: boolean): Promise<Finding[]> {
+export async function failoverFindings(
+  kube: Pick<Kube, "list" | "get">,
+  own: string,
+  isSetUp: boolean,
+): Promise<Finding[]> {
   const { objects: nodes } = await kube.list({ apiVersion: "v1", kind: "Node" }, {});
   if (nodes.length < 2) return [];
   const others = nodes.map(clusterNode).filter((node) => node.name !== own && isPlaceForAgent(node));
@@ -33,6 +39,12 @@ export async function failoverFindings(kube: Pick<Kube, "list">, own: string, is
     return [ok("failover", `the agent stays on ${own}: each other node has a taint, or the label ${NO_AGENT_LABEL}`)];
   // No fault: the volume may be one that every node can use, and the agent may not read that.
   if (!isSetUp) return [ok("failover", `not set up. If the volume is on node ${own} only, run: ${SET_UP_FAILOVER}`)];
+  const secret = await kube.get(STATE_SECRET);
+  if (secret !== null && leftOutOf(secret).includes("versions")) {
+    const problem = `the state of the site does not fit into the Secret ${STATE_SECRET.name}`;
+    const fix = "give this site fewer bundles, or bundles with fewer objects";
+    return [bad("failover", `${problem}, so on another node the agent needs its sources`, fix)];
+  }
   const alive = new Set(others.flatMap(({ name, isReady }) => (isReady ? name : [])));
   const copies = (await listCopies(kube)).filter(({ node }) => alive.has(node));
   const where = (isComplete: boolean): string =>

@@ -12,7 +12,6 @@ import {
   RENEW_MS,
   type Sighting,
   sight,
-  VALID_MS,
   validUntil,
 } from "./claim-rules.ts";
 
@@ -27,16 +26,22 @@ interface ClaimDeps {
   log: Log;
   /** See `holderName`. */
   own: string;
+  /** The claim has run out, or was renewed after that. `isHeld` says which. */
+  onChange(): void;
   /** Must end everything that the agent does, at once. */
   onLost(reason: string): void;
 }
 
-/** The right to act, which only one node has at a time. It is taken once, and never again. */
+/**
+ * The right to act, which only one node has at a time. A claim that has run out can be renewed as
+ * long as the Lease still names this agent. Once another agent has had it, it is lost for good.
+ */
 export class Claim {
   private readonly deps: ClaimDeps;
   private version: string | null = null;
   private until = Number.NEGATIVE_INFINITY;
   private isOver = false;
+  private hasRunOut = false;
   private cancelRenewal = (): void => {};
   private cancelExpiry = (): void => {};
 
@@ -66,9 +71,13 @@ export class Claim {
 
   /** Ask before each effect: after a pause of the process, the timer may not have run yet. */
   isHeld(): boolean {
-    if (this.deps.clock.monotonic() >= this.until)
-      this.lose(`the Lease ${CLAIM_LEASE.name} was not renewed for ${VALID_MS / 1000} s`);
-    return !this.isOver;
+    if (this.isOver) return false;
+    const hasRunOut = this.deps.clock.monotonic() >= this.until;
+    if (hasRunOut !== this.hasRunOut) {
+      this.hasRunOut = hasRunOut;
+      this.deps.onChange();
+    }
+    return !hasRunOut;
   }
 
   lose(reason: string): void {
@@ -106,6 +115,8 @@ export class Claim {
     // A timer may run a little early.
     this.cancelExpiry = clock.after(until - clock.monotonic() + 10, () => this.isHeld());
     this.renewAfter(RENEW_MS);
+    // This tells of the end of a pause.
+    this.isHeld();
     return true;
   }
 
@@ -116,11 +127,13 @@ export class Claim {
   private async renew(): Promise<void> {
     const { kube, log, own } = this.deps;
     try {
-      if (!this.isHeld() || (await this.write(this.version))) return;
-      // The answer to the last write was lost, or somebody changed the Lease.
+      if (this.isHeld() && (await this.write(this.version))) return;
+      // The claim has run out, the answer to the last write was lost, or the Lease was changed.
       const { holder, version } = await readClaim(kube);
-      if (holder !== own && holder !== null) return this.lose(`the Lease ${CLAIM_LEASE.name} names another agent`);
-      if (!this.isHeld() || (await this.write(version))) return;
+      // Another agent may have taken a claim that had run out, before the Lease was deleted.
+      const isOwn = holder === own || (holder === null && this.isHeld());
+      if (!isOwn) return this.lose(`the Lease ${CLAIM_LEASE.name} no longer names this agent`);
+      if (this.isOver || (await this.write(version))) return;
     } catch (error) {
       log.warn({ words: formatError(error) }, "cannot renew the claim; trying again");
     }

@@ -50,7 +50,8 @@ export class CopyKeeper {
     const onEvent = (event: WatchEvent): void => {
       if (event.type !== "added" && event.type !== "modified") return;
       const wanted = contentOf(event.object);
-      if (wanted.join() === this.wanted?.join()) return;
+      // Without a list, the copy keeps what it has.
+      if (wanted === null || wanted.join() === this.wanted?.join()) return;
       this.wanted = wanted;
       this.wakeUp();
     };

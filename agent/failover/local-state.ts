@@ -4,13 +4,14 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";
 import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
+import { holdFiles, movedHoldRequest } from "../hold/hold-files.ts";
 import { blobsOf, type ImageStore, nameOf } from "../images/image-store.ts";
 import { imageStoreIn } from "../images/site-mirror.ts";
 import type { Snapshots } from "../store/store.ts";
 import type { SiteState } from "./state-secret.ts";
 
 /** Restarts and suspensions, and the holds of people. */
-const FILES = ["repairs.json", "hold.json", "hold"];
+const FILES = ["repairs.json", "hold.json", "hold-moved.json"];
 /** People write the file `hold`, and only its first line counts. */
 const MAX_HOLD_LENGTH = 500;
 
@@ -48,12 +49,19 @@ export class LocalState {
     return { tables: this.database.read(), files: this.files(), images, content: [...content] };
   }
 
-  /** After a kill, the next start does it again. */
-  replace({ tables, files, images }: SiteState): void {
+  /**
+   * `fromNode`: null where this folder wrote the state. After a kill, the next start does it again.
+   */
+  replace({ tables, files, images }: SiteState, fromNode: string | null): void {
     for (const name of FILES) {
       const [file, text] = [join(this.dataDir, name), files[name]];
       if (text === undefined) rmSync(file, { force: true });
       else writeDurably(file, text);
+    }
+    if (fromNode !== null) {
+      const { flag, moved } = holdFiles({ dataDir: this.dataDir });
+      rmSync(flag, { force: true });
+      if (files["hold"] !== undefined) writeDurably(moved, movedHoldRequest(files["hold"], fromNode));
     }
     for (const image of images) this.images.announce(image);
     this.images.keepOnly(images.map(nameOf));
@@ -75,21 +83,26 @@ export class LocalState {
    * Takes what has arrived of it from the copy on this node, each file once: a damaged one must be
    * left to the sources. Returns how many files of versions are still missing.
    */
-  takeCopies(): number {
+  takeCopies(onError: (file: string, error: unknown) => void): number {
     this.missing = this.missing.filter(({ hash, isOfImage }) => {
       const copy = join(this.dataDir, COPY_FOLDER, hash);
       if (!existsSync(copy)) return true;
-      // The agent verifies both kinds each time that it uses them.
-      if (isOfImage) this.images.link(`sha256:${hash}`, copy);
-      else if (!this.database.hasFile(hash)) this.database.addFile(hash, readFileSync(copy));
-      return false;
+      try {
+        // The agent verifies both kinds each time that it uses them.
+        if (isOfImage) this.images.link(`sha256:${hash}`, copy);
+        else if (!this.database.hasFile(hash)) this.database.addFile(hash, readFileSync(copy));
+        return false;
+      } catch (error) {
+        onError(copy, error);
+        return true;
+      }
     });
     return this.missing.filter(({ isOfImage }) => !isOfImage).length;
   }
 
   private files(): Record<string, string> {
     const files: Record<string, string> = {};
-    for (const name of FILES) {
+    for (const name of [...FILES, "hold"]) {
       const file = join(this.dataDir, name);
       if (existsSync(file)) files[name] = readFileSync(file, "utf8");
     }

@@ -4,16 +4,18 @@ import { join } from "node:path";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
+import { CLAIM_LEASE } from "../../shared/kubernetes/agent-failover.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { type Clock, type Log, noJournal } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
 import { SECRET } from "../identity/backup-secret.ts";
 import { connect, type KubeSettings } from "../kube/connect.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
+import type { Pause } from "../process/site.ts";
 import { openStore } from "../store/open-store.ts";
 import { openSnapshots } from "../store/snapshot.ts";
 import { Claim } from "./claim.ts";
-import { holderName, nodeOf } from "./claim-rules.ts";
+import { holderName, nodeOf, VALID_MS } from "./claim-rules.ts";
 import { LocalState } from "./local-state.ts";
 import { StateKeeper } from "./state-keeper.ts";
 
@@ -22,6 +24,7 @@ const CLAIM_LIMITS = { timeoutMs: 5_000, maxBodyBytes: 1024 * 1024 };
 const STATE_LIMITS = { timeoutMs: 20_000, maxBodyBytes: 4 * 1024 * 1024 };
 /** How many seconds a new node gets for the files of versions. Later ones are taken, too. */
 const COPY_SECONDS = 15;
+const PAUSE_REASON = `the API server has not renewed the Lease ${CLAIM_LEASE.name} for ${VALID_MS / 1000} s, so the agent changes nothing until it answers again`;
 
 export interface FailoverDeps {
   clock: Clock;
@@ -33,7 +36,7 @@ export interface FailoverDeps {
   onLost(reason: string): void;
 }
 
-export interface Failover {
+export interface Failover extends Pause {
   /** Every client that changes the cluster must pass through it. */
   guard<K extends Kube>(kube: K): K;
   /** Call it after the agent has stopped. */
@@ -51,7 +54,13 @@ export async function openFailover(
   const { clock, log, node, onWait } = deps;
   const own = holderName(node, folderId(dataDir));
   const [claimKube, kube] = [await connect(settings, CLAIM_LIMITS), await connect(settings, STATE_LIMITS)];
-  const claim = new Claim({ ...deps, kube: claimKube, own });
+  let listener = (): void => {};
+  const onChange = (): void => {
+    if (claim.isHeld()) log.info({}, "the API server answers again, and no other agent has acted; this agent goes on");
+    else log.error({ words: PAUSE_REASON }, "another node may act now; this agent pauses");
+    listener();
+  };
+  const claim: Claim = new Claim({ ...deps, kube: claimKube, own, onChange });
   await claim.take(onWait);
 
   const file = join(dataDir, "agent.db");
@@ -70,12 +79,12 @@ export async function openFailover(
       await keeper.takeOver(beforeReplace);
       isDone = true;
     } catch (error) {
-      if (!(error instanceof KubeError) || !claim.isHeld()) throw error;
+      if (!(error instanceof KubeError)) throw error;
       await onWait(`cannot use the state of the site in the cluster: ${formatError(error)}`);
       await sleep(clock, 1_000);
     }
   }
-  for (let seconds = 0; local.takeCopies() > 0 && seconds < COPY_SECONDS; seconds += 1) await sleep(clock, 1_000);
+  for (let seconds = 0; keeper.takeCopies() > 0 && seconds < COPY_SECONDS; seconds += 1) await sleep(clock, 1_000);
   if (predecessor !== null && predecessor !== own) {
     const words = `the agent moved from node ${nodeOf(predecessor)} to node ${node}`;
     log.info({}, words);
@@ -84,6 +93,10 @@ export async function openFailover(
   store.close();
   return {
     guard: (client) => keeper.guard(client),
+    pauseReason: () => (claim.isHeld() ? null : PAUSE_REASON),
+    onPauseChange: (next) => {
+      listener = next;
+    },
     release: async () => {
       await keeper.stop();
       await claim.release();

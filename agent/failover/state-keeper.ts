@@ -4,6 +4,7 @@ import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import type { Claim } from "./claim.ts";
+import { nodeOf } from "./claim-rules.ts";
 import type { LocalState } from "./local-state.ts";
 import { type SiteState, stateOf, stateSecret, writerOf } from "./state-secret.ts";
 
@@ -32,6 +33,7 @@ export class StateKeeper {
   private comparedAt = 0;
   private checkedAt = 0;
   private leftOut = "";
+  private readonly failedCopies = new Set<string>();
   private writing: Promise<void> | null = null;
   private cancelTick = (): void => {};
   private isStopped = false;
@@ -53,7 +55,7 @@ export class StateKeeper {
       const state = secret !== null && (writerOf(secret) !== own || local.isEmpty()) ? this.parse(secret) : null;
       if (secret !== null && state !== null) {
         await beforeReplace(writerOf(secret));
-        local.replace(state);
+        local.replace(state, writerOf(secret) === own ? null : nodeOf(writerOf(secret)));
       }
     } while (!(await this.write()));
     local.findMissing();
@@ -78,6 +80,15 @@ export class StateKeeper {
     return Object.assign(Object.create(kube) as K, methods);
   }
 
+  /** As `LocalState.takeCopies`. A file that cannot be taken is tried again, and logged once. */
+  takeCopies(): number {
+    return this.deps.local.takeCopies((file, error) => {
+      if (!this.failedCopies.has(file))
+        this.deps.log.warn({ file, words: formatError(error) }, "cannot take a file from the copy on this node");
+      this.failedCopies.add(file);
+    });
+  }
+
   /** Writes the state a last time. */
   async stop(): Promise<void> {
     this.isStopped = true;
@@ -92,23 +103,28 @@ export class StateKeeper {
   }
 
   private async tick(): Promise<void> {
-    const { kube, clock, local } = this.deps;
+    const { clock, claim } = this.deps;
     try {
-      local.takeCopies();
-      await this.storeDecisions();
-      const now = clock.monotonic();
-      if (now - this.comparedAt >= RECORDS_EVERY_MS) {
-        this.comparedAt = now;
-        if (this.stored.records !== local.recordsHash()) await this.store();
-      }
-      if (now - this.checkedAt >= CHECK_EVERY_MS) {
-        if (versionOf(await kube.get(STATE_SECRET)) !== this.version) await this.store();
-        this.checkedAt = now;
-      }
+      this.takeCopies();
+      if (claim.isHeld()) await this.storeWhatIsDue();
     } catch (error) {
       if (!this.isStopped) this.warn(error);
     }
     if (!this.isStopped) this.cancelTick = clock.after(TICK_MS, () => void this.tick());
+  }
+
+  private async storeWhatIsDue(): Promise<void> {
+    const { kube, clock, local } = this.deps;
+    await this.storeDecisions();
+    const now = clock.monotonic();
+    if (now - this.comparedAt >= RECORDS_EVERY_MS) {
+      this.comparedAt = now;
+      if (this.stored.records !== local.recordsHash()) await this.store();
+    }
+    if (now - this.checkedAt >= CHECK_EVERY_MS) {
+      if (versionOf(await kube.get(STATE_SECRET)) !== this.version) await this.store();
+      this.checkedAt = now;
+    }
   }
 
   private store(): Promise<void> {

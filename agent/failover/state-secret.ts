@@ -23,8 +23,13 @@ export type SiteState = z.infer<typeof siteState> & { content: string[] };
 /** A Secret has room for 1 MiB. */
 const MAX_BYTES = 1_000_000;
 const MAX_UNPACKED_BYTES = 64 * MAX_BYTES;
-/** Left out one after the other, until the rest fits. A site that lost its disk lacks them, too. */
-const DISPENSABLE = ["outbox", "versions", "inventory"];
+/**
+ * Tables, and at last the list of the content. They are left out one after the other, until the
+ * rest fits. A site that lost its disk lacks them, too.
+ */
+const DISPENSABLE = ["outbox", "versions", "inventory", "content"];
+const CONTENT = "content.json.gz";
+const LEFT_OUT = "left-out";
 
 /** `writer`: the holder of the claim. `over`: the version that was read. Throws `storage`. */
 export function stateSecret(
@@ -33,17 +38,17 @@ export function stateSecret(
   over: string | null,
 ): { secret: KubeObject; leftOut: string[] } {
   const { apiVersion, kind, namespace, name } = STATE_SECRET;
-  const packedContent = gzipSync(JSON.stringify(content));
   for (let count = 0; count <= DISPENSABLE.length; count += 1) {
     const leftOut = DISPENSABLE.slice(0, count);
     const tables = Object.fromEntries(Object.entries(state.tables).filter(([table]) => !leftOut.includes(table)));
     const packed = gzipSync(JSON.stringify({ ...state, tables }));
-    const listed = leftOut.includes("versions") ? gzipSync("[]") : packedContent;
-    if (packed.length + listed.length > MAX_BYTES) continue;
+    const listed = leftOut.includes("content") ? null : gzipSync(JSON.stringify(content));
+    if (packed.length + (listed?.length ?? 0) > MAX_BYTES) continue;
     const data = {
       writer: Buffer.from(writer).toString("base64"),
       "state.json.gz": packed.toString("base64"),
-      "content.json.gz": listed.toString("base64"),
+      ...(listed !== null && { [CONTENT]: listed.toString("base64") }),
+      ...(count > 0 && { [LEFT_OUT]: Buffer.from(leftOut.join()).toString("base64") }),
     };
     const metadata = { name, namespace, ...(over !== null && { resourceVersion: over }) };
     return { secret: { apiVersion, kind, metadata, type: "Opaque", data }, leftOut };
@@ -57,12 +62,20 @@ export function writerOf(secret: KubeObject): string {
 
 /** Throws where the Secret is damaged. */
 export function stateOf(secret: KubeObject): SiteState {
-  return { ...siteState.parse(unpack(secret, "state.json.gz")), content: contentOf(secret) };
+  return { ...siteState.parse(unpack(secret, "state.json.gz")), content: contentOf(secret) ?? [] };
 }
 
-/** Throws where the Secret is damaged. */
-export function contentOf(secret: KubeObject): string[] {
-  return z.array(sha256).parse(unpack(secret, "content.json.gz"));
+/** Null where the list did not fit. Throws where the Secret is damaged. */
+export function contentOf(secret: KubeObject): string[] | null {
+  return leftOutOf(secret).includes("content") ? null : z.array(sha256).parse(unpack(secret, CONTENT));
+}
+
+/** The parts of the state that did not fit. */
+export function leftOutOf(secret: KubeObject): string[] {
+  return bytesAt(secret, LEFT_OUT)
+    .toString()
+    .split(",")
+    .filter((part) => part !== "");
 }
 
 function unpack(secret: KubeObject, key: string): unknown {

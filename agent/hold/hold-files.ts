@@ -9,10 +9,11 @@ import { syncFolderOf } from "../../shared/files/sync-folder.ts";
 import type { HoldRequest } from "../store/store.ts";
 
 const MAX_REASON_LENGTH = 120;
+const MOVED_HOLD_MS = 3_600_000;
 
 const requestSchema = z.strictObject({
   id: textPattern("must be 8 digits from 0 to 9 and a to f", /^[0-9a-f]{8}$/),
-  by: z.enum(["command", "page"]),
+  by: z.enum(["command", "page", "file"]),
   reason: z.string(),
   forMs: z.nullable(z.int().check(z.positive())),
 });
@@ -22,16 +23,29 @@ export interface HoldFiles {
   request: string;
   /** Holds the site as long as it exists. Its first line is the reason. */
   flag: string;
+  /** Stands for the file `hold` of the node that the agent has left. */
+  moved: string;
 }
 
 export function holdFiles(config: { dataDir: string; hold?: { file: string } | undefined }): HoldFiles {
-  return { request: join(config.dataDir, "hold.json"), flag: config.hold?.file ?? join(config.dataDir, "hold") };
+  const { dataDir, hold } = config;
+  const flag = hold?.file ?? join(dataDir, "hold");
+  return { request: join(dataDir, "hold.json"), flag, moved: join(dataDir, "hold-moved.json") };
 }
 
-export function readHoldRequests({ request, flag }: HoldFiles): HoldRequest[] {
+/**
+ * The content of `moved`. The program that wrote the file `hold` deletes it only on its own node,
+ * so on another node the hold must end by itself.
+ */
+export function movedHoldRequest(flagText: string, node: string): string {
+  const reason = `from node ${node}: ${oneLine(flagText)}`;
+  return JSON.stringify({ id: randomBytes(4).toString("hex"), by: "file", reason, forMs: MOVED_HOLD_MS });
+}
+
+export function readHoldRequests({ request, flag, moved }: HoldFiles): HoldRequest[] {
   const requests: HoldRequest[] = [];
   if (existsSync(flag)) requests.push({ by: "file", id: "file", reason: oneLine(readReason(flag)), forMs: null });
-  if (existsSync(request)) requests.push(readRequestFile(request));
+  for (const file of [request, moved]) if (existsSync(file)) requests.push(readRequestFile(file));
   return requests;
 }
 
@@ -49,9 +63,9 @@ export function writeHoldRequest(
   });
 }
 
-/** Deletes both files. Throws `storage`. */
-export function releaseHold({ request, flag }: HoldFiles): void {
-  for (const file of [request, flag]) {
+/** Deletes all three files. Throws `storage`. */
+export function releaseHold({ request, flag, moved }: HoldFiles): void {
+  for (const file of [request, flag, moved]) {
     if (!existsSync(file)) continue;
     withStorageError(file, () => {
       rmSync(file);

@@ -4,6 +4,9 @@ import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { JobRecord } from "../store/store.ts";
 import { failed } from "./conditions.ts";
 
+/** The annotation of a Job with the digest of its version, for a site that has lost its disk. */
+export const STARTED_BY = "skerry.dev/started-by";
+
 /**
  * The health of Jobs that are not in the cluster: completed ones are deleted, and a rollback runs
  * none (`run`).

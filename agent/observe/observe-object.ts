@@ -16,12 +16,12 @@ import { serviceClaimsOf } from "../../shared/kubernetes/service-claims.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import { BUNDLE_LABEL, type RenderedBundle } from "../../shared/render/render.ts";
-import { caBundlesOf } from "../plan/ca-bundles.ts";
-import { STARTED_BY } from "../plan/jobs.ts";
+import { caBundlesOf } from "./ca-bundles.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
 import { healthOf, mayLackStatus } from "./health.ts";
 import { helmJobHealth, helmJobOf } from "./helm-job.ts";
 import { mayBeInTheWay } from "./in-the-way.ts";
+import { STARTED_BY } from "./job-health.ts";
 import { podRevisionOf, waitsForOldPods } from "./observe-pod.ts";
 
 /**

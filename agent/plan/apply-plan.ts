@@ -6,8 +6,8 @@ import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import type { DecryptedObject } from "../../shared/render/encrypted-secret.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
+import type { CaBundles } from "../observe/ca-bundles.ts";
 import type { InventoryRow, JobRecord } from "../store/store.ts";
-import type { CaBundles } from "./ca-bundles.ts";
 import type { ClaimsByBundle } from "./claims.ts";
 import type { CommittedObjects } from "./committed-objects.ts";
 

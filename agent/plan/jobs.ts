@@ -7,14 +7,12 @@ import {
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../shared/kubernetes/object-selector.ts";
+import { STARTED_BY } from "../observe/job-health.ts";
 import type { JobRecord } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { applyStep, deletionMessage } from "./apply-step.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { stageOf } from "./stages.ts";
-
-/** The annotation of a Job with the digest of its version, for a site that has lost its disk. */
-export const STARTED_BY = "skerry.dev/started-by";
 
 /** The record of a Job that this version has started. */
 export function jobRecordOf({ ref }: { ref: ObjectRef }, { desired, jobs }: PlanInput): JobRecord | undefined {

@@ -117,6 +117,7 @@ export class Agent {
       session: this.hubSession,
       boot: this.boot,
       trust: () => this.trust,
+      isPaused: () => this.pauseReason() !== null,
       onUp: () => this.puller.pullNow(),
       onRoots: (message) => this.puller.acceptRelayed(message),
     });
@@ -137,6 +138,7 @@ export class Agent {
       const words = "the stored site record is not valid under the current root: no new version is accepted";
       store.addEvents([{ at: formatTimestamp(clock.now()), kind: "refused", code: "record", words }]);
     }
+    this.site.failover?.onPauseChange(() => this.onPauseChange());
     this.syncBackup();
     this.facts.start();
     if (this.trust.root !== null) this.onTrustChange(this.trust);
@@ -147,6 +149,7 @@ export class Agent {
   /** Closes the shared parts, too. */
   async stop(): Promise<void> {
     const { backupLive, sources, kube, store } = this.site;
+    this.site.failover?.onPauseChange(() => {});
     this.stopServing();
     this.clockSync.stop();
     this.facts.stop();
@@ -188,6 +191,18 @@ export class Agent {
       assigned: loop.desiredVersions(),
     };
     return buildStatus(config, store, running, clock.now());
+  }
+
+  private pauseReason(): string | null {
+    return this.site.failover?.pauseReason() ?? null;
+  }
+
+  private onPauseChange(): void {
+    const { store, clock } = this.site;
+    this.hub.onPauseChange();
+    this.wake();
+    const words = "the agent goes on after a pause, in which its API server did not answer";
+    if (this.pauseReason() === null) store.addEvents([{ at: formatTimestamp(clock.now()), kind: "started", words }]);
   }
 
   private time() {
@@ -268,6 +283,7 @@ export class Agent {
       repairTracker: this.repairTracker,
       imageLoop: this.images?.loop,
       boot,
+      pauseReason: () => this.pauseReason(),
       adopt: config.adopt === "always",
       freeBytes: () => freeDiskSpace(config.dataDir),
       time: () => this.time(),

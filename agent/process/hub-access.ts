@@ -20,6 +20,8 @@ interface HubAccessDeps {
   session: HubSession;
   boot: string;
   trust(): Trust;
+  /** The agent may not act for now, so another one may have taken its place. */
+  isPaused(): boolean;
   /** The hub is connected. */
   onUp(): void;
   /** Unverified. */
@@ -44,6 +46,8 @@ export class HubAccess {
   private installed: { version: string; url: string | undefined } | null = null;
   /** Ends the loan; null where the connection is not lent. */
   private cancelLoan: (() => void) | null = null;
+  /** The connection is opened again when the pause ends. */
+  private waitsForPauseEnd = false;
 
   constructor(deps: HubAccessDeps) {
     this.deps = deps;
@@ -104,8 +108,22 @@ export class HubAccess {
     if (this.cancelLoan === null) return;
     this.cancelLoan();
     this.cancelLoan = null;
-    const { config } = this.deps;
-    this.open({ ...config, reconnect: { ...config.reconnect, within: "0s" } });
+    this.openAtOnce();
+  }
+
+  /**
+   * A paused agent keeps its connection, to tell the hub what is wrong. It opens no new one: that
+   * would end the connection of a successor, and the hub would take the site for a clone.
+   */
+  onPauseChange(): void {
+    if (this.deps.isPaused()) {
+      if (this.connected) return;
+      this.waitsForPauseEnd = true;
+      void this.link?.close();
+    } else if (this.waitsForPauseEnd) {
+      this.waitsForPauseEnd = false;
+      if (this.cancelLoan === null) this.openAtOnce();
+    }
   }
 
   async close(): Promise<void> {
@@ -127,10 +145,17 @@ export class HubAccess {
     if (url !== undefined && !this.address?.hubs.some((hub) => webAddressOf(hub) === url)) this.fetchRoots(url);
   }
 
+  private openAtOnce(): void {
+    const { config } = this.deps;
+    this.open({ ...config, reconnect: { ...config.reconnect, within: "0s" } });
+  }
+
   private open(config: AgentConfig): void {
     const { site, session, onUp } = this.deps;
     if (this.address === null) return;
     void this.link?.close();
+    this.waitsForPauseEnd = this.deps.isPaused();
+    if (this.waitsForPauseEnd) return;
     this.problem = null;
     const setProblem = (problem: string | null) => {
       if (this.link === link) this.problem = problem;
@@ -143,6 +168,7 @@ export class HubAccess {
       },
       onDown: (problem) => {
         setProblem(problem);
+        if (this.deps.isPaused()) this.onPauseChange();
         void this.askInstalledAddress();
       },
       onUntrusted: (webAddress) => this.fetchRoots(webAddress),

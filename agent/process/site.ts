@@ -8,6 +8,14 @@ import type { TrialState } from "../reconcile/trial-state.ts";
 import type { Counters } from "../status/counters.ts";
 import type { AgentStore } from "../store/store.ts";
 
+/** An agent that can move between nodes pauses while it cannot renew its right to act. */
+export interface Pause {
+  /** Why the agent may not act for now; null where it may. */
+  pauseReason(): string | null;
+  /** `listener` is called when a pause begins or ends. */
+  onPauseChange(listener: () => void): void;
+}
+
 /** What the parts of an agent share. */
 export interface Site {
   journal: Journal;
@@ -29,6 +37,8 @@ export interface Site {
   /** In the order in which they are asked. */
   sources: readonly Source[];
   trial: TrialState;
+  /** Only where the agent can move between nodes. */
+  failover?: Pause | null;
   /** Only for an agent in a Pod. */
   place?: { node: string; canMove: boolean };
   /** Opens a folder that is laid out as a mirror. */

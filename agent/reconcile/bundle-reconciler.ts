@@ -130,6 +130,12 @@ export class BundleReconciler {
     return delays.length === 0 ? null : Math.max(MIN_WAKE_MS, Math.min(...delays));
   }
 
+  /** After a pause of the agent, an update goes on as it does after a restart. */
+  resume(): void {
+    this.progress = this.storedProgress();
+    this.applier.forgetWaits();
+  }
+
   private storedProgress(): Progress {
     const { clock, store } = this.deps;
     return newProgress(clock.monotonic(), store.bundleState(this.bundle)?.spentMs);

@@ -54,6 +54,8 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   boot: string;
   /** The site has no hub and takes the newest version on its disk. */
   adopt: boolean;
+  /** Why the agent may not act for now; null where it may. */
+  pauseReason?(): string | null;
   time(): TrustedTime;
   trust(): Trust;
   /** The current assignment set; null where the site has none. */
@@ -83,6 +85,7 @@ export class ReconcileLoop {
   private readonly runner: SerialRunner;
   private lastNeededRecords = "";
   private lastCommits = "";
+  private wasPaused = false;
   private lastReport: UnnumberedReport | null = null;
 
   constructor(deps: ReconcileLoopDeps) {
@@ -141,8 +144,16 @@ export class ReconcileLoop {
   }
 
   private async runCycle(): Promise<void> {
-    const { store, clock, tally, log } = this.deps;
+    const { store, clock, tally, log, pauseReason } = this.deps;
+    const pause = pauseReason?.() ?? null;
+    if (pause !== null) {
+      this.wasPaused = true;
+      this.runner.wakeIn(RETRY_MS);
+      return this.reportFailure(pause);
+    }
     try {
+      if (this.wasPaused) for (const bundle of this.bundles.values()) bundle.resume();
+      this.wasPaused = false;
       const startedAt = clock.monotonic();
       store.retryDisk();
       await this.reconcileAll();

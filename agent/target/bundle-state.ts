@@ -70,7 +70,8 @@ export function commit(before: BundleState, since: string): BundleState {
  * Gives up the running revision and rolls back to the committed one. The bundle stays as it is
  * where nothing is committed, after an irreversible phase, and where a person must decide.
  */
-export function giveUp({ spentMs: _, ...before }: BundleState, reason: GiveUpReason, since: string): BundleState {
+export function giveUp(state: BundleState, reason: GiveUpReason, since: string): BundleState {
+  const { spentMs: _, ...before } = state;
   const { running, committed, passed } = before;
   // A rollback that fails has no other target. The site keeps trying, and the committed revision
   // does not count as failed.

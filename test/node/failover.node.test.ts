@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { doctor, untilAgentRuns } from "./agent-pod.ts";
 import { useShop } from "./shop.ts";
 import { eventually } from "./wait.ts";
@@ -58,6 +59,21 @@ test("the old node returns, and a drain moves the agent to it, with the failure 
     return text;
   });
   expect(shown).not.toContain("copied");
+});
+
+test("without its API server the agent stays, tells the hub, and goes on afterwards", async () => {
+  const agentPod = async () => (await shop.pods("app=skerry-agent", "skerry-system"))[0] ?? {};
+  const before = objectAt(await agentPod(), "status");
+  // Only the Pod loses the API server, so Kubernetes has no reason to move the agent.
+  const rule = ["POSTROUTING", "-t", "mangle", "-s", String(before["podIP"]), "-d", "198.18.0.2", "-j", "DROP"];
+  const siteShow = (): Promise<string> => fleet.skerry("site", "show", "s-1").catch(String);
+  await shop.box(2).run("iptables", "-A", ...rule);
+  await eventually(async () => expect(await siteShow()).toContain("the API server has not renewed the Lease"));
+  await node.kubectl("-n", "shop", "delete", "service", "till");
+  await shop.box(2).run("iptables", "-D", ...rule);
+  await eventually(() => node.kubectl("-n", "shop", "get", "service", "till"));
+  await eventually(async () => expect(await siteShow()).toContain("the agent goes on after a pause"));
+  expect(objectAt(await agentPod(), "status")["containerStatuses"]).toEqual(before["containerStatuses"]);
 });
 
 test("`uninstall` leaves no key on any node", async () => {

@@ -38,6 +38,32 @@ async function answers(): Promise<string[]> {
   return found.toSorted();
 }
 
+/** Releases a `noReturn` Job that never ends on box3, and at once elsewhere. Returns the name of its Pod. */
+async function startMigrationOnBox3(): Promise<string> {
+  const settings = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "db", namespace: "shop" } };
+  await shop.deploy("app-db", "1.0.0", JSON.stringify(settings));
+  const image = await registry.pushApp("migrate:2.0.0", { script: '[ "$NODE" != box3 ] || exec sleep inf' });
+  const env = [{ name: "NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }];
+  const template = { spec: { restartPolicy: "Never", containers: [{ name: "migrate", image, env }] } };
+  const job = {
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata: { name: "migrate", namespace: "shop" },
+    spec: { template },
+  };
+  const phases = [{ name: "migrate", objects: { kind: "Job" }, noReturn: true }];
+  await node.kubectl("cordon", "box", "box2");
+  const manifests = [settings, job].map((object) => JSON.stringify(object)).join("\n---\n");
+  await fleet.release("app-db", "2.0.0", manifests, { bundle: { phases, health: { holdFor: "2s", deadline: "1h" } } });
+  const pod = await eventually(async () => {
+    const pods = await shop.pods("job-name=migrate");
+    expect(pods).toMatchObject([{ spec: { nodeName: "box3" }, status: { phase: "Running" } }]);
+    return pods[0];
+  });
+  await node.kubectl("uncordon", "box", "box2");
+  return pod?.metadata.name ?? "";
+}
+
 test("`install --images` and `doctor` name each node that is not set up", async () => {
   const doctor = "-n skerry-system exec svc/skerry-agent -- skerry-agent doctor --config /etc/skerry/agent.yaml";
   expect(await shop.install("--images", node.certsFolder)).toContain("nodes box2, box3 do not ask the agent");
@@ -58,6 +84,7 @@ test("a plain drain ends, and the images stay", async () => {
 
 test("while a node is dead, a good DaemonSet waits for it, and a bad version is rolled back", async () => {
   const till = (image: string) => webApp("till", image, { spec: { strategy: { type: "Recreate" } } });
+  const migrating = await startMigrationOnBox3();
   await shop.box(3).powerOff();
   await shop.deploy("app-till", "1.0.0", till(await registry.pushApp("till:1.0.0")));
   await untilHubSays(/logs-\w+ +Unknown, 0 of 1 ready.*node box3 is not ready/, "site", "show", "s-1");
@@ -75,6 +102,9 @@ test("while a node is dead, a good DaemonSet waits for it, and a bad version is 
   await shop.untilBundle("app-logs", { ...waiting, state: "verifying" });
   expect(await hubSays("rollout", "status", "app-logs")).toContain("waiting for s-1 (its node box3 is not ready)");
   expect(await answers()).toEqual(["box 1.0.0", "box2 1.0.0"]);
+  // A second Pod has finished the migration, while the first one cannot end.
+  await shop.untilBundle("app-db", { version: "2.0.0", state: "committed", failed: [] });
+  expect(await shop.pods("job-name=migrate")).toMatchObject([{ metadata: { name: migrating } }]);
 
   await node.kubectl("delete", "node", "box3");
   // Kubernetes does this itself, but takes up to a minute, which is the whole deadline here.

@@ -19,7 +19,7 @@ function cluster(nodes: Ready, copies: Ready, taints: Record<string, JsonObject>
     objects: objectsOf(kind, kind === "Node" ? nodes : copies),
     resourceVersion: "1",
   });
-  return { list };
+  return { list, get: async (): Promise<KubeObject | null> => null };
 }
 
 const ALL = { a: true, b: true, c: true };
@@ -40,6 +40,14 @@ it.each<[string, Ready, Ready, boolean, string]>([
 ])("%s", async (_title, nodes, copies, isOk, message) => {
   expect(await failoverFindings(cluster(nodes, copies), "a", true)).toMatchObject([
     { isOk, message: expect.stringContaining(message) },
+  ]);
+});
+
+it("warns where the state does not fit into its Secret, although all copies are complete", async () => {
+  const data = { "left-out": btoa("outbox,versions") };
+  const get = async () => ({ apiVersion: "v1", kind: "Secret", metadata: { name: "skerry-state" }, data });
+  expect(await failoverFindings({ ...cluster(ALL, ALL), get }, "a", true)).toMatchObject([
+    { isOk: false, message: expect.stringContaining("does not fit") },
   ]);
 });
 

@@ -85,7 +85,7 @@ class Node {
     };
     const onLost = (): void => void (isAlive() && this.kill());
     const process = {
-      claim: new Claim({ kube, clock, log: quiet, own: `${this.name}/${this.name}`, onLost }),
+      claim: new Claim({ kube, clock, log: quiet, own: `${this.name}/${this.name}`, onLost, onChange: () => {} }),
       turn: 0,
     };
     void process.claim.take(async () => {}).then(() => (process.turn = ++shop.turns));
@@ -198,14 +198,29 @@ async function steadyShop(): Promise<{ shop: Shop; first: Node }> {
   return { shop, first: shop.acting() as Node };
 }
 
-it("an agent that is cut off ends within 40 s, and another acts within a minute", async () => {
+it("an agent that is cut off pauses within 40 s, and ends when it learns that another one acts", async () => {
   const { shop, first } = await steadyShop();
   const { process } = first;
   first.isCut = true;
   await shop.run(41);
-  expect(first.process).not.toBe(process);
+  expect(process?.claim.isHeld()).toBe(false);
   await shop.run(19);
   expect(shop.lastAct.turn).toBe(2);
+  shop.mend();
+  await shop.run(10);
+  expect(first.process).not.toBe(process);
+  expect(shop.overlaps).toBe(0);
+});
+
+it("an agent stays through a long outage of the API server, and acts again within 10 s", async () => {
+  const shop = new Shop(1, [1]);
+  await shop.run(100);
+  for (const node of shop.nodes) node.isCut = true;
+  await shop.run(600);
+  expect(shop.time.monotonic() - shop.lastAct.at).toBeGreaterThanOrEqual(560_000);
+  shop.mend();
+  await shop.run(10);
+  expect(shop.lastAct).toEqual({ turn: 1, at: shop.time.monotonic() });
 });
 
 it.each<[string, (node: Node) => unknown]>([

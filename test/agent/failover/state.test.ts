@@ -1,9 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { openFailover } from "../../../agent/failover/open-failover.ts";
-import { contentOf, stateOf, stateSecret } from "../../../agent/failover/state-secret.ts";
+import { contentOf, leftOutOf, stateOf, stateSecret } from "../../../agent/failover/state-secret.ts";
+import { holdFiles, readHoldRequests, releaseHold } from "../../../agent/hold/hold-files.ts";
 import { imageStoreIn } from "../../../agent/images/site-mirror.ts";
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
@@ -126,7 +127,9 @@ it("a successor knows all that the dead agent has acted on", async () => {
   expect(store.roots()).toEqual([DOCUMENT]);
   expect(store.manifest("d1")).toEqual(DOCUMENT);
   expect(Buffer.from(store.blob(sha256Hex(FILE)) ?? [])).toEqual(FILE);
-  expect(readFileSync(join(there, "hold"), "utf8")).toBe("sale");
+  // Nobody would delete a file `hold` on this node, so the hold has an end.
+  const holds = readHoldRequests(holdFiles({ dataDir: there }));
+  expect(holds).toMatchObject([{ by: "file", reason: "from node box1: sale", forMs: 3_600_000 }]);
   expect(store.nextEventBatch(9)).toMatchObject([{ words: "the agent moved from node box1 to node box2" }]);
 });
 
@@ -152,10 +155,10 @@ it("reports, and the healing of drift, cost no write of the state", async () => 
   expect(await secret()).toEqual(before);
 });
 
-it.each<[string, (agent: Agent) => void, RegExp]>([
-  ["its clock shows the pause", (agent) => agent.skip(60_000), /not renewed/],
-  ["its clock stood still", (agent) => agent.store.saveBundleState(MIGRATED), /another agent has written/],
-])("an agent that wakes up after its successor changes nothing: %s", async (_title, wake, reason) => {
+it.each<[string, (agent: Agent) => void, RegExp[]]>([
+  ["its clock shows the pause", (agent) => agent.skip(60_000), []],
+  ["its clock stood still", (agent) => agent.store.saveBundleState(MIGRATED), [/another agent has written/]],
+])("an agent that wakes up after its successor changes nothing: %s", async (_title, wake, reasons) => {
   const first = await start("box1", newFolder());
   first.freeze();
   install(first.store);
@@ -166,7 +169,7 @@ it.each<[string, (agent: Agent) => void, RegExp]>([
   const before = await secret();
   wake(first);
   await expect(first.kube.apply(MARKER, APPLY)).rejects.toThrow(/another node may act/);
-  expect(first.lost).toEqual([expect.stringMatching(reason)]);
+  expect(first.lost).toEqual(reasons.map((reason) => expect.stringMatching(reason)));
   expect(await admin.get(MARKER_REF)).toBeNull();
   expect(await secret()).toEqual(before);
 });
@@ -181,7 +184,7 @@ it("a node that returns forgets its old state, its old hold and keys that the si
   putCopy(there, FILE);
   const second = await start("box2", there);
   second.store.saveBundleState(MIGRATED);
-  rmSync(join(there, "hold"));
+  releaseHold(holdFiles({ dataDir: there }));
   const metadata = { name: "skerry-site", namespace: "skerry-system" };
   await admin.apply({ apiVersion: "v1", kind: "Secret", metadata, data: { "report.key": "a2V5" } }, APPLY);
   await second.stop();
@@ -253,6 +256,33 @@ it("a blank node takes the content that its copy gets later", async () => {
   for (const bytes of [FILE, manifest]) putCopy(there, bytes);
   await waitFor(() => expect(imageStoreIn(there).completeImage(image)).toEqual(image));
   expect(store.hasBlob(sha256Hex(FILE))).toBe(true);
+});
+
+it("a file of the copy that cannot be read stops neither the other files nor the saving of the state", async () => {
+  const [here, there] = [newFolder(), newFolder()];
+  const first = await start("box1", here);
+  install(first.store);
+  const broken = "0".repeat(64);
+  first.store.saveManifest({ ...V1, digest: "d0", bundle: "till", root: 1 }, [broken], DOCUMENT);
+  await first.stop();
+  mkdirSync(join(there, "copy", broken), { recursive: true });
+  putCopy(there, FILE);
+  const { store } = await start("box2", there);
+  expect(store.hasBlob(sha256Hex(FILE))).toBe(true);
+  store.saveBundleState(MIGRATED);
+  await waitFor(async () => expect(JSON.stringify(stateOf(await secret()).tables["holds"])).toContain("migrate"));
+});
+
+it("a state that is too large for a Secret never tells the copies to delete their content", () => {
+  const secretOf = (tables: Record<string, { body: string }[]>, content: string[]) =>
+    stateSecret({ tables, files: {}, images: [], content }, "box1/a", null).secret;
+  const manyVersions = secretOf({ versions: [{ body: randomBytes(1_100_000).toString("hex") }] }, [sha256Hex(FILE)]);
+  expect([leftOutOf(manyVersions), contentOf(manyVersions)]).toEqual([["outbox", "versions"], [sha256Hex(FILE)]]);
+  const manyFiles = secretOf(
+    { holds: [] },
+    Array.from({ length: 33_000 }, () => randomBytes(32).toString("hex")),
+  );
+  expect([contentOf(manyFiles), stateOf(manyFiles).tables]).toEqual([null, { holds: [] }]);
 });
 
 it("a state that is too large for a Secret keeps its decisions", () => {

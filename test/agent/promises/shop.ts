@@ -28,7 +28,7 @@ export async function openShop({ noReturn = true, backoffLimit = 0 } = {}) {
   /** Only the agent's own writes count towards its kill, not those that store a version for it. */
   let isRunning = false;
   /** What an agent on another node would find: the state is stored before each write. */
-  let restoreState = (_: AgentStore): void => {};
+  let restoreState: (store: AgentStore) => void = () => {};
   const journal = (effect: string, place: string): void => {
     if (isRunning) life.journal(effect, place);
     if (effect.startsWith("kube.") && place === "before") restoreState = copyOf(site.cache, true);

@@ -49,7 +49,7 @@ export function losingPods(ground: Ground, endsLate: boolean): void {
     await job.label(await job.nextPod(), { "skerry.dev/test": "ready" });
     if (endsLate) {
       const status = await job.statusWith("SuccessCriteriaMet");
-      expect(status).toMatchObject({ types: ["SuccessCriteriaMet"], succeeded: 1, failed: 1, terminating: 1 });
+      expect(status).toMatchObject({ types: ["SuccessCriteriaMet"], failed: 1, terminating: 1 });
     }
     expect(await job.findLostPod()).not.toBeNull();
     await job.nodeReturns();

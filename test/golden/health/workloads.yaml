@@ -520,7 +520,7 @@
     status: { active: 1, succeeded: 2, ready: 1 }
   is: progressing
   because: 2 of 3 completions
-- case: a Job whose pods are done, before it says so itself
+- case: a Job that has succeeded, while a pod on a dead node cannot end
   object:
     apiVersion: batch/v1
     kind: Job

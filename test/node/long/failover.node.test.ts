@@ -48,7 +48,7 @@ test("a bundle upgrades an agent that has moved", async () => {
   expect(await untilAgentRuns(shop)).toBe(acting);
 });
 
-test("an agent that reaches the hub, but not its API server, has ended before the next one acts", async () => {
+test("an agent that reaches the hub, but not its API server, has paused before the next one acts", async () => {
   const old = await untilAgentRuns(shop);
   const rule = ["POSTROUTING", "-t", "mangle", "-d", "198.18.0.2", "-j", "DROP"];
   await boxOf(old).run("iptables", "-A", ...rule);
@@ -60,7 +60,7 @@ test("an agent that reaches the hub, but not its API server, has ended before th
     (pod) => objectAt(pod, "spec")["nodeName"] === next,
   );
   const movedAt = loggedAt(await kubectl(`logs ${successor?.metadata.name}`), "the agent moved");
-  expect(loggedAt(oldLog, "this agent ends")).toBeLessThan(movedAt);
+  expect(loggedAt(oldLog, "this agent pauses")).toBeLessThan(movedAt);
   const { conditions } = JSON.parse(await node.api(`/api/v1/nodes/${old}`)).status;
   const ready = objectsAt({ conditions }, "conditions").find(({ type }) => type === "Ready");
   const seconds = Math.round((movedAt - Date.parse(String(ready?.["lastTransitionTime"]))) / 1000);
