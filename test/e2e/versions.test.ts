@@ -48,7 +48,7 @@ async function rollOut(stage: Stage, version: string): Promise<void> {
   await runIs(stage, version, "completed");
 }
 
-test.each(["0.1.0", "0.2.0", "0.3.0"])("agents of %s with this hub", { timeout: LONG_MS }, async (release) => {
+test.each(["0.1.0", "0.2.0", "0.3.0", "0.4.0"])("agents of %s with this hub", { timeout: LONG_MS }, async (release) => {
   const old = releasedPrograms(release, undo);
   const stage = await play({ agentPrograms: old, hubConfig: [TLS] });
   if (release !== "0.1.0") await expectObjects(stage);
@@ -82,7 +82,7 @@ async function expectObjects({ hub }: Stage): Promise<void> {
   );
 }
 
-test.each(["0.2.0", "0.3.0"])(
+test.each(["0.2.0", "0.3.0", "0.4.0"])(
   "these agents with the hub %s, and its upgrade",
   { timeout: LONG_MS },
   async (release) => {
