@@ -5,6 +5,7 @@ import { delegationFor, type RootDocument } from "../../shared/documents/root.ts
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { schemaError, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { allVariables } from "../../shared/render/secret-variables.ts";
 import type { SignedHistory } from "../git/bundle-history.ts";
 import {
   type BundleFolder,
@@ -15,6 +16,7 @@ import {
 } from "../git/repository.ts";
 import { writeWorkTree } from "../git/write-commit.ts";
 import { type BundleSource, readBundleSource } from "./bundle-source.ts";
+import { missingQuoteErrors } from "./checks/encodings.ts";
 import { refuseSubmodule, withFilesOutsideGit } from "./checks/files-outside-git.ts";
 import { healthCheckErrors, withPortNumbers } from "./checks/health-checks.ts";
 import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
@@ -118,6 +120,8 @@ export async function tryBuild(
     (...field) => validator.typeAt(...field),
     source.policy.secretVariables,
   );
+  const declared = Object.keys(allVariables(source.policy.variables, source.policy.secretVariables));
+  errors.add(missingQuoteErrors(open, declared));
   const patched = variantsToPatches(compiled.files, bundle.variants ?? []);
   const files = [...patched.files, ...encrypted];
   const overlays = [...patched.overlays, ...bundle.overlays];

@@ -2,6 +2,7 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { jsonPointer, parseJsonPointer } from "../../shared/documents/validate.ts";
 import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { BEGIN_BASE64, END_BASE64, MIN_AGENT_FOR_ENCODINGS, parseReference } from "../../shared/render/encodings.ts";
 import { allVariables } from "../../shared/render/secret-variables.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { base64Hint, escapeHint, quotesHint, variableHint } from "./variable-hint.ts";
@@ -50,6 +51,7 @@ export function compileVariables(
     return `\${${name}}`;
   };
   const warnings = new Map<string, string>();
+  const withEncodings = new Set<ObjectFile>();
   const jsonPatches = new Set(overlays.filter(({ type }) => type === "json").map(({ patch }) => patch));
   const compiled = files.map((file) => {
     const isPatch = jsonPatches.has(file.path);
@@ -62,7 +64,9 @@ export function compileVariables(
       if (!text.includes("${") || isIdentityField(path) || (isPatch && isPatchInstruction(path))) return text;
       warn(variableHint(text, Object.keys(variables)));
       warn(escapeHint(text, Object.keys(variables)));
-      const escaped = escapeForAgents(text, variables, constant);
+      const parts = partsOf(text, variables);
+      if (parts.some((part) => part.isVariable && /[ |]/.test(part.text))) withEncodings.add(file);
+      const escaped = escapeForAgents(parts, constant);
       if (!isTyped(text, variables)) return escaped;
       const { apiVersion, kind } = file.object;
       const type = typeOf(apiVersion, kind, isPatch ? patchedPath(file.object, path) : path);
@@ -78,16 +82,12 @@ export function compileVariables(
     files: compiled,
     variables: { ...declared, ...constants },
     ...(compiled.some(({ object }) => hasVariableInKey(object)) && { minAgent: MIN_AGENT_FOR_KEYS }),
+    ...(withEncodings.size > 0 && { minAgent: MIN_AGENT_FOR_ENCODINGS }),
     warnings: [...warnings.values()],
   };
 }
 
-function escapeForAgents(
-  text: string,
-  declared: Variables,
-  constant: (title: string, value: string) => string,
-): string {
-  const parts = partsOf(text, declared);
+function escapeForAgents(parts: readonly Part[], constant: (title: string, value: string) => string): string {
   const last = parts.findLastIndex(({ isVariable }) => isVariable);
   return parts
     .map(({ isVariable, text }, index) => {
@@ -109,8 +109,9 @@ interface Part {
 /** Splits a text into declared variables and the text between them, with `$${` unescaped. */
 function partsOf(text: string, declared: Variables): Part[] {
   const parts: Part[] = [];
-  for (const piece of text.split(/(\$\$\{|\$\{[A-Z][A-Z0-9_]*\})/)) {
-    const isVariable = /^\$\{.+\}$/s.test(piece) && Object.hasOwn(declared, piece.slice(2, -1));
+  for (const piece of text.split(/(\$\$\{|\$\{[\w |]+\})/)) {
+    const name = /^\$\{.+\}$/s.test(piece) ? parseReference(piece.slice(2, -1))?.name : undefined;
+    const isVariable = Object.hasOwn(declared, name ?? "") || piece === BEGIN_BASE64 || piece === END_BASE64;
     const previous = parts.at(-1);
     const unescaped = piece === "$${" ? "${" : piece;
     if (isVariable || previous === undefined || previous.isVariable) parts.push({ isVariable, text: unescaped });

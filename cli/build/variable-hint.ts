@@ -1,4 +1,5 @@
 import { editDistance } from "../../shared/closest-match.ts";
+import { parseReference, referencesIn } from "../../shared/render/encodings.ts";
 
 /**
  * A warning about the first `${...}` that is left as text but looks like a declared variable: it
@@ -7,10 +8,13 @@ import { editDistance } from "../../shared/closest-match.ts";
  */
 export function variableHint(text: string, declared: readonly string[]): string | null {
   for (const [whole, inner] of text.matchAll(/\$\$\{|\$\{([^{}]*)\}?/g)) {
-    if (inner === undefined || declared.includes(inner)) continue;
+    if (inner === undefined || declared.includes(parseReference(inner)?.name ?? "")) continue;
     const [, name = "", rest = ""] = /^\s*(\w+)\s*(.*)$/s.exec(inner) ?? [];
     const shown = whole.length > 60 ? `${whole.slice(0, 60)}...` : whole;
     const asText = `to keep the text, write \`$${shown}\``;
+    if (declared.includes(name) && rest.startsWith("|")) {
+      return `\`${shown}\` stays as text, because there is no such encoding: write \`\${${name} | json}\`, or the same with yaml, url or base64; ${asText}`;
+    }
     if (declared.includes(name) && rest !== "") {
       return `\`${shown}\` stays as text, because variables have no operators: write \`\${${name}}\`, and set \`default\` of ${name} under variables; ${asText}`;
     }
@@ -40,7 +44,7 @@ export function escapeHint(text: string, declared: readonly string[]): string | 
 /** For the first declared variable inside base64, as a secretGenerator writes it. */
 export function base64Hint(encoded: string, declared: readonly string[]): string | null {
   const text = Buffer.from(encoded, "base64").toString("latin1");
-  const name = declared.find((each) => text.includes(`\${${each}}`));
+  const name = referencesIn(text).find((each) => declared.includes(each.name))?.name;
   if (name === undefined) return null;
   return `\`\${${name}}\` stays as text, because this value is in base64: write it under stringData of a Secret`;
 }

@@ -94,7 +94,7 @@ export interface RenderedObject {
  * Applies the overlays that select the site, then the values, and checks the result. Throws
  * `variable`, `patch`, `privilege`, `image`, `policy` or `schema`. The same bundle and inputs give
  * the same bytes everywhere. Secrets are redacted until all checks are done, so that no error can
- * quote a plaintext or depend on it.
+ * quote a plaintext. Only the guards of encodings.ts depend on one.
  */
 export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBundle {
   const { manifest, delegation } = bundle;

@@ -7,6 +7,7 @@ import { sealedValuesOf } from "../documents/site-secrets.ts";
 import { jsonPointer } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { isSecret, type Json, type KubeObject, objectAt } from "../kubernetes/kube-object.ts";
+import { parseReference } from "./encodings.ts";
 import { placeholderOf } from "./encrypted-secret.ts";
 
 type Variables = NonNullable<BundleManifest["variables"]>;
@@ -19,8 +20,9 @@ export function allVariables(variables: Variables = {}, names: readonly string[]
 /** Those of `names` that a text uses. `$${NAME}` is text. */
 export function variablesIn(text: Json, names: readonly string[]): string[] {
   if (typeof text !== "string" || !text.includes("${")) return [];
-  const used = new Set(text.match(/\$?\$\{[^}]*\}/g));
-  return names.filter((name) => used.has(`\${${name}}`));
+  const references = [...text.matchAll(/(\$?)\$\{([^}]*)\}/g)].filter(([, escape]) => escape === "");
+  const used = new Set(references.map(([, , inner = ""]) => parseReference(inner)?.name));
+  return names.filter((name) => used.has(name));
 }
 
 /** The keys of a Secret whose values use one of these variables. */

@@ -2,6 +2,7 @@ import { FILE_MAX_BYTES } from "../documents/bundle-manifest.ts";
 import { jsonPointer } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { isJsonObject, type Json, type KubeObject } from "../kubernetes/kube-object.ts";
+import { encode, expandText, guardProblem, parseReference, type Reference } from "./encodings.ts";
 import type { Value } from "./variable-values.ts";
 
 const MAX_DEPTH = 64;
@@ -17,9 +18,9 @@ const IDENTITY_PATHS: readonly (readonly string[])[] = [
 /**
  * Replaces each `${NAME}` in the values of an object; returns the object itself where there is
  * none. Text that is only `${NAME}` becomes the value with its type. `$${NAME}` stands for the text
- * `${NAME}`. Inserted values are not searched for more variables. Throws `variable`, and `schema`
- * for `reservedLabel` in any labels but those of the object itself, which the agent replaces with
- * its own.
+ * `${NAME}`. Inserted values are not searched for more variables. `${NAME | json}` and the like
+ * are in encodings.ts. Throws `variable`, and `schema` for `reservedLabel` in any labels but those
+ * of the object itself, which the agent replaces with its own.
  */
 export function substitute(
   object: KubeObject,
@@ -62,7 +63,7 @@ export function substitute(
     return entries.some(([key, item]) => item !== value[key]) ? Object.fromEntries(entries) : value;
   };
   const requireFixedKey = (key: string): void => {
-    const names = Array.from(key.matchAll(/\$\{([^}]*)\}/g), ([, name = ""]) => name);
+    const names = Array.from(key.matchAll(/\$\{([^}]*)\}/g), ([, inner = ""]) => referenceOf(inner).name);
     if (names.some((name) => values.has(name))) throw variableError("a key cannot hold variables");
     // Otherwise a pod could claim to belong to a bundle.
     if (key === reservedLabel && at.at(-2) === "labels" && (at.length !== 3 || at[0] !== "metadata")) {
@@ -70,18 +71,27 @@ export function substitute(
     }
   };
   const expand = (text: string): Value => {
-    const onlyName = /^\$\{([^}]*)\}$/.exec(text)?.[1];
-    if (onlyName !== undefined) return valueOf(onlyName);
-    return text.replaceAll(/(\$?)\$\{([^}]*)\}/g, (_match, escape: string, name: string) =>
-      escape === "$" ? `\${${name}}` : String(valueOf(name)),
+    const onlyName = /^\$\{([^} ]*)\}$/.exec(text)?.[1];
+    if (onlyName !== undefined) return valueOf(referenceOf(onlyName));
+    const expanded = expandText(text, /(\$?)\$\{([^}]*)\}/g, ([, escape, inner = ""]) =>
+      escape === "$" ? `\${${inner}}` : String(valueOf(referenceOf(inner))),
     );
+    if (expanded === null) throw variableError("each ${begin base64} needs one ${end base64} after it");
+    return expanded;
   };
-  const valueOf = (name: string): Value => {
-    const value = values.get(name);
-    if (value === undefined) {
+  const valueOf = (reference: Reference): Value => {
+    const { name, encodings } = reference;
+    const given = values.get(name);
+    if (given === undefined) {
       const fix = `declare it under variables, or write $\${${name}} for the text itself`;
       throw variableError(`the bundle does not declare \${${name}}`, fix);
     }
+    const problem = encodings.length === 0 ? null : guardProblem(String(given), reference);
+    if (problem !== null) {
+      const message = `the value of ${name} ${problem}, and the bundle cannot insert such a value unchanged`;
+      throw variableError(message, "set another value");
+    }
+    const value = encodings.length === 0 ? given : encode(String(given), encodings);
     charactersLeft -= String(value).length;
     if (charactersLeft >= 0) return value;
     throw new AppError("too-large", `the values add more than ${FILE_MAX_BYTES} characters to the object`, {
@@ -92,4 +102,9 @@ export function substitute(
     new AppError("variable", message, { where: `${file} ${jsonPointer(at)}`, fix });
 
   return substituteValue(object) as KubeObject;
+}
+
+/** Text with an unknown encoding counts as a name, which no bundle declares. */
+function referenceOf(inner: string): Reference {
+  return parseReference(inner) ?? { name: inner, encodings: [] };
 }

@@ -3,6 +3,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { differences, formatValue } from "../../../shared/kubernetes/json-differences.ts";
 import type { Json } from "../../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
+import { asKubectl } from "../../../shared/yaml/yaml-scalar.ts";
 
 type Pair = readonly [Json | undefined, Json | undefined];
 
@@ -17,8 +18,12 @@ const CONTEXT_LENGTH = 20;
 export function differentMeaning(pair: Pair): Pair | null {
   const [a, b] = pair;
   if (typeof a !== "string" || typeof b !== "string") return pair;
+  if (a === b) return null;
   const [first, second] = [asYaml(a), asYaml(b)];
-  if (first === null || second === null) return unfolded(a) === unfolded(b) ? null : [unfolded(a), unfolded(b)];
+  if (first === null || second === null) {
+    const [one, other] = [unfolded(a), unfolded(b)];
+    return withNeededQuotes(one) === withNeededQuotes(other) ? null : [one, other];
+  }
   for (const { before, after } of differences(first, second)) {
     const inner = differentMeaning([before, after]);
     if (inner !== null) return inner;
@@ -50,4 +55,14 @@ function asYaml(text: string): Json[] | null {
 /** For YAML inside another text, such as a script. A folded line goes on with an indent. */
 function unfolded(text: string): string {
   return text.replaceAll(/\n +/g, " ");
+}
+
+/** Each quoted YAML value gets double quotes, or none if it means the same without them. */
+function withNeededQuotes(text: string): string {
+  return text
+    .replaceAll(String.raw`\u0027`, "'")
+    .replaceAll(/(?<=^|[:-] )(?:"([^"\\\n]*)"|'([^'"\\\n]*)')/g, (_, double?: string, single?: string) => {
+      const inner = double ?? single ?? "";
+      return /^[\w$](?!.*(?:: | #|[: ]$))/.test(inner) && asKubectl(inner) === inner ? inner : `"${inner}"`;
+    });
 }

@@ -1,6 +1,7 @@
 /** For Helm, `$${` is only text. In a bundle it stands for `${`. */
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { parseReference } from "../../../shared/render/encodings.ts";
 import { variableHint } from "../variable-hint.ts";
 import type { ObjectFile } from "./manifests.ts";
 
@@ -29,5 +30,5 @@ export function doubleDollarWarnings({ object, where }: ObjectFile, variables: r
 /** Whether a text begins with `${...}` that would be replaced, or would give a warning. */
 function hidesVariable(text: string, variables: readonly string[]): boolean {
   const [whole = "", name = ""] = /^\$\{([^{}]*)\}?/.exec(text) ?? [];
-  return variables.includes(name) || variableHint(whole, variables) !== null;
+  return variables.includes(parseReference(name)?.name ?? "") || variableHint(whole, variables) !== null;
 }

@@ -1,9 +1,11 @@
 import { isCustomKind } from "../../../shared/kubernetes/health-checked-kinds.ts";
 import type { ChartFiles } from "./chart-files.ts";
 
+const TIME_WARNING = "the template uses the current time, so a later build may differ";
+
 /** Parts of a template that give another result in a build than with `helm upgrade`. */
 const DIFFERENT_IN_A_BUILD: readonly (readonly [use: RegExp, warning: string])[] = [
-  [/(?<![\w.$])(?:now|ago)\b/, "the template uses the current time, so a later build may differ"],
+  [/(?<![\w.$])(?:now|ago)\b/, TIME_WARNING],
   [
     /(?<![\w.$])lookup\b/,
     "the template uses `lookup`, which finds nothing, because a build asks no cluster; if the chart needs the result, set it in the values",
@@ -32,6 +34,10 @@ export function templateWarnings(files: ChartFiles): string[] {
       return [`${path}:${line}: ${warning}`];
     });
   });
+}
+
+export function usesTime(files: ChartFiles): boolean {
+  return templateWarnings(files).some((warning) => warning.endsWith(TIME_WARNING));
 }
 
 /** Changes each `{{ ... }}` of a template, and leaves the text between them. */

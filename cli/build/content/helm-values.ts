@@ -1,10 +1,12 @@
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isJsonObject, type Json } from "../../../shared/kubernetes/kube-object.ts";
+import { encode, expandText, formatReference, parseReference } from "../../../shared/render/encodings.ts";
 import type { Value } from "../../../shared/render/variable-values.ts";
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
 import { hasCiphertext } from "../secrets/ciphertext.ts";
 
+/** By the name of a variable, or by a whole reference such as `${NAME | url}`. */
 export type Values = ReadonlyMap<string, Value>;
 
 /** Throws `unsupported`: Helm would take the ciphertext for the value. */
@@ -21,7 +23,7 @@ export function refuseEncryptedValues(text: string, path: string): void {
 
 /** `$${NAME}` is text. */
 export function hasVariable(text: string, name: string): boolean {
-  return new RegExp(String.raw`(?<!\$)\$\{${name}\}`).test(text);
+  return new RegExp(String.raw`(?<!\$)\$\{${name}(?: ?\|[\w |]+)?\}`).test(text);
 }
 
 /** A values file as its author would write it for one site. Quotes make a number text. */
@@ -46,7 +48,14 @@ export function withValues(
     if (typeof value !== "string") return value;
     const alone = values.get(/^\$\{(\w+)\}$/.exec(value)?.[1] ?? "");
     if (alone !== undefined) return typeof alone === "number" && isQuoted(path) ? String(alone) : alone;
-    return value.replaceAll(/(?<!\$)\$\{(\w+)\}/g, (whole, name: string) => String(values.get(name) ?? whole));
+    return expandText(value, /(?<!\$)\$\{([\w |]+)\}/g, textOf) ?? value;
+  };
+  const textOf = ([whole, inner = ""]: RegExpExecArray): string => {
+    const reference = parseReference(inner);
+    if (reference === null) return whole;
+    const value = values.get(reference.name);
+    if (value !== undefined) return encode(String(value), reference.encodings);
+    return String(values.get(formatReference(reference)) ?? whole);
   };
   return replace(json, []);
 }

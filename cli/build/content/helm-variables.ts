@@ -6,22 +6,14 @@ import { formatRef, type KubeObject, refOf } from "../../../shared/kubernetes/ku
 import { sampleValues } from "../../../shared/render/sample-values.ts";
 import type { Value } from "../../../shared/render/variable-values.ts";
 import { asKubectl } from "../../../shared/yaml/yaml-scalar.ts";
+import { decodeSecretVariables, decodeValues } from "../secrets/secret-variables.ts";
+import type { ChartTrial } from "./chart-trial.ts";
 import { differentMeaning, formatPair } from "./embedded-text.ts";
 import { hasVariable, type Values, withValues } from "./helm-values.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 const FIX =
   "set this field in an overlay's patch, where variables work, or give each group of sites its own values file under overlays";
-
-/** A chart with one list of values files. */
-export interface ChartTrial {
-  /** The text of these files. */
-  valuesText: string;
-  /** The objects, as Helm renders them with `${NAME}` in the values. */
-  files: readonly ObjectFile[];
-  /** Renders the chart again, with values in place of these variables. */
-  renderWith(values: Values): Promise<readonly ObjectFile[]>;
-}
 
 interface Finding {
   error: AppError;
@@ -95,16 +87,17 @@ async function worstFinding(
 async function tryValues(trial: ChartTrial, values: Values): Promise<Finding | null> {
   const settings = [...values].map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(", ");
   const names = [...values.keys()].map((name) => `\${${name}}`).join(", ");
+  const withMarkers = new Map([...trial.markers, ...values]);
   let rendered: readonly ObjectFile[];
   try {
-    rendered = await trial.renderWith(values);
+    rendered = await trial.renderWith(withMarkers);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     const message = `the chart cannot be checked with ${settings}: ${error.message}`;
     const fix = "if no site may have this value, limit the variable by enum, pattern, min or max";
     return { error: new AppError("variable", message, { where: error.where, fix }), isWarning: true };
   }
-  const all = wrongFields(trial.files, rendered, values);
+  const all = wrongFields(trial, rendered, withMarkers);
   const wrong = all.find((field) => !isChecksum(field));
   if (wrong !== undefined) {
     const [expected, actual] = formatPair([wrong.after, wrong.before]);
@@ -118,19 +111,19 @@ async function tryValues(trial: ChartTrial, values: Values): Promise<Finding | n
 }
 
 /** `before` is what a site would get, and `after` what Helm renders from the values. */
-function wrongFields(
-  withVariables: readonly ObjectFile[],
+export function wrongFields(
+  trial: ChartTrial,
   rendered: readonly ObjectFile[],
   values: Values,
 ): (Difference & { where: string })[] {
   const byName = (files: readonly ObjectFile[]) =>
     new Map(
-      files.map(({ object, where }) => {
-        const atSite = withValues(object, values) as KubeObject;
-        return [formatRef(refOf(atSite)), { object: atSite, where }];
+      decodeSecretVariables(files, trial.secretVariables).map((file) => {
+        const atSite = decodeValues({ ...file, object: withValues(file.object, values) as KubeObject }, () => true);
+        return [formatRef(refOf(atSite.object)), atSite];
       }),
     );
-  const [actual, expected] = [byName(withVariables), byName(rendered)];
+  const [actual, expected] = [byName(trial.files), byName(rendered)];
   return [...new Map([...expected, ...actual])].flatMap(([name, { where }]) =>
     differences(actual.get(name)?.object, expected.get(name)?.object)
       .filter((difference) => !differsInTypeOnly(difference))

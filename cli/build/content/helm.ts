@@ -4,20 +4,24 @@ import type { VariableDeclaration } from "../../../shared/documents/variable.ts"
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
+import { allVariables } from "../../../shared/render/secret-variables.ts";
 import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
-import { checkChartSecrets } from "../secrets/chart-secrets.ts";
+import { checkChartSecrets, withGuards } from "../secrets/chart-secrets.ts";
 import { type ChartFiles, readChartFiles, sourceOf, withChangedTemplates } from "./chart-files.ts";
 import type { HelmContent } from "./chart-source.ts";
+import type { ChartTrial } from "./chart-trial.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
 import { apiArguments, withListedApisOnly } from "./helm-capabilities.ts";
+import { withSteadyClock } from "./helm-clock.ts";
 import { doubleDollarWarnings, keepDoubleDollars } from "./helm-dollars.ts";
-import { findGenerated } from "./helm-generated.ts";
+import { withEncodings } from "./helm-encodings.ts";
+import { findGenerated, type GeneratedObjects } from "./helm-generated.ts";
 import { type ConvertedHooks, convertHooks, hookOrderErrors, unusedSkipHookWarnings } from "./helm-hooks.ts";
-import { mapActions, queriedApis, templateWarnings } from "./helm-templates.ts";
+import { mapActions, queriedApis, templateWarnings, usesTime } from "./helm-templates.ts";
 import { hasVariable, refuseEncryptedValues, type Values, valuesFileWith } from "./helm-values.ts";
-import { type ChartTrial, checkChartVariables } from "./helm-variables.ts";
+import { checkChartVariables } from "./helm-variables.ts";
 import { findLockedChart } from "./locked-chart.ts";
 import type { ObjectFile } from "./manifests.ts";
 import { findTool, runTool, versionOf } from "./run-tool.ts";
@@ -42,6 +46,8 @@ interface Chart {
   /** The text of each values file, and of the chart's own. */
   texts: ReadonlyMap<string, string>;
   location: string;
+  variables: Readonly<Record<string, VariableDeclaration>>;
+  secretVariables: readonly string[];
 }
 
 /** Runs `helm template` on a chart of the commit, for each group of sites with its own values. */
@@ -72,13 +78,24 @@ export async function renderHelm(
       { file: helm, args: ["version", "--template", "{{.Version}}"], home: workspace.home },
       /^\s*(v\d+\.\d+\S*)/,
     );
-    const chart = { helm, kubernetes, bundle, workspace, content, path, templates, texts, location };
+    const chart = {
+      helm,
+      kubernetes,
+      bundle,
+      workspace,
+      content,
+      path,
+      templates,
+      texts,
+      location,
+      variables,
+      secretVariables,
+    };
     const [renderings, trials, outputs]: [Rendering[], ChartTrial[], ConvertedHooks[]] = [[], [], []];
     const faults: AppError[] = [];
     const names = [...Object.keys(variables), ...secretVariables];
     for (const { folder, selectors, values } of valuesByGroup(content, where("/overlays"))) {
-      const output = await template(chart, values);
-      const generated = findGenerated(output.files, (await template(chart, values)).files, templates, location);
+      const { output, generated } = await templateTwice(chart, values);
       faults.push(...output.faults, ...generated.faults);
       // An error here is no error of the bundle: nothing says that the sites have these APIs.
       const withApis =
@@ -86,8 +103,15 @@ export async function renderHelm(
       if (generated.changing.length === 0)
         warnings.push(...missingObjectsWarning(output, withApis, unknownApis, location));
       outputs.push(output);
-      trials.push(withoutObjects(trialOf(chart, values, output), generated.changing));
-      const kept = output.files.filter((file) => !generated.secrets.includes(file));
+      const repeatable = withoutObjects(trialOf(chart, values, output), generated.changing);
+      const trial = usesTime(templates) ? withSteadyClock(repeatable, (fault) => faults.push(fault)) : repeatable;
+      const encoded = await withEncodings(trial, allVariables(variables, secretVariables));
+      const guarded = await withGuards({ ...trial, files: encoded });
+      trials.push({ ...trial, files: guarded.files });
+      warnings.push(...guarded.warnings);
+      const kept = output.files
+        .filter((file) => !generated.secrets.includes(file))
+        .map((file) => guarded.files[trial.files.indexOf(file)] ?? file);
       // The text of a committed chart can be corrected, and released bundles depend on its result.
       const isCommitted = typeof content.chart === "string";
       if (isCommitted) warnings.push(...kept.flatMap((file) => doubleDollarWarnings(file, names)));
@@ -182,6 +206,19 @@ function valuesByGroup(content: HelmContent, where: string): (Omit<Rendering, "f
   }));
 }
 
+/** If a new minute begins between two runs, a third one tells the time from random values. */
+async function templateTwice(
+  chart: Chart,
+  values: readonly string[],
+): Promise<{ output: ConvertedHooks; generated: GeneratedObjects }> {
+  const { templates, location } = chart;
+  const [first, second] = [await template(chart, values), await template(chart, values)];
+  const generated = findGenerated(first.files, second.files, templates, location);
+  if (generated.changing.length === 0 || !usesTime(templates)) return { output: first, generated };
+  const third = await template(chart, values);
+  return { output: second, generated: findGenerated(second.files, third.files, templates, location) };
+}
+
 async function template(
   { helm, kubernetes, bundle, workspace, content, path, templates, texts, location }: Chart,
   values: readonly string[],
@@ -212,8 +249,10 @@ async function template(
 
 function trialOf(chart: Chart, values: readonly string[], { files, faults }: ConvertedHooks): ChartTrial {
   const own = [ownValuesOf(chart.path), ...values].map((file) => ({ file, text: chart.texts.get(file) ?? "" }));
+  const { variables, secretVariables } = chart;
+  const names = [...Object.keys(variables), ...secretVariables];
   const renderWith = async (settings: Values): Promise<ObjectFile[]> => {
-    const changed = own.filter(({ text }) => [...settings.keys()].some((name) => hasVariable(text, name)));
+    const changed = own.filter(({ text }) => settings.size > 0 && names.some((name) => hasVariable(text, name)));
     try {
       for (const { file, text } of changed) {
         const withValues = valuesFileWith(text, `${chart.bundle.path}/${file}`, settings);
@@ -228,7 +267,8 @@ function trialOf(chart: Chart, values: readonly string[], { files, faults }: Con
     }
   };
   const withoutComments = own.map(({ text }) => text.replaceAll(/^\s*#.*$/gm, ""));
-  return { valuesText: withoutComments.join("\n"), files, renderWith };
+  const markers = new Map(names.map((name) => [name, `\${${name}}`]));
+  return { valuesText: withoutComments.join("\n"), markers, secretVariables, files, renderWith };
 }
 
 function suggestFix(error: unknown, hasVariables: boolean): unknown {

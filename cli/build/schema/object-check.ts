@@ -3,6 +3,7 @@ import { parseJsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, groupKindOf, type Json, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { ExtraCheck } from "../../../shared/render/render-for-build.ts";
+import { variablesIn } from "../../../shared/render/secret-variables.ts";
 import type { Validator } from "./validator.ts";
 
 /** `warnings` collects errors of only some supported releases. */
@@ -11,7 +12,7 @@ export function schemaCheck(validator: Validator, { kinds }: Delegation): { chec
   const check: ExtraCheck = function* ({ path: file, file: source, object }, guessed) {
     for (const { path, what, fix, ofValue, isWarning } of validator.check(object)) {
       // The value of this variable is only a sample. Sites have other values.
-      if (ofValue === true && hasVariable(valueAt(source, path), guessed)) continue;
+      if (ofValue === true && variablesIn(valueAt(source, path) ?? null, [...guessed]).length > 0) continue;
       // The check of the delegation has already reported the missing namespace of other kinds.
       if (path === "/metadata" && !kinds.includes(groupKindOf(object))) continue;
       const where = `files/${file} ${formatRef(refOf(object))} ${path}`;
@@ -21,11 +22,6 @@ export function schemaCheck(validator: Validator, { kinds }: Delegation): { chec
     }
   };
   return { check, warnings };
-}
-
-function hasVariable(value: Json | undefined, names: ReadonlySet<string>): boolean {
-  if (typeof value !== "string") return false;
-  return [...value.matchAll(/\$\{([^}]*)\}/g)].some(([, name = ""]) => names.has(name));
 }
 
 function valueAt(object: Json, path: string): Json | undefined {

@@ -1,29 +1,41 @@
+import { jsonPointer } from "../../../shared/documents/validate.ts";
 import type { AppError } from "../../../shared/errors.ts";
+import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import { formatReference, type Guard, guardWords, parseReference } from "../../../shared/render/encodings.ts";
+import { keysWithVariables, variablesIn } from "../../../shared/render/secret-variables.ts";
 import { withDetails } from "../../error-details.ts";
-import { type ChartTrial, checkChartVariables } from "../content/helm-variables.ts";
+import { type ChartTrial, counterpartOf, renderOrNull, withField } from "../content/chart-trial.ts";
+import { hasVariable, type Values, withValues } from "../content/helm-values.ts";
+import { checkChartVariables, wrongFields } from "../content/helm-variables.ts";
 import type { ObjectFile } from "../content/manifests.ts";
-import { decodeValues } from "./secret-variables.ts";
+import { decodeSecretVariables } from "./secret-variables.ts";
 
-/** Long enough for most charts. Its characters show whether a chart escapes or converts it. */
-const SAMPLE = "Any-password/with+32_characters1";
+/** Long enough for most charts. It has each special character that the guard `simple` allows. */
+const SAMPLE = "Any-password/with+32_character.1";
 const FIX = "give the chart a Secret of your own that has the variable, often as existingSecret";
 
+const PUNCTUATION = `${SAMPLE}!$%&()*,:;<=>?@[]^\`{|}~#\u{1F600}`;
+
 /**
- * A chart may pass a secret variable on, and encode it for a Secret. So this compares as for other
- * variables, with the values of Secrets decoded.
+ * Values that some charts change, as with `replace`, `trim` or `indent`, and the guard that keeps
+ * such values out. Of each list, the first value that the chart accepts is used. The emoji makes
+ * `toYaml` choose double quotes. A template may fail for one kind of quote, so each has a run.
  */
+const UNUSUAL: readonly (readonly [values: readonly string[], guard: Guard])[] = [
+  [[`${PUNCTUATION} 'x`, `*${SAMPLE.slice(1)}`], "simple"],
+  [[`${PUNCTUATION} "\\qx`, `"${SAMPLE.slice(1)}`], "simple"],
+  [[`${SAMPLE}\u{1F600} `], "trimmed"],
+  [[`${SAMPLE}\u{1F600}\nx`], "oneLine"],
+];
+
+/** Refuses a chart that computes with every value of a secret variable, as with `sha256sum`. */
 export async function checkChartSecrets(
   trials: readonly ChartTrial[],
   names: readonly string[],
   where: (pointer: string) => string,
 ): Promise<{ faults: AppError[]; warnings: string[] }> {
-  const decoded = (files: readonly ObjectFile[]): ObjectFile[] => files.map((file) => decodeValues(file, () => true));
   const { faults, warnings } = await checkChartVariables(
-    trials.map((trial) => ({
-      ...trial,
-      files: decoded(trial.files),
-      renderWith: async (values) => decoded(await trial.renderWith(values)),
-    })),
+    trials,
     Object.fromEntries(names.map((name) => [name, { enum: [SAMPLE] }])),
     () => where("/secretVariables"),
   );
@@ -32,4 +44,79 @@ export async function checkChartSecrets(
     // The agent restarts the Pods that read a changed Secret.
     warnings: warnings.filter((warning) => !warning.includes("this checksum does not change")),
   };
+}
+
+/**
+ * Where the chart changes only unusual values, in a way that no encoding repeats, sites refuse
+ * these values. Returns the files of the trial in their order.
+ */
+export async function withGuards(trial: ChartTrial): Promise<{ files: readonly ObjectFile[]; warnings: string[] }> {
+  const names = trial.secretVariables.filter((name) => hasVariable(trial.valuesText, name));
+  const files = decodeSecretVariables(trial.files, trial.secretVariables);
+  const warnings: string[] = [];
+  for (const [candidates, guard] of names.length === 0 ? [] : UNUSUAL) {
+    const run = await firstAccepted(trial, names, candidates);
+    if (run === null) continue;
+    for (const [index, file] of files.entries()) {
+      const original = trial.files[index] ?? file;
+      for (const { path, text, where } of changedTexts(trial, file, original, run)) {
+        files[index] = withField(files[index] ?? file, path, guarded(text, names, guard));
+        warnings.push(
+          `${where}: the chart changes some values of ${variablesIn(text, names).join(" or ")}, so sites refuse a value that ${guardWords(guard)}; to allow every value, ${FIX}`,
+        );
+      }
+    }
+  }
+  return { files, warnings };
+}
+
+/** A run of Helm in which all secret variables have the same value. */
+interface Run {
+  value: string;
+  rendered: readonly ObjectFile[];
+  valuesWith(value: string): Values;
+}
+
+async function firstAccepted(
+  trial: ChartTrial,
+  names: readonly string[],
+  candidates: readonly string[],
+): Promise<Run | null> {
+  const valuesWith = (value: string): Values => new Map([...trial.markers, ...names.map((name) => [name, value] as const)]);
+  for (const value of candidates) {
+    const rendered = await renderOrNull(trial, valuesWith(value));
+    if (rendered !== null) return { value, rendered, valuesWith };
+  }
+  return null;
+}
+
+/** The texts of a Secret that a site would get otherwise than Helm renders them in this run. */
+function changedTexts(
+  trial: ChartTrial,
+  file: ObjectFile,
+  original: ObjectFile,
+  { value, rendered, valuesWith }: Run,
+): { path: readonly PropertyKey[]; text: string; where: string }[] {
+  const keys = keysWithVariables(file.object, trial.secretVariables);
+  const counterpart = counterpartOf(file, rendered);
+  if (keys.length === 0 || counterpart === undefined) return [];
+  return wrongFields({ ...trial, files: [file] }, [counterpart], valuesWith(value)).flatMap(({ path, after, where }) => {
+    const key = String(path[1]);
+    const text = String(objectAt(file.object, "stringData")[key]);
+    if (path[0] !== "stringData" || !keys.includes(key) || text.includes("| simple")) return [];
+    // In the YAML of the manifest itself, Helm loses a line break between quotes, and a space after
+    // a text without quotes. A site gets the value as it was set, which is no fault.
+    const hasQuotes = original.quotingOf?.(jsonPointer(path)) !== undefined;
+    const asRead = hasQuotes ? value.replace("\n", " ") : value.trimEnd();
+    const isLost = key in objectAt(original.object, "stringData") && after === withValues(text, valuesWith(asRead));
+    return isLost ? [] : [{ path, text, where }];
+  });
+}
+
+function guarded(text: string, names: readonly string[], guard: Guard): string {
+  return text.replaceAll(/(?<!\$)\$\{([\w |]+)\}/g, (whole, inner: string) => {
+    const reference = parseReference(inner);
+    if (reference === null || !names.includes(reference.name)) return whole;
+    return formatReference({ ...reference, encodings: [guard, ...reference.encodings] });
+  });
 }

@@ -248,7 +248,7 @@ describe("all faults of a chart", () => {
     "chart/templates/c.yaml": deployment("tagged", "", "registry.example.com/till:1"),
     "chart/templates/d.yaml": `${configMap("a: b", "misspelt")}dta: {}`,
     "chart/templates/e.yaml": "apiVersion: networking.k8s.io/v1\nkind: IngressClass\nmetadata: { name: till }\n",
-    "chart/templates/f.yaml": configMap("a: {{ .Values.store | b64enc }}", "computed"),
+    "chart/templates/f.yaml": configMap("a: {{ .Values.store | sha1sum }}", "computed"),
     "chart/templates/g.yaml": configMap("a: x{{ uuidv4 }}", "random"),
     "chart/templates/h.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: { generateName: a- }\n",
   };

@@ -41,7 +41,7 @@ describe("a variable in the values of a chart", () => {
   });
 
   test("is refused where the chart computes with it, each with the right and the wrong result", async () => {
-    const data = `host: {{ .Values.host | b64enc }}
+    const data = `host: {{ .Values.host | sha1sum }}
   tills: {{ int .Values.tills | quote }}
   {{ if .Values.training }}training: "on"{{ end }}`;
     const { code, err } = await build(chart(configMap(data), values, variables));

@@ -1,4 +1,7 @@
-import { expect, test } from "vitest";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { findTool } from "../../../cli/build/content/run-tool.ts";
 import { bundleYaml, chart, configMap, deployment, useChartFleet } from "./chart-fleet.ts";
 
 const { build, fleet } = useChartFleet({ "s-1": "{}" });
@@ -29,10 +32,42 @@ test("a chart may encode the variable for a Secret, and take a checksum of it", 
   expect(missing).toEqual([expect.stringContaining("run `skerry secret set pos DB_PASSWORD`")]);
 });
 
-test.each(["sha256sum | b64enc", "urlquery | b64enc", "b64enc | b64enc"])("a chart may not use %s", async (pipe) => {
-  const template = secret(`data: { password: {{ .Values.password | ${pipe} | quote }} }`);
-  const { err } = await build(chart(template, VALUES, `${DECLARED}\nplainSecrets: [db]`));
-  expect(err.join("\n")).toMatch(/^variable: the chart computes with \$\{DB_PASSWORD\}.*existingSecret$/m);
+test.each(["sha256sum | b64enc", "upper | b64enc", "b64enc | urlquery | b64enc"])(
+  "a chart may not use %s",
+  async (pipe) => {
+    const template = secret(`data: { password: {{ .Values.password | ${pipe} | quote }} }`);
+    const { err } = await build(chart(template, VALUES, `${DECLARED}\nplainSecrets: [db]`));
+    expect(err.join("\n")).toMatch(/^variable: the chart computes with \$\{DB_PASSWORD\}.*existingSecret$/m);
+  },
+);
+
+describe("a chart that asks for the time", () => {
+  /** From its run number `first` on, this Helm renders a later minute. */
+  async function buildWithMinuteChange(first: number, secretText: string) {
+    const tools = join(fleet().base, `minute-${first}-${secretText.length}`);
+    const script = `#!/bin/sh
+[ "$1" = template ] || exec ${await findTool(["helm"])} "$@"
+echo >> ${tools}/runs
+exec ${await findTool(["helm"])} "$@" --set minute=$(($(wc -l < ${tools}/runs) >= ${first}))`;
+    mkdirSync(tools);
+    writeFileSync(join(tools, "helm"), script, { mode: 0o755 });
+    const path = process.env["PATH"];
+    vi.stubEnv("PATH", `${tools}:${path}`);
+    onTestFinished(() => void vi.stubEnv("PATH", path));
+    const schedule = configMap('schedule: "{{ $_ := now }}{{ .Values.minute }} * * * *"');
+    const template = `${secret(`stringData: { a: "${secretText}" }`)}---\n${schedule}`;
+    return await build(chart(template, VALUES, DECLARED));
+  }
+
+  test.each([2, 3, 9])("builds if a new minute begins with run %i of Helm", async (first) => {
+    const { code, err } = await buildWithMinuteChange(first, "{{ .Values.password }}");
+    expect([code, err]).toEqual([0, [expect.stringContaining("the template uses the current time")]]);
+  });
+
+  test("names the time if the same text has the variable", async () => {
+    const { err } = await buildWithMinuteChange(3, "{{ .Values.password }} {{ .Values.minute }}");
+    expect(err).toEqual([expect.stringContaining("the time changed during the build")]);
+  });
 });
 
 test("a secretGenerator may have the variable", async () => {
