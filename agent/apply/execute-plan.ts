@@ -122,7 +122,9 @@ function recordIntent(plan: ApplyPlan, { store, recordJobs }: ExecutorDeps): Inv
     const blank = { object: step.ref, uid: null, desired: "", fields: null, live: null };
     return [{ ...(row ?? blank), state: "intended" }];
   });
-  const jobs = plan.steps.flatMap((step) => (step.do === "start" ? [{ object: step.ref }] : []));
+  const jobs = plan.steps.flatMap((step) =>
+    step.do === "start" ? [{ object: step.ref, ...(step.secretValues && { secretValues: step.secretValues }) }] : [],
+  );
   if (rows.length + jobs.length === 0) return previous;
   store.transaction("inventory.intend", () => {
     if (rows.length > 0) store.saveInventory(plan.bundle, rows);

@@ -20,6 +20,7 @@ import { LiveState } from "../observe/live-state.ts";
 import type { ApplyPlan } from "../plan/apply-plan.ts";
 import { type BundleClaims, type ClaimsByBundle, without } from "../plan/claims.ts";
 import { type CommittedObjects, committedObjects } from "../plan/committed-objects.ts";
+import { withReruns } from "../plan/job-reruns.ts";
 import { evaluate } from "../reconcile/evaluate.ts";
 import { newTrialState } from "../reconcile/trial-state.ts";
 import { decryptSecrets } from "../secrets/decrypt.ts";
@@ -126,7 +127,7 @@ async function planBundle(
     live,
     inventory,
     committed,
-    jobs: { run: jobs.up, records: jobs.jobs },
+    jobs: withReruns({ run: jobs.up, records: jobs.jobs }, content.rendered, state, committed),
     others: claims,
     kube,
     isCancelled: () => false,

@@ -6,6 +6,7 @@ import type { Kube } from "../kube/kube.ts";
 import type { PlanInput } from "../plan/apply-plan.ts";
 import type { ClaimsByBundle } from "../plan/claims.ts";
 import { immutableRemedy } from "../plan/committed-objects.ts";
+import { isJobDue } from "../plan/job-reruns.ts";
 import { isJobOfVersion } from "../plan/jobs.ts";
 import { prune } from "../plan/prune.ts";
 import { isJob } from "../plan/stages.ts";
@@ -130,7 +131,8 @@ function planInput({ manifest, desired, live, inventory, committed, jobs, others
 function runsJob({ ref }: RenderedObject, { jobs, desired }: PlanInput): boolean {
   const name = formatRef(ref);
   return (
-    jobs.run && !jobs.records.some(({ object, digest }) => digest === desired.digest && formatRef(object) === name)
+    isJobDue(name, jobs) &&
+    !jobs.records.some(({ object, digest }) => digest === desired.digest && formatRef(object) === name)
   );
 }
 

@@ -13,14 +13,14 @@ export const STARTED_BY = "skerry.dev/started-by";
  */
 export function recordedJobHealth(
   rendered: Pick<RenderedBundle, "objects" | "digest">,
-  jobs: { run: boolean; records: readonly JobRecord[] },
+  jobs: { run: boolean; reruns?: readonly string[]; records: readonly JobRecord[] },
 ): Map<string, HealthVerdict> {
   const verdicts = new Map<string, HealthVerdict>();
   for (const { ref } of rendered.objects) {
     if (groupKindOf(ref) !== "Job.batch") continue;
     const name = formatRef(ref);
     const record = jobs.records.find(({ object, digest }) => digest === rendered.digest && formatRef(object) === name);
-    if (record === undefined && !jobs.run) verdicts.set(name, HEALTHY);
+    if (record === undefined && !jobs.run && jobs.reruns?.includes(name) !== true) verdicts.set(name, HEALTHY);
     if (record?.result === "complete") verdicts.set(name, HEALTHY);
     if (record?.result === "failed") verdicts.set(name, failed("has failed"));
   }

@@ -84,6 +84,7 @@ export type Step =
       readonly ref: ObjectRef;
       readonly object: KubeObject;
       readonly hash: string;
+      readonly secretValues?: string;
     }
   /** Stores the result of a Job. */
   | { readonly do: "finish"; readonly stage: number; readonly ref: ObjectRef; readonly result: "complete" | "failed" }
@@ -147,8 +148,11 @@ export interface PlanInput {
   committed: CommittedObjects;
   /** Empty once the version is settled: drift is healed in all phases at once. */
   phases: readonly Phase[];
-  /** `run`: this update runs Jobs. `records`: the Jobs of the last updates. */
-  jobs: { run: boolean; records: readonly JobRecord[] };
+  /**
+   * `run`: this update runs all Jobs. `reruns`: it runs these for their new secret values.
+   * `records`: the Jobs of the last updates.
+   */
+  jobs: { run: boolean; reruns?: readonly string[]; records: readonly JobRecord[] };
   /** By object. */
   caBundles?: Readonly<Record<string, CaBundles>>;
   /** Of the other bundles. */

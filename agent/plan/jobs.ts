@@ -11,6 +11,7 @@ import { STARTED_BY } from "../observe/job-health.ts";
 import type { JobRecord } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { applyStep, deletionMessage } from "./apply-step.ts";
+import { isJobDue } from "./job-reruns.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { stageOf } from "./stages.ts";
 
@@ -27,7 +28,7 @@ export function podsOfJob(name: string, { uid }: JobRecord, live: LiveView): Obs
 
 /** False where this version runs no Jobs: a Job with this name then belongs to another version. */
 export function isJobOfVersion(wanted: { ref: ObjectRef }, input: PlanInput): boolean {
-  return input.jobs.run || jobRecordOf(wanted, input) !== undefined;
+  return isJobDue(formatRef(wanted.ref), input.jobs) || jobRecordOf(wanted, input) !== undefined;
 }
 
 /**
@@ -38,7 +39,7 @@ export function jobStep(context: ObjectContext, input: PlanInput): Step | Waitin
   const { wanted, name, row, observed } = context;
   const { live, jobs, backoff, now } = input;
   const record = jobRecordOf(wanted, input);
-  const hasEnded = record === undefined ? !jobs.run : record.result !== null;
+  const hasEnded = record === undefined ? !isJobDue(name, jobs) : record.result !== null;
   if (hasEnded && (record?.result !== "complete" || row === undefined)) return null;
   const unseen = unseenReason(live, wanted.ref);
   if (unseen !== undefined) return { reason: "watch", object: name, message: unseen };
@@ -46,7 +47,11 @@ export function jobStep(context: ObjectContext, input: PlanInput): Step | Waitin
   const retry = backoff.get(name);
   if (retry !== undefined && retry.until > now) return { reason: "backoff", object: name, message: retry.message };
   if (hasEnded) return deleteFinished(context, input);
-  return record === undefined ? startJob(context, input) : followJob(context, input, record);
+  const step = record === undefined ? startJob(context, input) : followJob(context, input, record);
+  const { secretValues } = wanted;
+  return secretValues !== undefined && step !== null && "do" in step && step.do === "start"
+    ? { ...step, secretValues }
+    : step;
 }
 
 function deleteFinished({ wanted: { ref }, row, observed }: ObjectContext, { desired }: PlanInput): Step {

@@ -10,6 +10,7 @@ import { type HealthSummary, healthOfObjects, summariseHealth } from "../observe
 import { type PodHealth, withPodHealth } from "../observe/pod-health.ts";
 import { type ApplyPlan, type PlanInput } from "../plan/apply-plan.ts";
 import type { ClaimsByBundle } from "../plan/claims.ts";
+import { withReruns } from "../plan/job-reruns.ts";
 import { plan } from "../plan/plan.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { BundleState, InventoryRow } from "../store/store.ts";
@@ -65,7 +66,8 @@ export function evaluate(
   // return to: its Deployment goes.
   const isFailedAgent = newAgent !== null && state.state === "failed";
   const desired = isFailedAgent ? { ...rendered, objects: [] } : rendered;
-  const jobs = { run: state.up === true, records: state.jobs ?? [] };
+  const recorded = { run: state.up === true, records: state.jobs ?? [] };
+  const jobs = moves ? withReruns(recorded, desired, state, context.committed) : recorded;
   const verdicts = healthOfObjects(desired, context.live, recordedJobHealth(desired, jobs), moves ? context.now : null);
   const startedAt = (moves ? context.updateBeganAt : undefined) ?? Number.POSITIVE_INFINITY;
   const {

@@ -14,6 +14,7 @@ import { eventOf } from "../hub-link/events.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
+import { withReruns } from "../plan/job-reruns.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";
@@ -132,12 +133,13 @@ export class Preparer {
       const { onDisk, digest } = desired;
       const isUp = onDisk !== null && isUpgrade(bundleState, versionMarks, onDisk);
       const jobs = jobRecordsAtStart(bundleState, { digest }, isUp);
+      const committed = committedObjects(bundleState, (revision) => resolver.content(revision, trust));
       this.startDryRun(target, basis, {
         manifest: content.manifest,
         desired: content.rendered,
         running: running?.rendered ?? null,
-        committed: committedObjects(bundleState, (revision) => resolver.content(revision, trust)),
-        jobs: { run: jobs.up, records: jobs.jobs },
+        committed,
+        jobs: withReruns({ run: jobs.up, records: jobs.jobs }, content.rendered, bundleState, committed),
         others: claims,
       });
     }

@@ -265,6 +265,8 @@ export interface JobRecord {
   /** null until the API server has created the Job. */
   uid: string | null;
   result: "complete" | "failed" | null;
+  /** Of a Job that runs again for new secret values: the hash of those that it started with. */
+  secretValues?: string;
 }
 
 export interface FailedRevision {
@@ -302,6 +304,7 @@ export interface FailureCause {
 /** A Job that is about to start, was created, or has ended. */
 export interface JobUpdate {
   object: ObjectRef;
+  secretValues?: string;
   uid?: string;
   result?: "complete" | "failed";
 }

@@ -31,13 +31,20 @@ export function jobRecordsAtStart(
       jobs: before.filter((job) => job.digest === digest && job.result === "complete"),
     };
   }
-  return { up, jobs: up ? [] : before };
+  // A Job that has not completed with its secret values runs again with any values.
+  const isUnfinished = (job: JobRecord): boolean =>
+    job.digest === digest && job.secretValues !== undefined && job.result !== "complete";
+  return { up, jobs: up ? [] : before.map((job) => (isUnfinished(job) ? { ...job, secretValues: "" } : job)) };
 }
 
 export function withJobUpdates(state: BundleState, updates: readonly JobUpdate[]): BundleState {
   const { digest, version } = state.running;
   let jobs = state.jobs ?? [];
   for (const { object, ...update } of updates) {
+    // A run with other secret values replaces the earlier one.
+    const isReplaced = (job: JobRecord): boolean =>
+      formatRef(job.object) === formatRef(object) && job.secretValues !== update.secretValues;
+    if (update.secretValues !== undefined) jobs = jobs.filter((job) => !isReplaced(job));
     const known = jobs.find((job) => job.digest === digest && formatRef(job.object) === formatRef(object));
     const created: JobRecord = { object, digest, version, uid: null, result: null };
     const record = { ...(known ?? created), ...update };

@@ -37,6 +37,7 @@ import { combineErrors, ErrorList } from "./error-list.ts";
 import { positionInHistory, requireDelegation } from "./history-position.ts";
 import { phasesWithHooks } from "./hook-phases.ts";
 import { pinImages, readLock, setImageTags } from "./images/lock-file.ts";
+import { markReruns } from "./job-reruns.ts";
 import { highestMinAgent, minAgentForKeys, minAgentForPatches } from "./min-agent.ts";
 import { readOverlays } from "./overlays.ts";
 import { withPortPatches } from "./port-patches.ts";
@@ -112,7 +113,9 @@ export async function tryBuild(
   // The schemas of Kubernetes are large, and only a build needs them.
   const { Validator } = await import("./schema/validator.ts");
   const validator = new Validator(open.map(({ object }) => object));
-  const annotated = source.restartOnChange ? addRestartAnnotations(open, bundle.overlays) : open;
+  const reruns = markReruns(open, source, bundle.overlays);
+  errors.add(reruns.faults);
+  const annotated = source.restartOnChange ? addRestartAnnotations(reruns.files, bundle.overlays) : reruns.files;
   const compiled = compileVariables(
     annotated.map(addPruneAnnotation),
     source.policy.variables,
@@ -157,6 +160,7 @@ export async function tryBuild(
     ...bundle.warnings,
     ...pinned.warnings,
     ...compiled.warnings,
+    ...reruns.warnings,
     ...plainSecrets.warnings,
     ...marks.warnings,
     // After an error, files may be missing only because of it.

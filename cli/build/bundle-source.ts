@@ -92,6 +92,7 @@ export const bundleSource = z.strictObject({
     ),
   ),
   restartOnChange: z.optional(z.boolean()),
+  rerunOnSecretChange: z.optional(z.record(z.string(), z.boolean())),
   phases,
   health: z.optional(
     z.strictObject({
@@ -157,6 +158,8 @@ export interface BundleSource {
   secrets: readonly string[];
   plainSecrets: readonly string[];
   restartOnChange: boolean;
+  /** By the name of a Job. */
+  rerunOnSecretChange: Readonly<Record<string, boolean>>;
   floor: string;
   from: string | undefined;
   /** Default: the epoch of the delegation. */
@@ -220,6 +223,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     overlays: overlayFiles(value, "patch", where),
     secrets: value.secrets ?? [],
     plainSecrets: value.plainSecrets ?? [],
+    rerunOnSecretChange: value.rerunOnSecretChange ?? {},
     restartOnChange: value.restartOnChange ?? value.secretVariables !== undefined,
     floor: value.floor ?? "previous",
     from: value.from,

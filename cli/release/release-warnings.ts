@@ -7,11 +7,12 @@ import { readSiteRecord } from "../sign/write-site-records.ts";
 import { missingValueWarnings } from "./missing-values.ts";
 import { warnOfOldAgents } from "./old-agents.ts";
 import type { ReleasePlan } from "./plan-release.ts";
-import { hasRestarts, unseenChanges } from "./unseen-changes.ts";
+import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
 import type { Workplace } from "./workplace.ts";
 
 /** The first agent that restarts Pods. Releases that older ones can run never ask the hub. */
 const RESTARTING_AGENT = "0.4.0";
+const RERUNNING_AGENT = "0.5.0";
 
 /** Names the workloads and the sites at which a version will not have its whole effect. */
 export async function warnOfLostEffects({ context, checkout }: Workplace, plan: ReleasePlan): Promise<void> {
@@ -30,5 +31,9 @@ export async function warnOfLostEffects({ context, checkout }: Workplace, plan: 
   } else if (hasRestarts(built)) {
     const effect = "they restart no Pod for a changed ConfigMap or Secret";
     await warnOfOldAgents(context, { needed: RESTARTING_AGENT, isConcerned, effect });
+  }
+  if (hasReruns(built) && !isAtLeast(minAgent ?? RESTARTING_AGENT, RERUNNING_AGENT)) {
+    const effect = "they run no Job again for a new value of a secret variable";
+    await warnOfOldAgents(context, { needed: RERUNNING_AGENT, isConcerned, effect });
   }
 }

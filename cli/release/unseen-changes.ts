@@ -10,6 +10,7 @@ import {
   restartAnnotationOf,
 } from "../../shared/render/config-readers.ts";
 import { redactSecret } from "../../shared/render/encrypted-secret.ts";
+import { rerunAnnotationOf } from "../../shared/render/job-reruns.ts";
 import { applyOverlays } from "../../shared/render/overlays.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 
@@ -41,6 +42,10 @@ export function hasRestarts(version: BundleVersion): boolean {
     (object) =>
       restartAnnotationOf(object) === "true" && configReadsOf(object).some(({ ref }) => objects.has(formatRef(ref))),
   );
+}
+
+export function hasReruns(version: BundleVersion): boolean {
+  return [...contentOf(version, {}).objects.values()].some((object) => rerunAnnotationOf(object) === "true");
 }
 
 function warningsOf(workload: KubeObject, old: Content, next: Content): string[] {

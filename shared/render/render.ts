@@ -25,6 +25,7 @@ import { metadataRefusals } from "./forbidden-metadata.ts";
 import { compileHealthRules, type HealthRules } from "./health-rules.ts";
 import { type IgnoredFields, ignoredFieldsOf, NOTHING_IGNORED } from "./ignored-fields.ts";
 import { imageRefusals } from "./images.ts";
+import { withSecretValues } from "./job-reruns.ts";
 import { applyOverlays, type BundleFiles } from "./overlays.ts";
 import { type CompiledChecks, compileChecks, policyRefusals } from "./policy-checks.ts";
 import { mayRecreate } from "./recreate.ts";
@@ -86,7 +87,9 @@ export interface RenderedObject {
   readonly recreate: boolean;
   /** Of a workload that restarts for its configuration, and of that configuration. */
   readonly restart?: RestartRole;
-  /** SHA-256 of the canonical object, its ignored fields, and what it restarts for. */
+  /** Of a Job that runs again for new secret values: it changes with those that the Job reads. */
+  readonly secretValues?: string;
+  /** SHA-256 of the canonical object, its ignored fields, and what it restarts or runs for. */
   readonly hash: string;
 }
 
@@ -121,6 +124,7 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
     secretVariables,
   };
   const ignoredByObject = new Map<string, IgnoredFields>();
+  const secretKeysByObject = new Map<string, readonly string[]>();
   const hiddenValues = hideSiteValues(manifest, inputs.record, values);
   const { allow = [] } = manifest.prune;
   const objects = renderObjects(files, values, rules, throwRefusal).map(({ path, file, object: checked }) => {
@@ -128,6 +132,7 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
     if (secretKeys.length > 0) requireValues(file, manifest.name, secretVariables, inputs.record);
     const object = secretKeys.length > 0 ? withPlaceholders(checked, secretKeys) : withClaimsRetained(checked, allow);
     const ref = refOf(object);
+    if (secretKeys.length > 0) secretKeysByObject.set(formatRef(ref), secretKeys);
     const ignored = ignoredFieldsOf(object, ref, manifest.drift.ignore);
     if (ignored !== NOTHING_IGNORED) ignoredByObject.set(formatRef(ref), ignored);
     const { secrets } = inputs;
@@ -151,7 +156,7 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
   return {
     bundle: manifest.name,
     digest: bundle.digest,
-    objects: withRestartRoles(objects),
+    objects: withRestartRoles(withSecretValues(objects, secretKeysByObject)),
     health: compileHealthRules(manifest.health.rules),
     drift: manifest.drift.mode,
     overlooked: ignoredByObject,

@@ -1,9 +1,11 @@
-import { expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { neededRecords } from "../../../agent/reconcile/needed-content.ts";
 import { ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
 import { sealValue, type ValuePlace } from "../../../shared/crypto/sealed-value.ts";
 import { withSecrets } from "../../../shared/documents/site-secrets.ts";
 import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import { RERUN_ANNOTATION } from "../../../shared/render/job-reruns.ts";
+import { IMAGE } from "../../shared/render/sample.ts";
 import { box } from "../../support/secrets.ts";
 import { deployment, labSite } from "./lab-site.ts";
 
@@ -14,6 +16,7 @@ const SECRET: KubeObject = {
   metadata: { name: "db", namespace: "shop" },
   stringData: { url: "postgres://till:${DB_PASSWORD}@db/$${DB_PASSWORD}" },
 };
+const JOB = { apiVersion: "batch/v1", kind: "Job" };
 const DECLARED = { secretVariables: ["DB_PASSWORD"] };
 
 interface RecordOptions {
@@ -22,8 +25,18 @@ interface RecordOptions {
   recipient?: string;
 }
 
-async function secretSite() {
+async function secretSite(others: KubeObject[] = []) {
   const site = await labSite();
+  /** Each Job that the cluster has created. */
+  const jobs = new Map<unknown, string>();
+  const ends = new AbortController();
+  onTestFinished(() => ends.abort());
+  const onEvent = (event: object): void => {
+    const { metadata } = "object" in event ? (event.object as KubeObject) : { metadata: null };
+    if (metadata !== null) jobs.set(metadata["uid"], metadata.name);
+  };
+  void site.kube.watch(JOB, { signal: ends.signal, onEvent }).catch(() => {});
+  const runs = (name: string) => [...jobs.values()].filter((each) => each === name).length;
   const give = (number: number, value: string, { floor, place, recipient = box.recipient }: RecordOptions = {}) => {
     const at = { site: "s-1", bundle: "pos", name: "DB_PASSWORD", ...place };
     const values = {
@@ -35,12 +48,12 @@ async function secretSite() {
     const url = objectAt((await site.kube.get(REF)) ?? {}, "data")["url"];
     return /^postgres:\/\/till:(.*)@db\/\$\{DB_PASSWORD\}$/.exec(Buffer.from(String(url), "base64").toString())?.[1];
   };
-  const assign = (record: number) => site.assign(1, [SECRET], DECLARED, { record });
+  const assign = (record: number) => site.assign(1, [SECRET, ...others], DECLARED, { record });
   const reach = (state: string, value: string) =>
     site.until(`${state} with ${value}`, async () => site.hold()?.state === state && (await password()) === value);
   /** Starts a version with this record that never gets healthy, and lets its deadline pass. */
   const fail = async (record: number, value: string) => {
-    site.assign(2, [SECRET, deployment("till", "stuck")], DECLARED, { record });
+    site.assign(2, [SECRET, ...others, deployment("till", "stuck")], DECLARED, { record });
     await reach("verifying", value);
     site.now({ assignment: null });
     site.restart();
@@ -49,7 +62,7 @@ async function secretSite() {
   give(2, "first ${HOME}");
   assign(2);
   await reach("committed", "first ${HOME}");
-  return { site, give, password, assign, reach, fail };
+  return { site, give, password, assign, reach, fail, runs };
 }
 
 it("a rotation starts with its assignment, and the hub can revert it", async () => {
@@ -113,4 +126,75 @@ it("a value that is missing, or for another site, bundle, variable or box, is re
     expect([site.hold()?.running.record, await password()]).toEqual([2, "first ${HOME}"]);
   }
   expect(new Set(site.refusals())).toEqual(new Set(["record", "key", "variable"]));
+});
+
+describe("a Job that reads a secret variable", () => {
+  function job(name: string, runsAgain: boolean, key = "url", fate = "ready"): KubeObject {
+    const env = [{ name: "DB", valueFrom: { secretKeyRef: { name: "db", key, optional: true } } }];
+    const spec = { restartPolicy: "Never", containers: [{ name: "till", image: IMAGE, env }] };
+    const metadata = { name, namespace: "shop", annotations: { [RERUN_ANNOTATION]: String(runsAgain) } };
+    return {
+      ...JOB,
+      metadata,
+      spec: { backoffLimit: 0, template: { metadata: { labels: { "skerry.dev/test": fate } }, spec } },
+    };
+  }
+  const JOBS = [job("make-user", true), job("migrate", false), job("other-key", true, "user")];
+
+  it("runs once for each new value and for a revert, and a migration never", async () => {
+    const { site, give, assign, reach, runs } = await secretSite(JOBS);
+    const counts = () => JOBS.map(({ metadata }) => runs(metadata.name));
+    give(3, "second");
+    assign(3);
+    await reach("committed", "second");
+    expect(counts()).toEqual([2, 1, 1]);
+    site.restart();
+    give(4, "second");
+    assign(4);
+    await site.until("record 4", () => site.hold()?.committed?.record === 4);
+    expect(counts()).toEqual([2, 1, 1]);
+    assign(2);
+    await reach("committed", "first ${HOME}");
+    expect(counts()).toEqual([3, 1, 1]);
+  });
+
+  it("runs again where an older agent recorded its first run", async () => {
+    const { site, give, assign, reach, runs } = await secretSite(JOBS);
+    const state = site.hold();
+    if (state)
+      site.cache.saveBundleState({ ...state, jobs: (state.jobs ?? []).map(({ secretValues: _, ...rest }) => rest) });
+    site.restart();
+    await site.run();
+    expect(runs("make-user")).toBe(1);
+    give(3, "second");
+    assign(3);
+    await reach("committed", "second");
+    expect([runs("make-user"), runs("migrate")]).toEqual([2, 1]);
+  });
+
+  it.each([
+    ["second", 3],
+    ["first ${HOME}", 2],
+  ])("runs in a rollback only if that changes its value: from %s, %i runs", async (value, count) => {
+    const { give, reach, fail, runs } = await secretSite(JOBS);
+    give(3, value);
+    await fail(3, value);
+    await reach("reverted", "first ${HOME}");
+    expect([runs("make-user"), runs("migrate")]).toEqual([count, 2]);
+  });
+
+  it("fails the rotation if it fails, and then runs with the old value", async () => {
+    const { site, give, reach, runs } = await secretSite();
+    const fated = job("make-user", true, "url", "${FATE}");
+    const assign = (record: number, FATE: string) => {
+      const variables = { FATE: { enum: ["ready", "crash"], settable: "hub" as const } };
+      site.assign(2, [SECRET, fated], { ...DECLARED, variables }, { record, values: { FATE } });
+    };
+    assign(2, "ready");
+    await site.until("committed", () => site.state() === "committed 1.1.0");
+    give(3, "second");
+    assign(3, "crash");
+    await reach("reverted", "first ${HOME}");
+    expect([runs("make-user"), site.hold()?.jobs?.at(-1)?.result]).toEqual([3, "complete"]);
+  });
 });

@@ -2,9 +2,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { findTool } from "../../../cli/build/content/run-tool.ts";
-import { bundleYaml, chart, configMap, deployment, useChartFleet } from "./chart-fleet.ts";
+import { rerunAnnotationOf } from "../../../shared/render/job-reruns.ts";
+import { ROOT_YAML } from "../fleet-fixture.ts";
+import { bundleYaml, chart, configMap, deployment, job, useChartFleet } from "./chart-fleet.ts";
 
-const { build, fleet } = useChartFleet({ "s-1": "{}" });
+const { build, fleet } = useChartFleet({ "s-1": "{}" }, ROOT_YAML.replace('"*.apps"', '"*.apps", "*.batch"'));
 
 const DECLARED = "secretVariables: [DB_PASSWORD]";
 const VALUES = "password: ${DB_PASSWORD}\n";
@@ -68,6 +70,31 @@ exec ${await findTool(["helm"])} "$@" --set minute=$(($(wc -l < ${tools}/runs) >
     const { err } = await buildWithMinuteChange(3, "{{ .Values.password }} {{ .Values.minute }}");
     expect(err).toEqual([expect.stringContaining("the time changed during the build")]);
   });
+});
+
+test("a hook that reads the variable runs again with a new value, a migration does not, and other Jobs ask", async () => {
+  const hook = "annotations: { helm.sh/hook: 'post-install,post-upgrade' }";
+  const reading = (metadata: string) =>
+    job(metadata).replace("name: a,", "name: a, envFrom: [{ secretRef: { name: db } }],");
+  const template = [
+    secret("data: { password: {{ .Values.password | b64enc }} }"),
+    ...["make-user", "migrate", "seed"].map((name) => reading(`name: ${name}, ${hook}`)),
+    ...["unclear", "register"].map((name) => reading(`name: ${name}`)),
+    job(`name: ping, ${hook}`),
+  ].join("---\n");
+  const withAnswers = (answers: string) =>
+    build(
+      chart(
+        template,
+        VALUES,
+        `${DECLARED}\nphases: [{ name: data, objects: { name: migrate }, noReturn: true }]\nrerunOnSecretChange: { ${answers} }`,
+      ),
+    );
+  const { err, objects } = await withAnswers("seed: false, register: true");
+  expect(err).toEqual([expect.stringMatching(/^warning: .*write `rerunOnSecretChange: \{ unclear: true \}`/)]);
+  const marked = objects.filter((object) => rerunAnnotationOf(object) === "true");
+  expect(marked.map(({ metadata }) => metadata.name).toSorted()).toEqual(["make-user", "register"]);
+  expect((await withAnswers("sead: false")).err).toEqual([expect.stringContaining("has no Job named sead")]);
 });
 
 test("a secretGenerator may have the variable", async () => {
