@@ -82,7 +82,8 @@ async function firstAccepted(
   names: readonly string[],
   candidates: readonly string[],
 ): Promise<Run | null> {
-  const valuesWith = (value: string): Values => new Map([...trial.markers, ...names.map((name) => [name, value] as const)]);
+  const valuesWith = (value: string): Values =>
+    new Map([...trial.markers, ...names.map((name) => [name, value] as const)]);
   for (const value of candidates) {
     const rendered = await renderOrNull(trial, valuesWith(value));
     if (rendered !== null) return { value, rendered, valuesWith };
@@ -100,17 +101,19 @@ function changedTexts(
   const keys = keysWithVariables(file.object, trial.secretVariables);
   const counterpart = counterpartOf(file, rendered);
   if (keys.length === 0 || counterpart === undefined) return [];
-  return wrongFields({ ...trial, files: [file] }, [counterpart], valuesWith(value)).flatMap(({ path, after, where }) => {
-    const key = String(path[1]);
-    const text = String(objectAt(file.object, "stringData")[key]);
-    if (path[0] !== "stringData" || !keys.includes(key) || text.includes("| simple")) return [];
-    // In the YAML of the manifest itself, Helm loses a line break between quotes, and a space after
-    // a text without quotes. A site gets the value as it was set, which is no fault.
-    const hasQuotes = original.quotingOf?.(jsonPointer(path)) !== undefined;
-    const asRead = hasQuotes ? value.replace("\n", " ") : value.trimEnd();
-    const isLost = key in objectAt(original.object, "stringData") && after === withValues(text, valuesWith(asRead));
-    return isLost ? [] : [{ path, text, where }];
-  });
+  return wrongFields({ ...trial, files: [file] }, [counterpart], valuesWith(value)).flatMap(
+    ({ path, after, where }) => {
+      const key = String(path[1]);
+      const text = String(objectAt(file.object, "stringData")[key]);
+      if (path[0] !== "stringData" || !keys.includes(key) || text.includes("| simple")) return [];
+      // In the YAML of the manifest itself, Helm loses a line break between quotes, and a space
+      // after a text without quotes. A site gets the value as it was set, which is no fault.
+      const hasQuotes = original.quotingOf?.(jsonPointer(path)) !== undefined;
+      const asRead = hasQuotes ? value.replace("\n", " ") : value.trimEnd();
+      const isLost = key in objectAt(original.object, "stringData") && after === withValues(text, valuesWith(asRead));
+      return isLost ? [] : [{ path, text, where }];
+    },
+  );
 }
 
 function guarded(text: string, names: readonly string[], guard: Guard): string {

@@ -161,8 +161,8 @@ describe("a Job that reads a secret variable", () => {
   it("runs again where an older agent recorded its first run", async () => {
     const { site, give, assign, reach, runs } = await secretSite(JOBS);
     const state = site.hold();
-    if (state)
-      site.cache.saveBundleState({ ...state, jobs: (state.jobs ?? []).map(({ secretValues: _, ...rest }) => rest) });
+    for (const record of state?.jobs ?? []) delete record.secretValues;
+    if (state) site.cache.saveBundleState(state);
     site.restart();
     await site.run();
     expect(runs("make-user")).toBe(1);

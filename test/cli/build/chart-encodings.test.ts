@@ -29,7 +29,15 @@ const SPECIAL = [
 ];
 const unit = fc.constantFrom(...SPECIAL, "a", "Z", "7", "a long word that makes toYaml fold the line");
 const VALUES = [
-  "Winter26 #7", 'Xk7 #q"9\\t', "123", "true", "no", "null", "- a", "a: b", "-----BEGIN\nkey\n-----END\n",
+  "Winter26 #7",
+  'Xk7 #q"9\\t',
+  "123",
+  "true",
+  "no",
+  "null",
+  "- a",
+  "a: b",
+  "-----BEGIN\nkey\n-----END\n",
   ...fc.sample(fc.string({ unit, minLength: 1, maxLength: 12 }), 150),
 ];
 
