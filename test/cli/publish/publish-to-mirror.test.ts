@@ -25,7 +25,15 @@ import { mirrorPath, readIndex, readVersionList } from "../../../shared/source/m
 import { packDocument } from "../../../shared/source/packed-document.ts";
 import { commitFiles } from "../../lab/git/repository.ts";
 import { shownBy } from "../../lab/mirror/shown.ts";
-import { BUNDLE_YAML, buildAndSign, type FleetFixture, fleetFixture, SITE_YAML, TILL_YAML } from "../fleet-fixture.ts";
+import {
+  BUNDLE_YAML,
+  buildAndSign,
+  type FleetFixture,
+  fleetFixture,
+  fleetIn,
+  SITE_YAML,
+  TILL_YAML,
+} from "../fleet-fixture.ts";
 
 let fleet: FleetFixture;
 let mirror: string;
@@ -281,9 +289,12 @@ describe("writes nothing", () => {
   test("if a record is published with other content under the same number", async () => {
     await build("1.4.2");
     await toMirror("1.4.2");
-    rmSync(join(fleet.folder, "sites/s-0017.json"));
-    await writeFile(join(fleet.base, "site.yaml"), SITE_YAML.replace("ring: lab", "ring: two"));
-    await fleet.skerry("site", "sign", "../site.yaml", "--key", "../ada");
+    // A clone that has record 1 in its history refuses to sign another, so sign it outside of Git.
+    const other = fleetIn(join(fleet.base, "other"));
+    cpSync(join(fleet.folder, "root"), join(other.folder, "root"), { recursive: true });
+    await other.write("site.yaml", SITE_YAML.replace("ring: lab", "ring: two"));
+    expect((await other.skerry("site", "sign", "site.yaml", "--key", "../../ada")).code).toBe(0);
+    cpSync(join(other.folder, "sites"), join(fleet.folder, "sites"), { recursive: true });
     await build("1.5.0");
     await expectRefusal("equivocation", "1.5.0");
   });
