@@ -59,9 +59,9 @@ export const CASES: readonly Case[] = [
     ends: { mute: "v2 > v3 > v2", others: "v2" },
   },
   {
-    name: "a pause does not send a site up again that went down unreported",
+    name: "a pause neither stops the way back after a git revert, nor sends a site up again",
     sequence: "completed, pause: git revert, pause",
-    ends: { offline: "v3", held: "v3", last: "v3", late: "nothing", others: "v3 > v2" },
+    ends: { late: "nothing", others: "v3 > v2" },
   },
   {
     name: "a revert after an edit takes back what the run before did",
@@ -104,10 +104,10 @@ export const CASES: readonly Case[] = [
     ends: { offline: "v2", held: "v2", last: "v2", late: "v2", others: "v3" },
   },
   {
-    name: "a site that a later rollback has given the version does not need a person",
+    name: "a site that joins during a rollback gets no version that revertAll has stopped",
     sequence: "completed, revertAll: widen, release bad for slow, wait, comment",
-    ends: { spare: "v4", others: "v3" },
-    shows: /late +healthy/,
+    ends: { spare: "v4", late: "nothing", others: "v3" },
+    shows: /late: lacks the bundle/,
   },
   {
     name: "a site that loses its disk gets the version that the file went back to",
@@ -135,7 +135,7 @@ export const CASES: readonly Case[] = [
   {
     name: "the file names a version below the floor, and then one that it allows",
     sequence: "completed, pause: sites return, release with floor v2, wait, wait, name v1, name v2",
-    ends: { others: "v4 > v2" },
+    ends: { slow: "v4 > v3 (not healthy) > v2", others: "v4 > v3 > v2" },
   },
   {
     name: "a file that the floor of the canary forbids is refused for that reason",
@@ -158,7 +158,7 @@ export const CASES: readonly Case[] = [
   {
     name: "a git revert of the fix does not release the reverted version",
     sequence: "completed, pause: sites return, release, revert, release, git revert",
-    ends: { canary: "v4 > v3 > v5", others: "v3" },
+    ends: { canary: "v4 > v3 > v5 > v3", others: "v3" },
   },
   {
     name: "a comment does not end a pause",
@@ -223,12 +223,87 @@ export const CASES: readonly Case[] = [
     name: "a site that waits for another bundle has not failed",
     sequence: "completed, revertAll: sites return, release with requires",
     ends: { others: "v3" },
-    shows: /v4 rolling:[^]*needs web/,
+    shows: /v4 rolling:[^]*needs base/,
   },
   {
     name: "a site outside the scope stays as it is, and stops no run",
     sequence: "completed, revertAll: release with scope",
     ends: { frail: "v3", others: "v4" },
     shows: /frail +healthy/,
+  },
+  {
+    name: "a version that was paused at its canary goes through its waves after a git revert of its fix",
+    sequence: "completed, pause: sites return, with approval, release, pause, release, wait, approve, wait, git revert",
+    ends: { canary: "v4 > v5 > v4", others: "v3 > v5 > v3" },
+  },
+  {
+    name: "an aborted version goes through its waves again, also if it had once completed",
+    sequence: "completed, pause: sites return, git revert, git revert, abort, git revert, git revert, pause",
+    ends: { canary: "v2 > v3", others: "v2" },
+  },
+  {
+    name: "a person's revert takes sites back whose data is newer",
+    sequence: "ready, revertAll: with noReturn, release, wait, wait, revert",
+    ends: { others: "v2" },
+  },
+  {
+    name: "a fix can be reverted to the version that migrated the data",
+    sequence: "ready, revertAll: with noReturn, release bad, wait, with a floor, release, revert",
+    ends: { canary: "v3 > v4 > v3", others: "" },
+    shows: /needs you:[^]*canary/,
+  },
+  {
+    name: "revert works on a restored hub, and no site gets the version again",
+    sequence: "completed, pause: sites return, backup, revert, restore, revert, fleet resume",
+    ends: { late: "v3", others: "v2 > v3 > v2" },
+  },
+  {
+    name: "git revert works on a new hub before anybody resumes",
+    sequence: "completed, pause: new hub, git revert",
+    ends: { late: "nothing", others: "v3 > v2" },
+  },
+  {
+    name: "a site whose other bundle requires the reverted version needs a person",
+    sequence:
+      "two bundles, pause: sites return, release base, requiring this base, release, wait, wait, wait, revert base",
+    ends: { others: "v3" },
+    shows: /needs you:[^]*canary/,
+  },
+  {
+    name: "retry asks a site again that was not ready",
+    sequence: "ready, pause: sites return, with prepare, blocked at frail, release, wait, repair, retry",
+    ends: { others: "v3" },
+  },
+  {
+    name: "the same fleet resume does not end a freeze the second time",
+    sequence: "ready, pause: long freeze, release, fleet pause, fleet resume, again",
+    ends: { late: "nothing", others: "v2" },
+    shows: /paused +all rollouts, by kim: freeze/,
+  },
+  {
+    name: "the canary gets a new password before further sites do",
+    sequence: "ready, pause: sites return, release, secret set",
+    ends: { canary: "v3 > v3@2", others: "v2 > v3@2" },
+  },
+  {
+    name: "a run does not deliver a password that --no-return has replaced",
+    sequence: "ready, pause: release, wait, secret set with no return",
+    ends: { offline: "v2 > v3@2", held: "v2 > v3@2", last: "v2 > v3@2", late: "v3", others: "v3@2" },
+  },
+  {
+    name: "a site that waits for another bundle does not start after its window",
+    sequence:
+      "two bundles, pause: with windows, requiring the next base, release, window closes, release base, long freeze",
+    ends: { late: "nothing", others: "v2" },
+  },
+  {
+    name: "a site that waits for its signed delay does not start after its window",
+    sequence: "ready, pause: with windows, with a delay, release",
+    ends: { others: "v3" },
+  },
+  {
+    name: "a site that loses its disk during an aborted update gets its last committed version",
+    sequence: "two bundles, pause: release, wait, slow loses its disk, abort",
+    ends: { slow: "v3 (not healthy) > v2", canary: "v3", frail: "v3", mute: "v3", late: "nothing", others: "v2" },
   },
 ];

@@ -1,8 +1,9 @@
 import { hash } from "node:crypto";
 import { Random } from "../sim/random.ts";
 import { ACTIONS, type ActionName } from "./actions.ts";
+import { FEATURES } from "./pairs.ts";
 import { type Played, play, type Sequence } from "./play.ts";
-import { SCENES, type Scene } from "./scenes.ts";
+import { RELEASED_SCENES, SCENES, type Scene } from "./scenes.ts";
 
 export type Result = { sequence: Sequence; played: Played; isMerged: boolean };
 
@@ -45,6 +46,7 @@ export async function* everySequence(
       yield { sequence: other, played: await play(other, { skipsRecovery }), isMerged };
     if (actions.length === depth || (played.breaches.length > 0 && played.facts?.isAtRest !== true)) continue;
     for (const [index, name] of played.possible.entries()) {
+      if (ACTIONS[name].isOfFeature) continue;
       const longer = [...actions, name];
       if (longer.length > rare && longer.some((each) => ACTIONS[each].isRare)) continue;
       // Every sequence ends with this anyway.
@@ -58,19 +60,34 @@ export async function* everySequence(
   }
 }
 
+export async function* playEach(sequences: Iterable<Sequence>): AsyncGenerator<Result> {
+  for (const sequence of sequences) yield { sequence, played: await play(sequence), isMerged: false };
+}
+
 export async function* seededSequences(first: number, count: number, length: number): AsyncGenerator<Result> {
   for (let seed = first; seed < first + count; seed += 1) {
     const random = new Random(seed);
     const scene = random.pick(Object.keys(SCENES) as Scene[]);
     const policy = random.pick(["pause", "revertAll"] as const);
     const actions: ActionName[] = [];
+    // A scene without a release begins with two features, and with a release that has them.
+    const opening = RELEASED_SCENES.includes(scene) ? [] : openingOf(random, scene);
     const next = (possible: readonly ActionName[]) => {
-      if (actions.length === length) return null;
-      const name = random.pick([...possible, ...possible.filter((each) => !ACTIONS[each].isRare)]);
+      if (actions.length === opening.length + length) return null;
+      const common = possible.filter((each) => !ACTIONS[each].isRare);
+      const name = opening[actions.length] ?? random.pick([...possible, ...common, ...common]);
       actions.push(name);
       return name;
     };
     const played = await play({ scene, policy, actions: [] }, { next });
     yield { sequence: { scene, policy, actions }, played, isMerged: false };
   }
+}
+
+function openingOf(random: Random, scene: Scene): ActionName[] {
+  const fitting = FEATURES.filter(
+    ({ before, needsBase }) => before !== undefined && (!needsBase || scene === "two bundles"),
+  );
+  const features = new Set([random.pick(fitting), random.pick(fitting)]);
+  return [...[...features].flatMap(({ before = [] }) => before), "release"];
 }

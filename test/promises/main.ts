@@ -1,13 +1,16 @@
+import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
+import type { lastOccurrence } from "../../shared/cron.ts";
 import { replace, restoreAll } from "../sim/replace-functions.ts";
 import { leaveOutSignatures } from "../sim/unsigned-frames.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { CASES } from "./cases.ts";
-import { everySequence, type Result, seededSequences } from "./explore.ts";
-import type { Facts, Held } from "./oracle/facts.ts";
+import { describe, describeClusters, describeHistory } from "./describe.ts";
+import { everySequence, playEach, type Result, seededSequences } from "./explore.ts";
+import { pairsOfFeatures } from "./pairs.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
-import { formatSequence, parseSequence, play } from "./play.ts";
-import { SCENES, type Scene } from "./scenes.ts";
+import { formatSequence, type Played, parseSequence, play } from "./play.ts";
+import { RELEASED_SCENES } from "./scenes.ts";
 
 /** Further sequences that are listed for each kind of failure. */
 const LISTED = 4;
@@ -21,6 +24,10 @@ export async function main(args: string[]): Promise<void> {
       depth: { type: "string", default: "2" },
       rare: { type: "string", default: "2" },
       cases: { type: "boolean", default: false },
+      pairs: { type: "boolean", default: false },
+      moments: { type: "string", default: "3" },
+      ends: { type: "string" },
+      compare: { type: "string" },
       planted: { type: "boolean", default: false },
       scene: { type: "string" },
       part: { type: "string", default: "1/1" },
@@ -30,17 +37,41 @@ export async function main(args: string[]): Promise<void> {
       play: { type: "string" },
     },
   });
+  rememberWindows();
   leaveOutSignatures();
   if (values.play !== undefined) return playOne(values.play);
   if (values.planted) return playPlanted();
   if (values.cases) return playCases();
+  if (values.compare !== undefined) return compareEnds(values.compare);
   if (values.seeds !== undefined)
-    return report([seededSequences(Number(values.seed), Number(values.seeds), Number(values.length))]);
-  const scenes =
-    values.scene === undefined ? (Object.keys(SCENES) as Scene[]) : [parseSequence(`${values.scene}, pause`).scene];
+    return report([seededSequences(Number(values.seed), Number(values.seeds), Number(values.length))], values.ends);
   const [part = 1, parts = 1] = values.part.split("/").map(Number);
+  if (values.pairs)
+    return report(
+      [playEach(pairsOfFeatures(Number(values.moments)).filter((_, index) => index % parts === part - 1))],
+      values.ends,
+    );
+  const scenes = values.scene === undefined ? RELEASED_SCENES : [parseSequence(`${values.scene}, pause`).scene];
   const search = { depth: Number(values.depth), rare: Number(values.rare), part: [part, parts] as const };
-  return report(scenes.map((scene) => everySequence(scene, search)));
+  return report(
+    scenes.map((scene) => everySequence(scene, search)),
+    values.ends,
+  );
+}
+
+/** Time zones are slow, and all sequences ask for the same window in the same minutes. */
+function rememberWindows(): void {
+  const known = new Map<number, number | null>();
+  replace(
+    "shared/cron.ts lastOccurrence",
+    (real: typeof lastOccurrence): typeof lastOccurrence =>
+      (cron, zone, now, lookBackMs) => {
+        const minute = now - (now % 60_000);
+        if (!known.has(minute)) known.set(minute, real(cron, zone, minute, lookBackMs));
+        const opening = known.get(minute) ?? null;
+        return opening !== null && now - opening <= lookBackMs ? opening : null;
+      },
+  );
 }
 
 async function playOne(text: string): Promise<void> {
@@ -54,8 +85,13 @@ async function playOne(text: string): Promise<void> {
   closeWith({ passed: breaches.length === 0 ? 1 : 0, failed: breaches.length === 0 ? 0 : 1, skipped: 0 });
 }
 
-/** Prints the shortest sequence of each kind of failure in full, also after Ctrl-C. */
-async function report(sources: readonly AsyncIterable<Result>[]): Promise<void> {
+/**
+ * Prints the shortest sequence of each kind of failure in full, also after Ctrl-C. The file
+ * `endsFile` gets a line for each sequence, with its verdict and the histories of its clusters at
+ * rest.
+ */
+async function report(sources: readonly AsyncIterable<Result>[], endsFile: string | undefined): Promise<void> {
+  const ends: string[] = [];
   const counts = { passed: 0, failed: 0, skipped: 0 };
   const failures: (Result & { kind: string; detail: string })[] = [];
   let merged = 0;
@@ -66,10 +102,13 @@ async function report(sources: readonly AsyncIterable<Result>[]): Promise<void> 
       if (interrupt.signal.aborted) break;
       const [breach] = result.played.breaches;
       if (breach !== undefined) failures.push({ ...result, ...breach });
+      if (endsFile !== undefined)
+        ends.push(`${[formatSequence(result.sequence), ...endOf(result.played)].join("\t")}\n`);
       if (result.isMerged) merged += 1;
       else counts[breach === undefined ? "passed" : "failed"] += 1;
     }
   }
+  if (endsFile !== undefined) writeFileSync(endsFile, ends.join(""));
   failures.sort((a, b) => a.kind.localeCompare(b.kind) || a.sequence.actions.length - b.sequence.actions.length);
   const kinds = Map.groupBy(failures, ({ kind }) => kind);
   for (const [kind, [first, ...more]] of kinds) {
@@ -89,12 +128,39 @@ async function report(sources: readonly AsyncIterable<Result>[]): Promise<void> 
   if (interrupt.signal.aborted) process.exitCode = 1;
 }
 
+function endOf({ breaches: [breach], atRest }: Played): string[] {
+  const verdict =
+    breach === undefined ? "keeps all promises" : `breaks promise ${breach.kind} (${breach.detail.split("\n")[0]})`;
+  return [verdict, ...(atRest === null ? [] : describeClusters(atRest))];
+}
+
+/**
+ * Plays the sequences that another checkout has written with `--ends`, and lists the clusters that
+ * differ.
+ */
+async function compareEnds(file: string): Promise<void> {
+  const counts = { passed: 0, failed: 0, skipped: 0 };
+  for (const line of readFileSync(file, "utf8").trimEnd().split("\n")) {
+    const [sequence = "", , ...there] = line.split("\t");
+    const [verdict, ...here] = endOf(
+      await play(parseSequence(sequence), { ignoresBreaches: true, skipsRecovery: true }),
+    );
+    const differences = there.flatMap((each, index) =>
+      each === here[index] ? [] : [`there ${each}`, `here  ${here[index] ?? "unknown"}`],
+    );
+    counts[differences.length === 0 ? "passed" : "failed"] += 1;
+
+    if (differences.length > 0) print([`"${sequence}" here ${verdict}`, ...differences].join("\n  "));
+  }
+  closeWith(counts);
+}
+
 async function playCases(): Promise<void> {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   for (const { name, sequence, ends, shows } of CASES) {
     const { breaches, facts, atRest } = await play(parseSequence(sequence));
     const faults = breaches.map(({ kind, detail }) => `promise ${kind}: ${detail}`);
-    for (const [site, history] of atRest?.clusters ?? []) {
+    for (const [site, history] of atRest?.clusters.get("pos") ?? []) {
       const end = ends[site] ?? ends.others;
       if (!describeHistory(history).endsWith(end)) faults.push(`${site} does not end with ${end}`);
     }
@@ -122,18 +188,4 @@ async function playPlanted(): Promise<void> {
     counts[without === undefined && found !== undefined ? "passed" : "failed"] += 1;
   }
   closeWith(counts);
-}
-
-function describeHistory(history: readonly Held[]): string {
-  const steps = history.map(({ version, replicas, record, healthyAt, hasFailed }) => {
-    const state = hasFailed ? " (crashed)" : healthyAt === null ? " (not healthy)" : "";
-    return `${version}${replicas === 0 ? "" : `+${replicas}`}${record === 1 ? "" : `@${record}`}${state}`;
-  });
-  return steps.join(" > ") || "nothing";
-}
-
-function describe({ clusters, shown }: Facts): string {
-  const lines = [...clusters].map(([site, history]) => `${site.padEnd(8)} ${describeHistory(history)}`);
-  const texts = [lines.join("\n"), ...Object.values(shown.rollouts), shown.fleet, shown.sites];
-  return texts.join("\n--\n").replaceAll(/\n+/g, "\n").replaceAll(/^/gm, "    | ");
 }

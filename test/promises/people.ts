@@ -1,30 +1,30 @@
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { FleetVerb, SiteVerb } from "../../shared/run-verbs.ts";
-import { CANARY, type Commit, type Deed, type Release, type RunVerb, type Signed } from "./oracle/facts.ts";
-import { lastRuns, refusalOf } from "./terminal.ts";
-import { named, type World } from "./world.ts";
-
-export type Policy = "pause" | "revertAll";
-
-export interface RolloutFile extends Release {
-  sites: readonly string[];
-  /** Left out: it has one wave. */
-  soakMs?: number;
-  after?: string;
-  minSample?: number;
-  comment?: string;
-}
+import { NOW } from "../support/fleet.ts";
+import type { Commit, Deed, Restore, RolloutFile, RunVerb, Signed } from "./oracle/facts.ts";
+import { CLOSED, type Policy, rolloutText } from "./rollout-text.ts";
+import { SELECTED } from "./scenes.ts";
+import { lastRuns, refusalOf, show } from "./terminal.ts";
+import type { World } from "./world.ts";
 
 /** Enough for the hub and for fast sites to do all that follows at once from an action. */
 const MOMENT_MS = 4_000;
+/** Enough for the hub to answer a command. */
+const ANSWER_MS = 9;
 
 /** Commits and commands. Each takes a moment, and is noted for the oracle. */
 export class People {
   readonly world: World;
+  /** What the next version of `pos` is signed with. */
+  nextSigned: Signed = {};
   /** By rollout: its contents in Git, oldest first. Null: it was deleted. */
   private readonly files = new Map<string, (RolloutFile | null)[]>();
   private readonly policy: Policy;
   private requests = 0;
+  /** The last command, if the hub has accepted it, and people have done nothing since. */
+  private last: { did: Deed["did"]; send(): Promise<unknown> } | null = null;
 
   constructor(world: World, policy: Policy) {
     this.world = world;
@@ -36,9 +36,9 @@ export class People {
   }
 
   /** Its last content, also if it is deleted now. */
-  file(): RolloutFile {
-    const found = this.history().findLast((file) => file !== null);
-    if (found === undefined) throw new Error("there is no rollout file");
+  file(rollout = "pos"): RolloutFile {
+    const found = this.history(rollout).findLast((file) => file !== null);
+    if (found === undefined) throw new Error(`there is no file of the rollout ${rollout}`);
     return found;
   }
 
@@ -54,101 +54,197 @@ export class People {
     return this.push({ pos: { ...this.file(), ...change } });
   }
 
+  /** If the file waits for staging, the same commit names the version there, too. */
   release(signed: Signed = {}, crashesAt: readonly string[] = []): Promise<void> {
-    const version = this.world.publish(signed);
+    const version = this.world.publish({ ...this.nextSigned, ...signed });
+    this.nextSigned = {};
     for (const site of crashesAt) this.world.crashes.add(`${site} ${version}`);
-    return this.edit({ version });
+    const { after } = this.file();
+    const staging = after === undefined ? {} : { [after]: { ...this.file(after), version } };
+    return this.push({ ...staging, pos: { ...this.file(), version } });
   }
 
-  async push(files: Readonly<Record<string, RolloutFile | null>> = {}): Promise<void> {
+  releaseBase(): Promise<void> {
+    const version = this.world.publish({}, "base");
+    return this.push({ base: { bundle: "base", version, replicas: 0, sites: SELECTED } });
+  }
+
+  /** `others`: what else the commit does. */
+  async push(files: Readonly<Record<string, RolloutFile | null>> = {}, others: readonly Deed[] = []): Promise<void> {
     const { world } = this;
+    this.last = null;
     for (const [rollout, file] of Object.entries(files)) {
       this.files.set(rollout, [...this.history(rollout), file]);
-      world.repository.commit(rollout, file && this.text(file), "ada");
+      world.repository.commit(rollout, file && rolloutText(file, this.policy), "ada");
     }
     world.hub.pollRepository();
     // The hub waits a second for more pushes.
     await world.pass(999);
+    for (const deed of others) world.note(deed);
     const commits: Commit[] = [];
     for (const [rollout, file] of Object.entries(files)) {
       if (file === null) world.note({ did: "delete", rollout });
-      else {
-        const { version, replicas, sites, after = null } = file;
-        commits.push(
-          world.note({ did: "commit", rollout, release: { version, replicas }, sites, after, refusal: null }),
-        );
-      }
+      else commits.push(world.note({ did: "commit", rollout, file, refusal: null }));
     }
     await world.pass(MOMENT_MS - 999);
     for (const commit of commits) commit.refusal = refusalOf(world.hub.read(), commit.rollout);
   }
 
-  rollout(verb: RunVerb, rollout = "pos"): Promise<void> {
-    const { hub } = this.world;
-    const run = lastRuns(hub.read()).find((each) => each.rollout === rollout)?.id ?? rollout;
-    return this.command({ did: verb, rollout }, hub.act({ run, verb, ...this.signature() }));
+  /**
+   * Gives these sites new records. A label says that a site is closed, and no file selects such a
+   * site.
+   */
+  newRecords(sites: readonly string[], { isClosed }: { isClosed?: boolean } = {}): Promise<void> {
+    const deeds = sites.map((site) =>
+      this.signNext(site, ({ labels }) => ({
+        labels: isClosed === undefined ? labels : { name: site, ...(isClosed && CLOSED) },
+      })),
+    );
+    return this.push({}, deeds);
+  }
+
+  /** As `skerry secret set`, for all sites. */
+  setSecret(isNoReturn: boolean): Promise<void> {
+    const { world } = this;
+    const secret = secretsOf({ values: world.valuesOfNewSites }).number + 1;
+    const withPassword = (values: SiteRecord["values"], floor: number | undefined) => {
+      const password = { entry: `entry-${secret}`, sealed: `password ${secret}` };
+      const pos = { ...(floor !== undefined && { floor }), values: { DB_PASSWORD: password } };
+      return withSecrets(values, { number: secret, bundles: { pos } });
+    };
+    world.valuesOfNewSites = withPassword({}, undefined);
+    const deeds = [...world.sites.keys()].map((site) =>
+      this.signNext(site, (record) => ({
+        values: withPassword(record.values, isNoReturn ? record.number + 1 : secretsOf(record).bundles["pos"]?.floor),
+      })),
+    );
+    return this.push({}, [...deeds, { did: "secret set", secret, isNoReturn }]);
+  }
+
+  rollout(verb: RunVerb, rollout = "pos", { isLimited = false } = {}): Promise<void> {
+    const { world } = this;
+    const run = lastRuns(world.hub.read()).find((each) => each.rollout === rollout)?.id ?? rollout;
+    const leftOut = verb === "revert" ? world.hub.previewRollback(run)?.left.map(({ site }) => site) : undefined;
+    // Whoever has started a run cannot approve it.
+    const request = {
+      run,
+      verb,
+      isLimited,
+      ...this.signature(),
+      ...(verb === "approve" && { wave: "first", who: "bob" }),
+    };
+    return this.command({ did: verb, rollout, isLimited, ...(leftOut && { leftOut }) }, () => world.hub.act(request));
   }
 
   fleet(verb: FleetVerb): Promise<void> {
-    return this.command({ did: `fleet ${verb}` }, this.world.hub.actOnFleet({ verb, ...this.signature() }));
+    const request = { verb, ...this.signature() };
+    return this.command({ did: `fleet ${verb}` }, () => this.world.hub.actOnFleet(request));
   }
 
-  site(verb: SiteVerb, site: string): Promise<void> {
-    const deed = verb === "retry" || verb === "redeploy" ? ({ did: `site ${verb}`, site } as const) : null;
-    return this.command(deed, this.world.hub.actOnSite({ site, verb, ...this.signature() }));
+  freeze(inMs: number, forMs: number): Promise<void> {
+    const { world } = this;
+    const [from, until] = [world.now + inMs, world.now + inMs + forMs];
+    const dates = { ...(inMs > 0 && { from: NOW + from }), until: NOW + until };
+    const request = { verb: "pause", ...dates, ...this.signature() } as const;
+    return this.command({ did: "freeze", from, until }, () => world.hub.actOnFleet(request));
   }
 
-  revertSite(site: string): Promise<void> {
-    const answer = this.world.hub.actOnSite({ site, verb: "revert", bundles: ["pos"], ...this.signature() });
-    return this.command({ did: "site revert", site }, answer);
+  site(verb: Exclude<SiteVerb, "sync"> | "revert", site: string): Promise<void> {
+    const request = { site, verb, ...(verb === "revert" && { bundles: ["pos"] }), ...this.signature() };
+    return this.command({ did: `site ${verb}`, site }, () => this.world.hub.actOnSite(request));
   }
 
-  newRecord(site: string): Promise<void> {
-    const { repository } = this.world;
-    const record = repository.record(site);
-    repository.sign({ ...record, number: record.number + 1 });
-    this.world.site(site).agent.learn(repository.record(site));
-    return this.push();
+  mayHaveHolds(): boolean {
+    return this.mayBeHeld().length > 0;
+  }
+
+  async releaseHolds(): Promise<void> {
+    for (const site of this.mayBeHeld()) await this.site("release", site);
+  }
+
+  async loseHub(did: Restore["did"]): Promise<void> {
+    const { world } = this;
+    this.last = null;
+    world.loseHub(did);
+    const { refusals } = world.note<Restore>({ did, refusals: {} });
+    await world.pass(10_000);
+    for (const rollout of this.files.keys()) refusals[rollout] = refusalOf(world.hub.read(), rollout);
+  }
+
+  canRepeat(): boolean {
+    return this.last !== null;
+  }
+
+  /** Sends the last command again, as after a lost answer. */
+  async repeat(): Promise<void> {
+    const { world, last } = this;
+    if (last === null) return;
+    const before = await show(world.hub);
+    const answer = errorOf(last.send());
+    await world.pass(ANSWER_MS);
+    const after = await show(world.hub);
+    const deed = world.note<Deed & { did: "repeat" }>({
+      did: "repeat",
+      request: last.did,
+      refusal: null,
+      before,
+      after,
+    });
+    await world.pass(MOMENT_MS - ANSWER_MS);
+    deed.refusal = refusalIn(await answer);
+  }
+
+  /** A restore can bring back a hold that people had released. */
+  private mayBeHeld(): string[] {
+    const { deeds } = this.world;
+    const restored = deeds.findLastIndex(({ did }) => did === "restore");
+    const isReleasedAfter = (site: string, index: number) =>
+      deeds.slice(Math.max(index, restored)).some((deed) => deed.did === "site release" && deed.site === site);
+    const sites = deeds.flatMap((deed, index) =>
+      deed.did === "site hold" && !isReleasedAfter(deed.site, index) ? deed.site : [],
+    );
+    return [...new Set(sites)];
+  }
+
+  private signNext(site: string, change: (record: SiteRecord) => Partial<SiteRecord>): Deed {
+    const before = this.world.repository.record(site);
+    const record = { ...before, number: before.number + 1, ...change(before) };
+    this.world.sign(record);
+    return { did: "new record", site, number: record.number, isClosed: record.labels["state"] === CLOSED.state };
   }
 
   private signature(): { who: string; reason: string } {
     return { who: "kim", reason: `reason ${(this.requests += 1)}` };
   }
 
-  private async command(deed: Deed | null, answer: Promise<unknown>): Promise<void> {
+  private async command(deed: Deed, send: () => Promise<unknown>): Promise<void> {
     const { world } = this;
-    const index = world.deeds.length;
-    if (deed !== null) world.note(deed);
-    const refusal = answer.then(
-      () => null,
-      (error: unknown) => error,
-    );
+    const [index, at] = [world.deeds.length, world.now];
+    world.note(deed);
+    const answer = errorOf(send());
     await world.pass(MOMENT_MS);
-    const error = await refusal;
-    if (error === null) return;
-    if (!(error instanceof AppError) || error.code === "internal") throw error;
-    world.trace.note(`refused: ${error.message}`);
-    if (deed !== null) world.deeds.splice(index, 1);
+    const words = refusalIn(await answer);
+    this.last = words === null ? { did: deed.did, send } : null;
+    if (words === null) return;
+    world.trace.note(`refused: ${words}`);
+    world.deeds[index] = { did: "refused", request: deed, words, at };
   }
+}
 
-  private text({ version, replicas, sites, soakMs, after, minSample = 1, comment = "" }: RolloutFile): string {
-    const waves = [
-      { name: "first", sites: { name: CANARY.site }, soak: `${(soakMs ?? 0) / 1000}s` },
-      { name: "second", sites: named("NotIn", [CANARY.site, "last"]) },
-    ];
-    const file = {
-      kind: "Rollout/v1",
-      bundle: "pos",
-      version,
-      sites: named("In", sites),
-      ...(replicas > 0 && { values: { REPLICAS: replicas } }),
-      waves: [...(soakMs === undefined ? [] : waves), { name: "rest" }],
-      quorum: "10%",
-      // oxlint-disable-next-line unicorn/no-thenable -- the file's own key, and never a function
-      failure: { over: "0%", minSample, then: this.policy },
-      site: { deadline: "3m", offlineAfter: "20s", reportEvery: "10m" },
-      ...(after !== undefined && { after: [{ rollout: after, soak: "20s" }] }),
-    };
-    return `# ${comment}\n${JSON.stringify(file)}\n`;
-  }
+/**
+ * Null if the hub accepts the command. It never rejects, because time must pass before it is
+ * awaited.
+ */
+function errorOf(answer: Promise<unknown>): Promise<unknown> {
+  return answer.then(
+    () => null,
+    (error: unknown) => error,
+  );
+}
+
+/** Why the hub has refused a command. Any other error is thrown. */
+function refusalIn(error: unknown): string | null {
+  if (error === null) return null;
+  if (!(error instanceof AppError) || error.code === "internal") throw error;
+  return error.message;
 }

@@ -2,15 +2,13 @@ import type * as stateOf from "../../agent/target/bundle-state.ts";
 import type * as desiredOf from "../../agent/target/desired-state.ts";
 import type * as blockedOf from "../../hub/fleet/blocked.ts";
 import type * as commitOf from "../../hub/fleet/commits.ts";
-import type * as fleetPauseOf from "../../hub/rollout/fleet-pause.ts";
-import type * as nextOf from "../../hub/rollout/next-run.ts";
-import type * as promotionOf from "../../hub/rollout/promotions.ts";
-import type * as rollbackOf from "../../hub/rollout/rollback.ts";
-import type * as directionOf from "../../hub/rollout/sites/direction.ts";
-import type * as reassignOf from "../../hub/rollout/sites/reassign.ts";
-import type * as returnOf from "../../hub/rollout/sites/site-return.ts";
+import type * as admissionOf from "../../hub/rollout/admission.ts";
+import type * as blockerOf from "../../hub/rollout/blockers.ts";
+import type * as factsOf from "../../hub/rollout/bundle-facts.ts";
+import type * as historyOf from "../../hub/rollout/history.ts";
+import type * as startOf from "../../hub/rollout/start-run.ts";
 import type * as verbOf from "../../hub/rollout/verb-rules.ts";
-import type * as historyOf from "../../hub/rollout/version-history.ts";
+import type * as wayOf from "../../hub/rollout/way-back.ts";
 import type * as conditionOf from "../../hub/views/site-condition.ts";
 import type * as suspensionOf from "../../shared/messages/suspension.ts";
 
@@ -28,7 +26,11 @@ function replacing<F>(key: string, by: (real: F) => F): PlantedBug["functions"] 
   return { [key]: by };
 }
 
-const START = "hub/rollout/next-run.ts startNextRun";
+const START = "hub/rollout/start-run.ts startRun";
+const ADMISSION = "hub/rollout/admission.ts admission";
+const BLOCKERS = "hub/rollout/blockers.ts blockers";
+const HISTORY = "hub/rollout/history.ts historyOf";
+const WAY_BACK = "hub/rollout/way-back.ts wayBack";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
@@ -61,30 +63,25 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a rollback looks at each site only when it begins",
     promise: 1,
     sequence: "half way, pause: revert",
-    functions: replacing<typeof returnOf.withReturn>(
-      "hub/rollout/sites/site-return.ts withReturn",
-      (real) => (run, rollback, before, member, now) =>
-        run.phase.kind === "reverting" && run.phase.since === now ? real(run, rollback, before, member, now) : before,
-    ),
+    functions: replacing<typeof wayOf.wayBack>(WAY_BACK, (real) => (site, facts) => {
+      const found = real(site, facts);
+      return found?.run.revert?.finishedAt === undefined ? found : null;
+    }),
   },
   {
     name: "a fix ends the rollback",
     promise: 1,
     sequence: "completed, pause: revert, release, pause",
-    functions: replacing<typeof rollbackOf.supersededPhase>(
-      "hub/rollout/rollback.ts supersededPhase",
-      () => (_, next, at) => ({
-        kind: "superseded",
-        by: next.id,
-        at,
-      }),
-    ),
+    functions: replacing<typeof wayOf.wayBack>(WAY_BACK, (real) => (site, facts) => {
+      const found = real(site, facts);
+      return found?.run.superseded === undefined ? found : null;
+    }),
   },
   {
     name: "a run does not know which sites had its version before",
     promise: 1,
     sequence: "completed, revertAll: sites return, widen",
-    functions: replacing<typeof nextOf.startNextRun>(START, (real) => (...given) => {
+    functions: replacing<typeof startOf.startRun>(START, (real) => (...given) => {
       const run = real(...given);
       return { ...run, plan: { ...run.plan, had: {} } };
     }),
@@ -93,79 +90,68 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "the hub does not know of phases with noReturn",
     promise: 1,
     sequence: "completed, revertAll: release bad with noReturn",
-    functions: replacing<typeof nextOf.startNextRun>(START, (real) => (order, ...more) => {
-      const { noReturn: _, ...target } = order.target;
-      return real({ ...order, target }, ...more);
-    }),
+    functions: replacing<typeof factsOf.contentOf>("hub/rollout/bundle-facts.ts contentOf", () => () => undefined),
   },
   {
-    name: "a run looks only at the run before to see whether sites go down",
+    name: "a run takes no site down from a version of an earlier run",
     promise: 2,
-    sequence: "completed, pause: git revert, comment",
-    functions: replacing<typeof nextOf.startNextRun>(START, (real) => (order, ...more) => {
-      const run = real(order, ...more);
-      return order.isLower ? run : { ...run, highest: run.target.pair };
+    sequence: "completed, pause: sites return, name v1",
+    functions: replacing<typeof historyOf.historyOf>(HISTORY, (real) => (runs) => {
+      const history = real(runs);
+      const rollouts = [...history.rollouts].map(
+        ([name, each]) => [name, { ...each, highest: [1, 1] as [number, number] }] as const,
+      );
+      return { ...history, rollouts: new Map(rollouts) };
     }),
   },
   {
-    name: "a downgrade is allowed only where a report shows the higher version",
+    name: "an admitted site may never go down",
     promise: 5,
-    sequence: "half way, pause: git revert",
-    functions: replacing<typeof directionOf.needsBack>(
-      "hub/rollout/sites/direction.ts needsBack",
-      (real) => (run, member) => real({ ...run, highest: run.target.pair }, member),
-    ),
+    sequence: "completed, pause: sites return, name v1",
+    functions: replacing<typeof admissionOf.admission>(ADMISSION, (real) => (...given) => {
+      const found = real(...given);
+      return "target" in found ? { ...found, mayGoDown: false } : found;
+    }),
   },
   {
-    name: "each lower version in the file is a rollback, also one that was reverted",
+    name: "a file that goes down to a reverted version starts it",
     promise: 3,
     sequence: "completed, pause: sites return, release, revert, release, git revert",
-    functions: {
-      ...replacing<typeof historyOf.versionHistory>(
-        "hub/rollout/version-history.ts versionHistory",
-        (real) =>
-          (...given) => ({
-            ...real(...given),
-            stopped: new Map(),
-          }),
-      ),
-      ...replacing<typeof nextOf.startNextRun>(START, (real) => (order, ...more) => ({
-        ...real(order, ...more),
-        back: order.isLower,
-      })),
-    },
+    functions: replacing<typeof historyOf.stopsOf>("hub/rollout/history.ts stopsOf", () => () => []),
   },
   {
-    name: "a staging that has completed counts for ever",
+    name: "a stop holds only in its own rollout",
     promise: 3,
     sequence: "completed, pause: sites return, stage, git revert staging",
-    functions: replacing<typeof promotionOf.promotionInputs>(
-      "hub/rollout/promotions.ts promotionInputs",
-      (real) => (run, all) => real(run, all).filter((input) => input.kind !== "promoted" || input.at !== null),
-    ),
+    functions: replacing<typeof blockerOf.blockers>(BLOCKERS, (real) => (run, facts) => {
+      const own = facts.runs.filter(({ rollout }) => rollout === "staging" && run.spec.after !== undefined);
+      return own.some(({ revert }) => revert !== undefined) ? [] : real(run, facts);
+    }),
   },
   {
     name: "a new run begins without the pause of the last one",
     promise: 4,
     sequence: "completed, pause: release, pause, comment",
-    functions: replacing<typeof nextOf.inheritedPause>("hub/rollout/next-run.ts inheritedPause", () => () => null),
+    functions: replacing<typeof startOf.startRun>(START, (real) => (...given) => ({ ...real(...given), pauses: [] })),
   },
   {
     name: "the pause of the fleet leaves out completed runs",
     promise: 4,
     sequence: "completed, pause: fleet pause",
-    functions: replacing<typeof fleetPauseOf.isPausedWithFleet>(
-      "hub/rollout/fleet-pause.ts isPausedWithFleet",
-      () => () => false,
+    functions: replacing<typeof blockerOf.blockers>(
+      BLOCKERS,
+      (real) => (run, facts) => real(run, run.stage.kind === "completed" ? { ...facts, fleetPauses: [] } : facts),
     ),
   },
   {
     name: "commands for one site do not look at pauses",
     promise: 4,
     sequence: "failed, pause: site retry",
-    functions: replacing<typeof reassignOf.reassignOnRequest>(
-      "hub/rollout/sites/reassign.ts reassignOnRequest",
-      (real) => (member, verb, runs) => real(member, verb, runs, { isFleetPaused: false, runs: [] }),
+    functions: replacing<typeof admissionOf.admission>(
+      ADMISSION,
+      (real) =>
+        (owner, site, ...more) =>
+          real(site.asked?.again ? { ...owner, blockers: [] } : owner, site, ...more),
     ),
   },
   {
@@ -208,7 +194,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a plan does not look at the scope",
     promise: 5,
     sequence: "completed, revertAll: release with scope",
-    functions: replacing<typeof nextOf.startNextRun>(START, (real) => (order, ...more) => {
+    functions: replacing<typeof startOf.startRun>(START, (real) => (order, ...more) => {
       const { scope: _, ...target } = order.target;
       return real({ ...order, target }, ...more);
     }),

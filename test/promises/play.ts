@@ -1,7 +1,8 @@
 import { ACTIONS, type ActionName } from "./actions.ts";
 import type { Breach, Facts } from "./oracle/facts.ts";
 import { judge, withoutTimes } from "./oracle/oracle.ts";
-import { People, type Policy } from "./people.ts";
+import { People } from "./people.ts";
+import type { Policy } from "./rollout-text.ts";
 import { begin, SCENES, type Scene, sitesReturn } from "./scenes.ts";
 import { World } from "./world.ts";
 
@@ -29,6 +30,8 @@ export interface Played {
 interface PlayOptions {
   isTraced?: boolean;
   skipsRecovery?: boolean;
+  /** The fleet comes to rest, also after a broken promise. */
+  ignoresBreaches?: boolean;
   /** The end of a state that was played before is left out. */
   isKnown?(state: string): boolean;
   /** Chooses more actions; null: no more. */
@@ -37,6 +40,8 @@ interface PlayOptions {
 
 /** Longer than any soak, deadline or delay. */
 const REST_MS = 9 * 60_000;
+/** Enough for each wave to wait for a delay, and then for a window or for the pace. */
+const LONG_REST_MS = 28 * 60_000;
 
 /**
  * Plays the actions. Then all sites return, and the fleet comes to rest. Then people repair the
@@ -57,6 +62,10 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
   const act = (name: ActionName) => {
     world.trace.note(`>>> ${name}`);
     return ACTIONS[name].play(people);
+  };
+  const rest = () => {
+    const isSlow = people.history().some((file) => file?.hasWindow || file?.pace);
+    return world.pass(isSlow ? LONG_REST_MS : REST_MS);
   };
   const look = async (isAtRest: boolean) => {
     const facts = await world.facts(isAtRest);
@@ -79,10 +88,11 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
       await act(name);
     played.possible = seen.possible;
     played.state = seen.verdict.wanted + stateOf(people, seen.facts);
-    if (played.breaches.length > 0 || options.isKnown?.(played.state)) return played;
+    if ((played.breaches.length > 0 && !options.ignoresBreaches) || options.isKnown?.(played.state)) return played;
     world.trace.note(">>> at the end, all sites return");
     if (!world.sites.has("late")) await sitesReturn(people);
-    await world.pass(REST_MS);
+    if (people.mayHaveHolds()) await people.releaseHolds();
+    await rest();
     seen = await look(true);
     played.atRest = seen.facts;
     if (played.breaches.length > 0 || options.skipsRecovery) return played;
@@ -91,7 +101,7 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
       if (hasArrived(people, seen.facts)) break;
       for (const name of names) if (name === "repair" || seen.possible.includes(name)) await act(name);
       if (world.deeds.length === before) continue;
-      await world.pass(REST_MS);
+      await rest();
       seen = await look(true);
       if (played.breaches.length > 0) return played;
     }
@@ -109,25 +119,30 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
 /** Of each line, what is possible. */
 const RECOVERY: readonly (readonly ActionName[])[] = [
   ["repair", "restore file", "fleet resume", "retry sent back"],
+  // The first one may have ended only one of several pauses.
+  ["fleet resume"],
+  ["fleet resume"],
   ["retry"],
   ["resume"],
+  ["resume"],
   ["start"],
+  ["approve"],
   ["retry"],
 ];
 
 function hasArrived(people: People, { clusters }: Facts): boolean {
   const { sites, version, replicas } = people.file();
-  const lasts = sites.map((site) => clusters.get(site)?.at(-1));
+  const lasts = sites.map((site) => clusters.get("pos")?.get(site)?.at(-1));
   return lasts.every((held) => held?.version === version && held.replicas === replicas && held.healthyAt !== null);
 }
 
 /** Without times, and without the numbers of runs and requests. */
 function stateOf(people: People, { clusters, signed, shown }: Facts): string {
   const { world } = people;
-  const files = [people.history().slice(-2), people.history("staging").slice(-2)];
+  const files = ["pos", "staging"].map((rollout) => people.history(rollout).slice(-2));
   const sites = [...world.sites.values()].map(({ agent }) => [agent.record.number, agent.set()?.items]);
   const soaked = Math.floor(world.now / 40_000);
-  const all = [files, [...clusters], [...signed], [...world.crashes], sites, shown, soaked, world.host.lives];
+  const all = [files, clusters, signed, world.crashes, sites, shown, soaked, world.host.lives];
   return withoutTimes(all).replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z|reason \d+|pos-\d+|for \d+ of|"comment":"\d+",?/g, "");
 }
 

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { expect, it } from "vitest";
 import { CASES } from "./cases.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
-import { SCENES } from "./scenes.ts";
+import { RELEASED_SCENES } from "./scenes.ts";
 
 const run = promisify(execFile);
 
@@ -20,8 +20,8 @@ it("each written case ends as people expect", async () => {
   expect(await promises("--cases")).toBe(`${CASES.length} passed, 0 failed, 0 skipped\n`);
 });
 
-it.each(Object.keys(SCENES))("no two actions break a promise in the scene %s", async (scene) => {
-  expect(await promises("--scene", scene, "--depth", "2", "--rare", "1")).toMatch(
+it.each(RELEASED_SCENES)("no two actions break a promise in the scene %s", async (scene) => {
+  expect(await promises("--scene", scene, "--depth", "2", "--rare", "0")).toMatch(
     /\n\d{3,} passed, 0 failed, 0 skipped\n$/,
   );
 });

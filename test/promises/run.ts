@@ -3,16 +3,20 @@
  *
  *  npm run promises -- [--depth N] [--rare N] [--scene NAME] [--part I/N]
  *                                                                every sequence of up to N actions
+ *  npm run promises -- --pairs [--moments N] [--part I/N]        every pair of features
  *  npm run promises -- --seeds N [--length N]                    longer sequences, each from one seed
  *  npm run promises -- --play "SCENE, POLICY: ACTION, ACTION"    one sequence, with all that happens
  *  npm run promises -- --cases                                   sequences with a written result
  *  npm run promises -- --planted                                 the oracle must notice each planted bug
+ *
+ * `--ends FILE` writes what the clusters held in each sequence. `--compare FILE` plays these
+ * sequences again, in another checkout, and lists each difference.
  */
 import { makeReplaceable } from "../sim/replace-functions.ts";
 import { REPLACEABLE } from "../sim/replaceable-functions.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
 
-const replaceable = { ...REPLACEABLE };
+const replaceable: Record<string, readonly string[]> = { ...REPLACEABLE, "shared/cron.ts": ["lastOccurrence"] };
 for (const key of PLANTED_BUGS.flatMap(({ functions }) => Object.keys(functions))) {
   const [module = "", name = ""] = key.split(" ");
   replaceable[module] = [...new Set(replaceable[module]).add(name)];

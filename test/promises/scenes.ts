@@ -1,4 +1,4 @@
-import { CANARY } from "./oracle/facts.ts";
+import { CANARY, LAST } from "./oracle/facts.ts";
 import type { People } from "./people.ts";
 
 /**
@@ -6,7 +6,7 @@ import type { People } from "./people.ts";
  * the second. A bad version crashes at `frail`. `slow` verifies for 40 s. Nothing that `mute` sends
  * arrives. `late` joins later.
  */
-const SELECTED = [CANARY.site, "frail", "slow", "mute", "offline", "held", "last", "late"];
+export const SELECTED = [CANARY.site, "frail", "slow", "mute", "offline", "held", LAST, "late"];
 /** Not selected at first. It is the site of staging, or of a wider selector. */
 export const SPARE = "spare";
 
@@ -30,24 +30,36 @@ export const SCENES = {
     await people.world.pass(CANARY.soakMs + 4_000);
     await sitesLeave(people);
   },
+  /** The next release will be v3. */
+  ready: sitesLeave,
+  /** The same, and all sites run v1.0.0 of a second bundle, `base`. */
+  "two bundles": async (people) => {
+    await people.releaseBase();
+    await sitesLeave(people);
+  },
 } satisfies Record<string, (people: People) => Promise<void>>;
 export type Scene = keyof typeof SCENES;
 
+/** The scenes in which every sequence is played. The others are for pairs of features. */
+export const RELEASED_SCENES: readonly Scene[] = ["half way", "failed", "completed"];
+
 export async function begin(people: People, scene: Scene): Promise<void> {
   const { world } = people;
+  if (scene === "two bundles") world.bundles.push("base");
   void world.host.start();
   for (const site of SELECTED) if (site !== "late") world.join(site);
   await world.pass(4_000);
-  await people.push({ pos: { version: world.publish(), replicas: 0, sites: [CANARY.site, "slow"] } });
+  await people.push({ pos: { bundle: "pos", version: world.publish(), replicas: 0, sites: [CANARY.site, "slow"] } });
   await people.edit({ version: world.publish(), sites: SELECTED });
   // Waves would only have made the start slow.
   people.amend({ soakMs: CANARY.soakMs });
   await SCENES[scene](people);
+  world.backUp();
 }
 
 async function sitesLeave(people: People): Promise<void> {
   const { world } = people;
-  world.site("slow").cluster.slowness.start = 400;
+  world.site("slow").pos.slowness.start = 400;
   world.site("mute").agent.isMute = true;
   world.site("offline").agent.darken(true);
   await people.site("hold", "held");

@@ -7,7 +7,7 @@ import { formatDetails, formatTable } from "../../cli/output/table.ts";
 import type { RunView } from "../../hub/common/contract/fleet.ts";
 import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet-view.ts";
 import { siteList } from "../../hub/views/site-list.ts";
-import type { Snapshot } from "../../hub/views/snapshot.ts";
+import type { HubPort, Snapshot } from "../../hub/views/snapshot.ts";
 import type { Shown } from "./oracle/facts.ts";
 
 let lines: string[] = [];
@@ -19,7 +19,8 @@ const output: Pick<CliContext, "print" | "printTable" | "printDetails"> = {
 const fleetStatus = fleetStatusCommand(output as CliContext);
 
 /** What the commands print. They get the hub's answers without HTTP. */
-export async function show(snapshot: Snapshot): Promise<Shown> {
+export async function show(hub: Pick<HubPort, "read">): Promise<Shown> {
+  const snapshot = hub.read();
   HubClient.prototype.sites = async () => fleetView(snapshot);
   HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
   HubClient.prototype.metrics = async () => "";

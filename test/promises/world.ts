@@ -6,12 +6,14 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { formatTimestamp, type LabelSelector } from "../../shared/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { InvariantChecker } from "../sim/checks/invariant-checker.ts";
 import { EventQueue, promisesSettled } from "../sim/event-queue.ts";
 import { HubHost } from "../sim/hub/hub-host.ts";
-import { memoryStore } from "../sim/hub/memory-store.ts";
+import { type MemoryStore, memoryStore } from "../sim/hub/memory-store.ts";
 import { SimRepository } from "../sim/hub/sim-repository.ts";
 import { Random } from "../sim/random.ts";
 import { FLEET, type SimContext } from "../sim/sim-context.ts";
@@ -21,7 +23,7 @@ import { Trace } from "../sim/trace.ts";
 import type { Version } from "../sim/versions.ts";
 import { line, NOW, signedRoot, siteDocument, trustedRoot } from "../support/fleet.ts";
 import { emptyDisk } from "./agent-disks.ts";
-import type { Deed, Facts, Held, Signed } from "./oracle/facts.ts";
+import type { DatedDeed, Deed, Facts, Held, Signed } from "./oracle/facts.ts";
 import { show, watch } from "./terminal.ts";
 
 const ROOT = { root: trustedRoot(), document: signedRoot() };
@@ -30,6 +32,15 @@ const KEYS = new Map<string, PrivateKey>();
 const WITH_OLD_AGENT = new Set(["offline", "last"]);
 /** More events than any wait has: something repeats without end. */
 const ENDLESS = 20_000;
+
+/** A site with its cluster's objects of `pos`, and of `base`, which `pos` may require. */
+interface Site {
+  agent: SimSite;
+  pos: SimCluster;
+  base: SimCluster;
+}
+
+export type Bundle = "pos" | "base";
 
 /** Selects sites by their ids. */
 export function named(operator: "In" | "NotIn", sites: readonly string[]): LabelSelector {
@@ -49,17 +60,28 @@ class Steady extends Random {
 
 /** The real hub and the agents' real decisions, over simulated clusters and without faults. */
 export class World {
-  readonly deeds: (Deed & { at: number })[] = [];
+  readonly deeds: DatedDeed[] = [];
   readonly signed = new Map<string, Signed>();
   /** `site version` of what crashes. */
   readonly crashes = new Set<string>();
-  readonly sites = new Map<string, { agent: SimSite; cluster: SimCluster }>();
+  /** `site version` of what the API server refuses, because another object is in the way. */
+  readonly obstacles = new Set<string>();
+  readonly sites = new Map<string, Site>();
+  /** The bundles in the record of each site. */
+  readonly bundles: Bundle[] = ["pos"];
+  /** The values in the record of a site that joins. */
+  valuesOfNewSites: SiteRecord["values"] = {};
   readonly repository: SimRepository;
   readonly host: HubHost;
   readonly trace: Trace;
   private readonly queue = new EventQueue(NOW);
   private readonly context: SimContext;
   private readonly versions = new Map<string, Version>();
+  /** By `site number`. */
+  private readonly records = new Map<string, SiteRecord>();
+  private readonly database: MemoryStore;
+  /** Each puts a copy of the database back. */
+  private readonly copies: Record<"restore" | "new hub", (isMarked: boolean) => void>;
   private readonly disks: AgentStore[] = [];
   private readonly unreported = new Set<Applied>();
   /** By run. */
@@ -76,6 +98,8 @@ export class World {
     this.context = { queue, random: new Steady(1), trace: this.trace, checker: this.observer(), network, stretch };
     const machine = { boot: "boot-1", self: "hub", now: () => queue.now / stretch, isGone: () => true };
     const disk = memoryStore({ machine, copy: (value) => value });
+    this.database = disk;
+    this.copies = { restore: disk.backup(), "new hub": disk.backup() };
     this.repository = new SimRepository(ROOT, queue);
     const { context, repository } = this;
     this.host = new HubHost("hub", { context, disk, gone: new Set(), repository, root: ROOT });
@@ -91,7 +115,7 @@ export class World {
     return this.host.hub;
   }
 
-  site(id: string): { agent: SimSite; cluster: SimCluster } {
+  site(id: string): Site {
     const found = this.sites.get(id);
     if (found === undefined) throw new Error(`there is no site ${id}`);
     return found;
@@ -100,14 +124,11 @@ export class World {
   join(id: string): void {
     const key = KEYS.get(id) ?? ed25519FromSeed(Buffer.from(sha256Hex(Buffer.from(id)), "hex"));
     KEYS.set(id, key);
-    const record = siteDocument({ fleet: FLEET, id, labels: { name: id }, bundles: ["pos"], reportKeys: [line(key)] });
-    this.repository.sign(record);
-    const { context, versions } = this;
-    const cluster = new SimCluster(context.random, ({ version }) =>
-      this.crashes.has(`${id} ${version}`) ? "broken" : "good",
-    );
-    // Each state between takes a report, and so time. One slow site has these states.
-    Object.assign(cluster.slowness, { apply: 0, start: 0 });
+    const { context, versions, bundles, valuesOfNewSites: values } = this;
+    const record = siteDocument({ fleet: FLEET, id, labels: { name: id }, bundles, values, reportKeys: [line(key)] });
+    this.sign(record);
+    this.note({ did: "join", site: id });
+    const clusters = { pos: this.newCluster(id), base: this.newCluster(id) };
     const agent = new SimSite(context, {
       id,
       agent: WITH_OLD_AGENT.has(id) ? "0.2.0" : VERSION,
@@ -120,28 +141,56 @@ export class World {
         this.disks.push(disk);
         return disk;
       },
-      clusterOf: () => cluster,
+      clusterOf: (bundle) => clusters[bundle as Bundle],
       broker: () => this.host.broker,
     });
-    this.sites.set(id, { agent, cluster });
+    this.sites.set(id, { agent, ...clusters });
   }
 
-  /** Returns the new version: `v1`, `v2` and so on. */
-  publish(signed: Signed = {}): string {
-    const seq = this.versions.size + 1;
+  /** The site reads its new record at once, and the hub at its next poll. */
+  sign(record: SiteRecord): void {
+    this.records.set(`${record.id} ${record.number}`, record);
+    this.repository.sign(record);
+    this.sites.get(record.id)?.agent.learn(record);
+  }
+
+  backUp(): void {
+    this.copies.restore = this.database.backup();
+    this.note({ did: "backup" });
+  }
+
+  /** The hub starts a second later, with its last backup or with an empty database. */
+  loseHub(next: "restore" | "new hub"): void {
+    this.host.crash(1_000);
+    this.copies[next](next === "restore");
+    this.phases.clear();
+  }
+
+  /**
+   * `v1`, `v2` and so on. Those of `base` are semantic versions, because `requires` compares them.
+   */
+  nextVersion(bundle: Bundle = "pos"): string {
+    const seq = [...this.versions.values()].filter((version) => version.bundle === bundle).length + 1;
+    return bundle === "pos" ? `v${seq}` : `v${seq}.0.0`;
+  }
+
+  /** Returns the new version. */
+  publish(signed: Signed = {}, bundle: Bundle = "pos"): string {
+    const name = this.nextVersion(bundle);
+    const seq = Number.parseInt(name.slice(1), 10);
     const { floor = "v1", noReturn, notFor, laterAt, requires } = signed;
     const version: Version = {
-      bundle: "pos",
-      version: `v${seq}`,
-      digest: sha256Hex(Buffer.from(`pos ${seq}`)),
+      bundle,
+      version: name,
+      digest: sha256Hex(Buffer.from(`${bundle} ${seq}`)),
       pair: [1, seq],
       floor: [1, Number(floor.slice(1))],
       createdAt: formatTimestamp(this.queue.now),
       scope: [
-        ...(laterAt === undefined ? [] : [{ sites: named("In", laterAt), after: "6m" }]),
+        ...(laterAt === undefined ? [] : [{ sites: named("In", laterAt), after: "390s" }]),
         { sites: notFor === undefined ? {} : named("NotIn", [notFor]) },
       ],
-      ...(requires && { requires: [{ bundle: "web", atLeast: "1.0.0" }] }),
+      ...(requires && { requires: [{ bundle: "base", atLeast: requires.slice(1) }] }),
       ...(noReturn && { phases: [{ name: "migrate", noReturn }] }),
       hasJob: noReturn === true,
       holdForMs: 0,
@@ -166,7 +215,7 @@ export class World {
   async pass(ms: number): Promise<void> {
     const { queue } = this;
     const end = queue.now + ms;
-    const mute = [...this.sites.values()].flatMap(({ agent, cluster }) => (agent.isMute ? cluster : []));
+    const mute = [...this.sites.values()].flatMap(({ agent, pos, base }) => (agent.isMute ? [pos, base] : []));
     const start = queue.now;
     queue.after(ms, () => {});
     await promisesSettled();
@@ -187,23 +236,38 @@ export class World {
   async facts(isAtRest: boolean): Promise<Facts> {
     const { now, deeds, signed } = this;
     const all = [...this.sites];
-    const clusters = new Map(all.map(([id, { cluster }]) => [id, this.held(cluster.history)]));
+    const clusters = new Map(
+      this.bundles.map((bundle) => [bundle, new Map(all.map(([id]) => [id, this.held(id, bundle)]))]),
+    );
     const silent = new Set(all.flatMap(([id, { agent }]) => (agent.isMute || !agent.connected ? id : [])));
-    return { now, deeds, signed, clusters, silent, isAtRest, shown: await show(this.hub.read()) };
+    return { now, deeds, signed, clusters, silent, isAtRest, shown: await show(this.hub) };
   }
 
   close(): void {
     for (const disk of this.disks) disk.close();
   }
 
-  private held(history: readonly Applied[]): Held[] {
+  private newCluster(site: string): SimCluster {
+    const cluster = new SimCluster(this.context.random, ({ version }) =>
+      this.obstacles.has(`${site} ${version}`) ? "refused" : this.crashes.has(`${site} ${version}`) ? "broken" : "good",
+    );
+    // Each state between takes a report, and so time. One slow site has these states.
+    Object.assign(cluster.slowness, { apply: 0, start: 0 });
+    return cluster;
+  }
+
+  private held(site: string, bundle: Bundle): Held[] {
+    const { history } = this.site(site)[bundle];
     return history.map((applied, index) => {
       const { version, given, record, since, at, healthyAt, nature, migrates } = applied;
       const until = history[index + 1]?.since ?? this.queue.now;
+      const values = this.records.get(`${site} ${record}`)?.values ?? {};
       return {
+        bundle,
         version,
         replicas: Number(given["REPLICAS"] ?? 0),
         record,
+        secret: bundle === "pos" ? secretsOf({ values }).number : 0,
         at: since - NOW,
         healthyAt: nature === "good" && healthyAt <= until ? healthyAt - NOW : null,
         hasFailed: nature !== "good" && healthyAt <= until,

@@ -1,59 +1,164 @@
-import { type Breach, isOlder, isSame, name, type Release } from "./facts.ts";
+/** Where the fleet must be when all sites are back, and have had more time than they need. */
+import { isTakenBackInStaging } from "./admission.ts";
+import { type Breach, type Held, isSame, name } from "./facts.ts";
+import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
-import { needsYou, siteRow, statusLine } from "./texts.ts";
+import { isAboveRecordFloor, rollbacksOf, wayBack } from "./returns.ts";
+import { isNamed, needsYou, readLine, siteRow, statusLine } from "./texts.ts";
 
-/** All sites are back, and have had more time than they need. */
 export function* judgeRest(past: Past): Generator<Breach> {
-  const { shown, signed } = past.facts;
-  for (const [site, { from, to, mayStay, isUnchanged }] of past.returns) {
-    const detail = `${site} stays on ${name(from)}`;
-    // It may wait for people if they went down from all that it ran before, or its data is newer.
-    const migrated = past.history(site).findLast(({ hasMigrated }) => hasMigrated)?.version ?? "v0";
-    const isDoubtful = (release: Release) => past.doubted.has(name(release)) || isOlder(release.version, migrated);
-    const isLeftToPeople = to.every(isDoubtful) && needsYou(shown, site);
-    if (to.length > 0 && !mayStay && !isLeftToPeople) yield { kind: "1: a site stays on a reverted version", detail };
-    const wish = past.wishFor(site);
-    const isWantedAgain = wish?.release.version === from.version && wish.stop?.by !== "revert";
-    if (to.length === 0 && !isUnchanged && !isWantedAgain && !needsYou(shown, site))
-      yield { kind: "1: a site that may not go back does not need you", detail };
-  }
-  for (const [rollout, wish] of past.wishes) {
-    const detail = statusLine(shown, rollout);
-    if (!past.isStaged(wish) && detail.includes(`waiting for rollout ${wish.after}`)) continue;
-    if (signed.get(wish.release.version)?.requires && detail.includes("deferred")) continue;
-    if (!/ (completed|reverted|paused|aborted)\b/.test(detail)) yield { kind: "5: a run does not end", detail };
-    // A person lifts it for one run, so it may hold again after an edit.
-    const isFleetPaused = past.fleetPausedAt !== null && (!wish.passesFleet || detail.includes(" paused: by "));
-    if (isFleetPaused || (wish.stop ?? wish.pause ?? wish.badFile) !== null) continue;
-    if (detail.includes(" paused")) yield { kind: "5: a run stays paused, and nobody wants that", detail };
-    for (const site of wish.sites) yield* judgeArrival(past, site, wish.release);
-  }
+  for (const sites of past.facts.clusters.values())
+    for (const [site, history] of sites) {
+      yield* judgeRollback(past, site, history);
+      yield* judgePin(past, site, history);
+      yield* judgeLostDisk(past, site, history);
+      const last = history.at(-1);
+      if (last?.bundle === "pos" && last.healthyAt !== null && past.breaksRequires(site, last))
+        yield { kind: "1: a site loses the bundle that its version requires", detail: `${site} runs ${name(last)}` };
+    }
+  for (const wish of past.intent.wishes.values()) yield* judgeRun(past, wish);
+}
+
+function* judgeRollback(past: Past, site: string, history: readonly Held[]): Generator<Breach> {
+  const { shown } = past.facts;
+  const from = history.at(-1);
+  if (from === undefined || (from.bundle === "pos" && past.intent.pins.has(site))) return;
+  const detail = `${site} stays on ${name(from)}`;
+  const rollbacks = rollbacksOf(past, site, history);
+  const owed = rollbacks.filter(({ force, waitsForResume }) => force === "owed" && !waitsForResume);
+  if (owed.length > 0) {
+    const isByPerson = owed.some((rollback) => rollback.isByPerson);
+    const isOfRecords = owed.every((rollback) => rollback.isOfRecords);
+    const canGoBack = isOfRecords
+      ? !isAboveRecordFloor(past, history) && past.lastAt(site, "lose disk") < 0
+      : wayBack(past, site, history, { isByPerson, from }).isSure;
+    if (canGoBack) yield { kind: `1: a site stays on a reverted ${isOfRecords ? "record" : "version"}`, detail };
+    else if (!needsYou(shown, site)) yield { kind: "1: a site that may not go back does not need you", detail };
+  } else if (isStillReverted(past, from) && !isNamed(shown, site))
+    yield { kind: "3: a site stays on a reverted version, and is not named", detail };
+}
+
+/** It was reverted, here or in another rollout, and nobody has asked for it since. */
+function isStillReverted({ intent }: Past, held: Held): boolean {
+  const asked = intent.rollbacks.filter(({ release }) => isSame(release, held)).map(({ liftedAt }) => liftedAt ?? -1);
+  return intent.stopsOf(held).some(({ by, isSure, at }) => by === "revert" && isSure && at > Math.max(...asked));
+}
+
+function* judgePin(past: Past, site: string, history: readonly Held[]): Generator<Breach> {
+  const pin = past.intent.pins.get(site);
+  const from = history.at(-1);
+  if (pin === undefined || pin.waitsForResume || from?.bundle !== "pos" || from.at > pin.at) return;
+  if (wayBack(past, site, history, { isByPerson: true, from }).isSure)
+    yield { kind: "1: a site that a person has sent back stays", detail: `${site} stays on ${name(from)}` };
+}
+
+/** Nothing manages what a cluster holds until its new machine has a version again. */
+function* judgeLostDisk(past: Past, site: string, history: readonly Held[]): Generator<Breach> {
+  const last = history.at(-1);
+  const isRestored = [...past.intent.wishes.values()].some(({ pauses }) => pauses.has("restore"));
+  if (last === undefined || past.lastAt(site, "lose disk") < 0 || isRestored) return;
+  const { text, versions } = siteRow(past.facts.shown, site);
+  if (!versions.has(last.bundle) && wayBack(past, site, history, { isByPerson: false, from: undefined }).isSure)
+    yield { kind: "4: a site that has lost its disk gets no version", detail: text };
+}
+
+/** Every run ends, or says what it waits for. */
+function* judgeRun(past: Past, wish: Wish): Generator<Breach> {
+  const detail = statusLine(past.facts.shown, wish.rollout);
+  const { phase } = readLine(detail);
+  const isWaiting = waitsFor(past, wish).some((reason) => reason.test(detail));
+  if (!isWaiting && !["completed", "reverted", "paused", "aborted"].includes(phase))
+    yield { kind: "5: a run does not end", detail };
+  if (isWaiting || isBlocked(past, wish, phase)) return;
+  if (phase !== "completed") yield { kind: `5: a run is ${phase}, and nobody wants that`, detail };
+  for (const site of past.selected(wish.file)) if (isOwner(past, wish, site)) yield* judgeArrival(past, wish, site);
+}
+
+/** What the status may say that the run waits for. */
+function waitsFor(past: Past, wish: Wish): RegExp[] {
+  const { file } = wish;
+  const { intent } = past;
+  const sites = past.selected(file);
+  const staging = intent.wishes.get(file.after ?? "");
+  const isStaged =
+    staging?.file.version === file.version && staging.phase === "completed" && !isTakenBackInStaging(past, wish);
+  const rivals = new Set(sites.flatMap((site) => past.rivals(wish, site)));
+  const unfinished = [...rivals].filter(({ phase }) => !["completed", "reverted", "aborted"].includes(phase));
+  const isUnapproved =
+    file.needsApproval && !past.deeds("approve").some(({ at }) => at >= wish.plannedAt && wish.isApproved);
+  return [
+    ...(file.after !== undefined && !isStaged ? [new RegExp(`rollout ${file.after}`)] : []),
+    ...unfinished.map(({ rollout }) => new RegExp(`\\S+ \\S+ \\S+ .*\\b${rollout}\\b`)),
+    ...(isUnapproved ? [/approv/] : []),
+    ...(sites.some((site) => past.breaksRequires(site, file))
+      ? [/ (rolling|planned):.*(deferred|needs|requires)/]
+      : []),
+    ...(wish.pauses.has("restore") ? [/restore/] : []),
+    ...(intent.stopsFor(wish).length > 0 && wish.end === null ? [/ .*: .*(reverted|aborted|stopped)/] : []),
+  ];
+}
+
+/**
+ * A permission to pass a pause of the fleet is for one run, so the pause may hold again after an
+ * edit.
+ */
+function isBlocked({ intent, now }: Past, wish: Wish, phase: string): boolean {
+  const isFleetPaused = intent.fleetPausesAt(now).some((pause) => {
+    const passedAt = wish.passes.get(pause);
+    return passedAt === undefined || (passedAt < wish.plannedAt && phase === "paused");
+  });
+  const isStopped = wish.end !== null || intent.stopsFor(wish).length > 0;
+  return isFleetPaused || isStopped || wish.pauses.size > 0 || wish.badFile !== null;
+}
+
+/** Of the runs that select the site, this one began last. */
+function isOwner(past: Past, wish: Wish, site: string): boolean {
+  const beganAt = (each: Wish) => each.beganAt ?? each.previous?.beganAt ?? -1;
+  return past.rivals(wish, site).every((rival) => beganAt(rival) < beganAt(wish));
 }
 
 /** Nothing that people did keeps the release of the file from this site. */
-function* judgeArrival(past: Past, site: string, release: Release): Generator<Breach> {
-  const history = past.history(site);
-  if (isSame(history.at(-1), release) || past.facts.signed.get(release.version)?.notFor === site) return;
-  const detail = `${site} runs ${name(history.at(-1))}, not ${name(release)}`;
-  const hasFailed = history.some((held) => held.hasFailed && isSame(held, release));
-  if (!hasFailed && !past.cannotRun(site, release) && !isSame(past.kept.get(site)?.from, release))
+function* judgeArrival(past: Past, wish: Wish, site: string): Generator<Breach> {
+  const { shown, signed } = past.facts;
+  const { file, completedAt } = wish;
+  const history = past.history(site, file.bundle);
+  const last = history.at(-1);
+  if (signed.get(file.version)?.notFor === site) return;
+  if (last !== undefined && isSame(last, file)) {
+    const newest = past.deeds("secret set").findLast(({ at }) => at < (completedAt ?? 0))?.secret ?? 0;
+    if (file.bundle === "pos" && last.secret < newest && !isNamed(shown, site))
+      yield { kind: "8: a completed run does not name a site that lacks the newest values", detail: site };
+    return;
+  }
+  const detail = `${site} runs ${name(last)}, not ${name(file)}`;
+  const hasFailed = past.isBlocked(file) || history.some((held) => held.hasFailed && isSame(held, file));
+  if (!hasFailed && !mayStayBehind(past, wish, site))
     yield { kind: "2: a site does not end on the version of the file", detail };
-  else if (siteRow(past.facts.shown, site).why === "-")
-    yield { kind: "2: a site stays behind without a reason", detail };
+  else if (siteRow(shown, site).why === "-") yield { kind: "2: a site stays behind without a reason", detail };
+}
+
+function mayStayBehind(past: Past, wish: Wish, site: string): boolean {
+  const { file } = wish;
+  const isPinned = file.bundle === "pos" && past.intent.pins.has(site);
+  return isPinned || past.cannotRun(site, file) || past.intent.isAhead(wish, past.history(site, file.bundle).at(-1));
 }
 
 /** People have repaired the sites, and have tried all commands that let a rollout go on. */
 export function* judgeRecovery(past: Past): Generator<Breach> {
-  const wish = past.wishes.get("pos");
-  // No command starts a file that is refused.
-  if (wish === undefined || !past.isStaged(wish) || wish.badFile?.next) return;
-  const { release, sites } = wish;
-  const { notFor } = past.facts.signed.get(release.version) ?? {};
-  const behind = sites.filter((site) => site !== notFor && !isSame(past.history(site).at(-1), release));
+  const wish = past.intent.wishes.get("pos");
+  // No command starts a file that is refused, or that waits for something other than a person.
+  if (wish === undefined || wish.badFile?.refused) return;
+  const detail = statusLine(past.facts.shown, wish.rollout);
+  if (waitsFor(past, wish).some((reason) => reason.test(detail)) && !/approv|restore/.test(detail)) return;
+  const { file } = wish;
+  const behind = past
+    .selected(file)
+    .filter((site) => past.facts.signed.get(file.version)?.notFor !== site && isOwner(past, wish, site))
+    .filter((site) => !isSame(past.history(site, file.bundle).at(-1), file));
   // A site that may not run it can hold up the others.
-  if (behind.length > 0 && !behind.some((site) => past.cannotRun(site, release)))
+  if (behind.length > 0 && !behind.some((site) => mayStayBehind(past, wish, site)))
     yield {
       kind: "5: a repaired fleet does not get the version",
-      detail: `${name(release)} is not at ${behind.join(", ")}`,
+      detail: `${name(file)} is not at ${behind.join(", ")}`,
     };
 }

@@ -1,10 +1,29 @@
 /** All that the oracle knows: what people did, what clusters hold, and what people are shown. */
 
-/** What a rollout file asks for. */
+/** A version of a bundle with its values. */
 export interface Release {
+  bundle: string;
   version: string;
   /** Its one value; 0: none. */
   replicas: number;
+}
+
+export interface RolloutFile extends Release {
+  /** The file selects these sites, unless their label says that they are closed. */
+  sites: readonly string[];
+  /** Left out: it has one wave. Otherwise it has three: `canary`, all others, and `last`. */
+  soakMs?: number;
+  /** The name of a rollout that must complete first. */
+  after?: string;
+  /** Sites start only inside `WINDOW`. */
+  hasWindow?: true;
+  pace?: { concurrent?: number; perMinute?: number };
+  /** A person must approve the first wave before the second one opens. */
+  needsApproval?: true;
+  /** All sites must be ready for the version before the first wave opens. */
+  prepares?: true;
+  minSample?: number;
+  comment?: string;
 }
 
 /** What the author of a version has signed. */
@@ -17,14 +36,16 @@ export interface Signed {
   notFor?: string;
   /** Sites that its scope delays. */
   laterAt?: readonly string[];
-  /** It requires a bundle that no site has. */
-  requires?: true;
+  /** The oldest version of the bundle `base` that it can run with. */
+  requires?: string;
 }
 
-/** What a cluster held from `at`. Times are ms. */
+/** What a cluster held of one bundle from `at`. Times are ms. */
 export interface Held extends Release {
   at: number;
   record: number;
+  /** Which password the site record has: 0 before the first `secret set`, then 1, and so on. */
+  secret: number;
   /** When it became healthy; null if it has not. */
   healthyAt: number | null;
   hasFailed: boolean;
@@ -33,26 +54,63 @@ export interface Held extends Release {
   isUnreported: boolean;
 }
 
-export type RunVerb = "pause" | "resume" | "revert" | "abort" | "start" | "retry";
+export type RunVerb = "pause" | "resume" | "approve" | "revert" | "abort" | "start" | "retry";
 
 export interface Commit {
   did: "commit";
   rollout: string;
-  release: Release;
-  sites: readonly string[];
-  after: string | null;
+  file: RolloutFile;
   /** Why the file starts no run, as `skerry rollout ls` says it. */
   refusal: string | null;
 }
 
-/** Of commands, only those that the hub has accepted. */
+export interface RunCommand {
+  did: RunVerb;
+  rollout: string;
+  /** The role of the person is limited to some bundles or sites. */
+  isLimited: boolean;
+  /** Of `revert`: the sites that could not go back, according to the preview. */
+  leftOut?: readonly string[];
+}
+
+/** A person sends the last request again, with the same reason. */
+export interface Repeat {
+  did: "repeat";
+  request: Deed["did"];
+  refusal: string | null;
+  before: Shown;
+  after: Shown;
+}
+
+/** The hub starts with its last backup, or with an empty database. */
+export interface Restore {
+  did: "restore" | "new hub";
+  /** As in `Commit`, by rollout. */
+  refusals: Record<string, string | null>;
+}
+
+type SiteDeed = "site retry" | "site redeploy" | "site hold" | "site release" | "site revert" | "site suspend";
+
+/** A command that the hub has refused is there only as `refused`. */
 export type Deed =
   | Commit
-  | { did: "delete" | RunVerb; rollout: string }
-  | { did: "fleet pause" | "fleet resume" }
-  | { did: "site retry" | "site redeploy" | "site revert" | "site suspend" | "repair" | "lose disk"; site: string }
+  | RunCommand
+  | Repeat
+  | { did: "refused"; request: Deed; words: string }
+  | { did: "delete"; rollout: string }
+  | Restore
+  | { did: "fleet pause" | "fleet resume" | "backup" }
+  | { did: "freeze"; from: number; until: number }
+  | { did: SiteDeed | "join" | "repair" | "lose disk"; site: string }
+  /** Until the next repair, an object at one site is in the way of this version. */
+  | { did: "block"; version: string }
+  | { did: "new record"; site: string; number: number; isClosed: boolean }
+  /** All sites get a new record with this password for the bundle `pos`. */
+  | { did: "secret set"; secret: number; isNoReturn: boolean }
   /** `skerry rollout watch` prints a line: after a deed, or with another phase. */
   | { did: "watch"; rollout: string; line: string };
+
+export type DatedDeed = Deed & { at: number };
 
 export interface Shown {
   /** `skerry rollout status`, by rollout. */
@@ -63,10 +121,11 @@ export interface Shown {
 
 export interface Facts {
   now: number;
-  deeds: readonly (Deed & { at: number })[];
+  deeds: readonly DatedDeed[];
+  /** By version. No two bundles have a version of the same name. */
   signed: ReadonlyMap<string, Signed>;
-  /** By site, oldest first. */
-  clusters: ReadonlyMap<string, readonly Held[]>;
+  /** By bundle and site, oldest first. */
+  clusters: ReadonlyMap<string, ReadonlyMap<string, readonly Held[]>>;
   /** Sites whose messages do not reach the hub. */
   silent: ReadonlySet<string>;
   shown: Shown;
@@ -76,8 +135,15 @@ export interface Facts {
 
 /** The first wave has this one site, which must be healthy for so long. */
 export const CANARY = { site: "canary", soakMs: 30_000 };
-
+/** The one site of the third wave. */
+export const LAST = "last";
+/** The window opens at the time 0, and again after each `everyMs`. */
+export const WINDOW = { everyMs: 300_000, forMs: 100_000 };
+/** The soak of `after`. */
+export const AFTER_MS = 20_000;
 export const SUSPENDED_MS = 120_000;
+/** An assignment that was on its way reaches its cluster within this time. */
+export const IN_FLIGHT_MS = 500;
 
 export interface Breach {
   /** The number of the promise, and what happened, without names. */
@@ -92,9 +158,18 @@ export function name(release: Release | undefined): string {
 }
 
 export function isSame(one: Release | undefined, other: Release): boolean {
-  return name(one) === name(other);
+  return one?.version === other.version && one.replicas === other.replicas;
 }
 
 export function isOlder(version: string, than: string): boolean {
-  return Number(version.slice(1)) < Number(than.slice(1));
+  return Number.parseInt(version.slice(1), 10) < Number.parseInt(than.slice(1), 10);
+}
+
+/** People only raise the value, so a lower one is an earlier one. */
+export function isEarlier(one: Release, than: Release): boolean {
+  return one.version === than.version ? one.replicas < than.replicas : isOlder(one.version, than.version);
+}
+
+export function isCommitted({ healthyAt }: Held): boolean {
+  return healthyAt !== null;
 }

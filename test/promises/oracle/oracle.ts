@@ -1,9 +1,14 @@
-/** The six promises of docs/operate/rollout.md. Nothing in this folder imports anything from outside it. */
+/**
+ * The promises of docs/operate/rollout.md. Nothing in this folder imports anything from outside it.
+ */
+import type { Step } from "./admission.ts";
 import { judgeRecovery, judgeRest } from "./ends.ts";
-import { type Breach, type Facts, name } from "./facts.ts";
+import { type Breach, type Facts, IN_FLIGHT_MS, name } from "./facts.ts";
+import { follow, replay } from "./follow.ts";
 import { Past } from "./past.ts";
-import { judgeRefusal, judgeStep, judgeStop } from "./steps.ts";
-import { judgeTexts } from "./texts.ts";
+import { judgeDeed } from "./requests.ts";
+import { judgePace, judgeStep, type Start } from "./steps.ts";
+import { judgeTexts } from "./truth.ts";
 
 export interface Verdict {
   breaches: Breach[];
@@ -17,34 +22,47 @@ export interface Verdict {
 export function judge(facts: Facts): Verdict {
   const past = new Past(facts);
   const breaches: Breach[] = [];
-  const steps = [...facts.clusters].flatMap(([site, history]) =>
-    history.map((held, index) => ({ at: held.at, site, held, from: history[index - 1] })),
-  );
-  for (const event of [...facts.deeds, ...steps].toSorted((a, b) => a.at - b.at)) {
+  const starts: Start[] = [];
+  for (const event of [...facts.deeds, ...stepsOf(facts)].toSorted((a, b) => a.at - b.at)) {
     past.now = event.at;
-    if ("held" in event) {
-      const { site, from, held } = event;
-      const kind = judgeStep(past, site, held);
-      if (kind !== null) breaches.push({ kind, detail: `${site} goes from ${name(from)} to ${name(held)}` });
+    if ("did" in event) {
+      breaches.push(...judgeDeed(past, event));
+      follow(past, event);
       continue;
     }
-    if (event.did === "watch") {
-      const kind = judgeStop(past, event.rollout, event.line);
-      if (kind !== null) breaches.push({ kind, detail: event.line });
-    }
-    if (event.did === "commit") {
-      const kind = judgeRefusal(past, event);
-      if (kind !== null) breaches.push({ kind, detail: event.refusal ?? "" });
-    }
-    past.follow(event);
+    const kind = judgeInTime(past, event, starts);
+    const { site, earlier, held } = event;
+    if (kind !== null) breaches.push({ kind, detail: `${site} goes from ${name(earlier.at(-1))} to ${name(held)}` });
   }
   past.now = facts.now;
   breaches.push(...(facts.isAtRest ? judgeRest(past) : []), ...judgeTexts(past));
-  const { wishes, returns, kept, asked, stopped, doubted, fleetPausedAt } = past;
-  const all = [[...wishes], [...returns], [...kept], [...asked], [...stopped.keys()], [...doubted], { fleetPausedAt }];
-  return { breaches, afterRecovery: [...judgeRecovery(past)], wanted: withoutTimes(all) };
+  return { breaches, afterRecovery: [...judgeRecovery(past)], wanted: withoutTimes(past.intent) };
+}
+
+function stepsOf({ clusters }: Facts): (Step & { at: number })[] {
+  return [...clusters.values()]
+    .flatMap((sites) => [...sites])
+    .flatMap(([site, history]) =>
+      history.map((held, index) => ({ at: held.at, site, held, earlier: history.slice(0, index) })),
+    );
+}
+
+/** A step is also right if it was right a moment ago, when its assignment left the hub. */
+function judgeInTime(past: Past, step: Step, starts: Start[]): string | null {
+  const ruling = judgeStep(past, step);
+  if ("kind" in ruling)
+    return "kind" in judgeStep(replay(past.facts, past.now - IN_FLIGHT_MS), step) ? ruling.kind : null;
+  if (ruling.lane === null) return null;
+  const start = { ...step, lane: ruling.lane };
+  const kind = judgePace(past, start, starts);
+  starts.push(start);
+  return kind;
 }
 
 export function withoutTimes(value: unknown): string {
-  return JSON.stringify(value, (key, each: unknown) => (/^at$|At$/.test(key) ? each !== null : each));
+  return JSON.stringify(value, (key, each: unknown) => {
+    if (/^(at|since|from|until)$|At$/.test(key)) return each !== null;
+    if (key === "previous" || key === "files") return undefined;
+    return each instanceof Map || each instanceof Set ? [...(key === "passes" ? each.keys() : each)] : each;
+  });
 }

@@ -1,128 +1,151 @@
-import { CANARY, type Commit, type Held, isOlder, isSame, name, SUSPENDED_MS } from "./facts.ts";
-import { ACCEPTED_MS, type Past, type Wish } from "./past.ts";
+/** Somebody must have wanted each step of a cluster. */
+import { judgeAdmission, judgePauses, type Step } from "./admission.ts";
+import { type Held, IN_FLIGHT_MS, isCommitted, isSame, type RolloutFile, SUSPENDED_MS } from "./facts.ts";
+import type { Wish } from "./intent.ts";
+import type { Past } from "./past.ts";
+import { rollbacksOf, wayBack } from "./returns.ts";
 
-/** Somebody must have wanted each step of a cluster. Returns the promise that it breaks. */
-export function judgeStep(past: Past, site: string, held: Held): string | null {
-  const history = past.history(site);
-  const earlier = history.slice(0, history.indexOf(held));
+/** The run or the rollback whose pace a step has used. */
+export interface Lane {
+  name: string;
+  pace: RolloutFile["pace"];
+}
+
+/** Either the promise that the step breaks, or why it was right. */
+export type Ruling = { kind: string } | { lane: Lane | null };
+
+const RIGHT: Ruling = { lane: null };
+
+export function judgeStep(past: Past, step: Step): Ruling {
+  const { site, held, earlier } = step;
   const from = earlier.at(-1);
-  const committed = earlier.filter(({ healthyAt }) => healthyAt !== null);
-  const isRedeploy = isSame(from, held);
-  if (isRedeploy && from?.record === held.record) return null;
-  const owed = past.returns.get(site);
-  const isOwnRollback = from?.healthyAt === null && isSame(committed.at(-1), held);
-  if (!isRedeploy && (owed?.mayStay || !isSame(owed?.from, held))) past.returns.delete(site);
-  if (!isOwnRollback && isSuspended(past, site)) return "4: a version reaches a suspended site";
-  if (isOwnRollback || owed?.to.some((release) => isSame(release, held))) return null;
-
-  const kept = past.kept.get(site);
-  if (kept?.mayEnd === false && isSame(kept.from, held)) return "2: a site that was sent back gets the version again";
-  if (isWayBack(past, earlier, held)) return null;
-  const wish = past.wishFor(site);
-  if (wish === undefined) return "2: a site changes that no rollout selects";
-  const isWanted = isSame(wish.release, held);
-  // A machine without a disk can get only the newest record.
-  const isReplaced = past.facts.deeds.some((deed) => deed.did === "lose disk" && deed.site === site);
-  if (isRedeploy) return isReplaced ? null : judgePause(past, wish, isWanted, "a redeploy");
-  if (isWanted && isNamedAsFinishing(past, site)) return null;
-  // The revert has left the other sites on what an earlier run had brought.
-  const joinsOthers =
-    from === undefined && wish.stop?.by === "revert" && isSame(past.history(CANARY.site).at(-1), held);
-  if (joinsOthers && past.hasCompleted(held)) return null;
-  if (!(isWanted && wish.stop === null) && holds(past, past.stopped.get(name(held))))
-    return "3: a version that was stopped reaches a site";
-  if (isWanted && holds(past, wish.stop?.at)) return "3: an edit starts a version that was stopped";
-  if (isUnaskedRetry(past, history, held)) return "5: a version that has failed runs again, and nobody has asked";
-  const asked = [...past.asked];
-  if (!isWanted && asked.indexOf(name(held)) <= asked.indexOf(name(from))) {
-    if (owed === undefined) return "1: a site goes back that the version did not change";
-    return owed.to.length === 0 ? "1: a site goes back that may not" : "1: a revert goes to the wrong version";
-  }
-  const previous = committed.findLast((each) => name(each) !== name(from));
-  const passesPauses = isSame(previous, held) && !past.doubted.has(name(held));
-  const isUp = isWanted && isOlder(from?.version ?? "v0", held.version);
-  return (
-    (passesPauses ? null : judgePause(past, wish, isWanted, "a version")) ??
-    (isUp ? judgeGates(past, wish, site) : null)
-  );
+  if (isSame(from, held) && from?.record === held.record) return RIGHT;
+  if (from?.hasFailed && isSame(earlier.findLast(isCommitted), held)) return RIGHT;
+  if (isRefill(past, step)) return RIGHT;
+  if (isSuspended(past, site) && held.bundle === "pos") return { kind: "4: a version reaches a suspended site" };
+  if (past.intent.holds.has(site)) return { kind: "4: a version reaches a site that is held" };
+  const pinned = judgePin(past, step);
+  if (pinned !== null) return pinned;
+  const rulings = [
+    ...judgeReturns(past, step),
+    ...runsOf(past, held).flatMap((wish) => [judgeRun(past, wish, step), ...judgeRedeploy(past, wish, step)]),
+    ...judgeNewSite(past, step),
+  ];
+  return rulings.find((ruling) => "lane" in ruling) ?? rulings[0] ?? { kind: whyUnwanted(past, step) };
 }
 
 /**
- * A site may leave a release that the file went down from, also if the file has changed again. And
- * the hub may take back values of which it cannot know that the site has them.
+ * A machine that has lost its disk gets the last known good version of its site, also in a pause.
  */
-function isWayBack(past: Past, earlier: readonly Held[], held: Held): boolean {
+function isRefill(past: Past, { site, held, earlier }: Step): boolean {
+  if (past.lastAt(site, "lose disk") < (earlier.at(-1)?.at ?? 0)) return false;
+  return wayBack(past, site, earlier, { isByPerson: true, from: undefined }).to.some((each) => isSame(each, held));
+}
+
+function isSuspended(past: Past, site: string): boolean {
+  const since = past.lastAt(site, "site suspend");
+  return since > past.lastAt(site, "lose disk") && past.now < since + SUSPENDED_MS;
+}
+
+/** A site that a person has sent back goes to one version, and stays there. */
+function judgePin(past: Past, { site, held, earlier }: Step): Ruling | null {
+  const pin = past.intent.pins.get(site);
+  if (pin === undefined || held.bundle !== "pos") return null;
+  if (pin.waitsForResume) return { kind: "4: a restored hub sends a site back before a person resumes" };
+  const then = earlier.filter(({ at }) => at <= pin.at);
+  const { to } = wayBack(past, site, then, { isByPerson: true, from: then.at(-1) });
+  return to.some((each) => isSame(each, held)) ? RIGHT : { kind: "2: a site that was sent back gets another version" };
+}
+
+/** The return to the last known good version passes pauses, waves and windows. */
+function judgeReturns(past: Past, { site, held, earlier }: Step): Ruling[] {
+  const from = earlier.at(-1);
   const heard = earlier.slice(0, earlier.findLastIndex(({ isUnreported }) => !isUnreported) + 1);
-  const last = heard.at(-1);
-  if (last === undefined || past.stopped.has(name(held))) return false;
-  if (isSame(last, held)) return heard.length < earlier.length && earlier.at(-1)?.version === held.version;
-  // As of its last report, it may still have to leave a reverted release.
-  const isOwed = heard.length < earlier.length || !past.stopped.has(name(last));
-  const wasLeft = isOwed && past.doubted.has(name(last)) && isOlder(held.version, last.version);
-  return wasLeft && past.waysBack(heard, last).some((release) => isSame(release, held));
+  // The hub acts on the last report, and the site may have gone on since.
+  const histories = heard.length < earlier.length ? [earlier, heard] : [earlier];
+  return histories.flatMap((history) =>
+    rollbacksOf(past, site, history).flatMap(({ isByPerson, isOfRecords, waitsForResume, at, pace }): Ruling[] => {
+      const to = isOfRecords
+        ? history.slice(-1)
+        : wayBack(past, site, history, { isByPerson, from: history.at(-1) }).to;
+      if (!to.some((each) => isSame(each, held)) || (isOfRecords && !isSame(from, held))) return [];
+      if (waitsForResume) return [{ kind: "4: a restored hub sends a site back before a person resumes" }];
+      return [{ lane: { name: `the rollback at ${at}`, pace } }];
+    }),
+  );
 }
 
-/** A site that had accepted may finish, and is then named. */
-function isNamedAsFinishing(past: Past, site: string): boolean {
-  return past.lines(/^pos/).at(-1)?.split("may still finish:")[1]?.includes(`${site} (deferred)`) === true;
+/** The runs that could give this release to a site. */
+function runsOf({ intent }: Past, held: Held): Wish[] {
+  return [...intent.wishes.values()]
+    .flatMap((wish) => (wish.beganAt === null && wish.previous?.completedAt != null ? [wish, wish.previous] : wish))
+    .filter(({ file }) => isSame(file, held));
 }
 
-function isSuspended({ facts, now }: Past, site: string): boolean {
-  const own = facts.deeds.filter((deed) => "site" in deed && deed.site === site && deed.at < now);
-  const last = own.findLast(({ did }) => did === "site suspend" || did === "lose disk");
-  return last?.did === "site suspend" && now < last.at + SUSPENDED_MS;
+function judgeRun(past: Past, wish: Wish, step: Step): Ruling {
+  const kind = judgeAdmission(past, wish, step);
+  return kind === null ? { lane: { name: `${wish.rollout} at ${wish.plannedAt}`, pace: wish.file.pace } } : { kind };
 }
 
-function holds({ now }: Past, since: number | null | undefined): boolean {
-  return since != null && now > since + ACCEPTED_MS;
+/** `site redeploy` gives one site its newest record, outside of the waves. */
+function judgeRedeploy(past: Past, wish: Wish, step: Step): Ruling[] {
+  if (!isAskedRedeploy(past, step)) return [];
+  const kind = judgePauses(past, wish);
+  return [kind === null ? RIGHT : { kind }];
 }
 
-function isUnaskedRetry({ facts, now }: Past, history: readonly Held[], held: Held): boolean {
-  const crash = history.slice(0, history.indexOf(held)).findLast((each) => each.hasFailed && isSame(each, held));
-  if (crash?.record !== held.record) return false;
-  const givenUpAt = history[history.indexOf(crash) + 1]?.at ?? now;
-  return !facts.deeds.some(({ did, at }) => did !== "watch" && at > givenUpAt - ACCEPTED_MS && at <= now);
+function isAskedRedeploy(past: Past, { site, held, earlier }: Step): boolean {
+  const from = earlier.at(-1);
+  return from !== undefined && isSame(from, held) && past.lastAt(site, "site redeploy") >= from.at;
 }
 
-function judgePause(past: Past, wish: Wish, isWanted: boolean, what: string): string | null {
-  if (holds(past, past.fleetPausedAt) && !wish.passesFleet) return `4: ${what} passes the pause of the fleet`;
-  // A bad file pauses only a run that is under way.
-  const since = wish.pause?.at ?? (past.hasCompleted(wish.release) ? null : wish.badFile?.at);
-  return isWanted && holds(past, since) ? `4: ${what} passes the pause of a run` : null;
+/**
+ * Without a run for its version, a site can get a new record on request, and a new site gets what
+ * the others run after a rollback. Neither passes a pause of the fleet or a stop.
+ */
+function judgeNewSite(past: Past, step: Step): Ruling[] {
+  const { intent, now } = past;
+  const { site, held, earlier } = step;
+  const joinsOthers =
+    earlier.length === 0 &&
+    intent.rollbacks.some(({ sites }) => sites.has(site)) &&
+    [...(past.facts.clusters.get(held.bundle)?.keys() ?? [])].some(
+      (other) => other !== site && past.history(other, held.bundle).some((each) => isSame(each, held)),
+    );
+  if (!joinsOthers && !(isAskedRedeploy(past, step) && runsOf(past, held).length === 0)) return [];
+  if (joinsOthers && intent.stopsOf(held).some(({ isSure }) => isSure)) return [];
+  const passes = new Set([...intent.wishes.values()].flatMap((wish) => [...wish.passes.keys()]));
+  const isPaused = intent.isRestored || intent.fleetPausesAt(now).some((pause) => !passes.has(pause));
+  return [isPaused ? { kind: "4: a version passes the pause of the fleet" } : RIGHT];
 }
 
-/** Of a site that goes up to the version of the file. */
-function judgeGates(past: Past, wish: Wish, site: string): string | null {
-  const { version } = wish.release;
-  if (!past.isStaged(wish) && !past.hasCompleted(wish.release) && version === `v${past.facts.signed.size}`)
-    return "3: production takes what staging does not run";
-  // An abort does not undo that a version has passed all waves.
-  const stops =
-    past.lines(new RegExp(`^pos.* ${version} completed:`), wish.askedAt).length > 0 ? "revert" : "(revert|abort)";
-  const wasStopped = past.lines(new RegExp(`^pos.* ${version} ${stops}`), wish.askedAt).length > 0;
-  if (!wasStopped || site === CANARY.site || !wish.sites.includes(CANARY.site)) return null;
-  const hasSoaked = past.history(CANARY.site).some((held, index, all) => {
-    const until = all[index + 1]?.at ?? past.now;
-    return held.version === version && until >= wish.askedAt && until - (held.healthyAt ?? until) >= CANARY.soakMs;
-  });
-  return hasSoaked ? null : "3: a version that was stopped skips its waves";
+function whyUnwanted(past: Past, { site, held, earlier }: Step): string {
+  const from = earlier.at(-1);
+  if (isSame(from, held)) return "8: a new record reaches a site without a run";
+  if (past.intent.stopsOf(held).some(({ isSure }) => isSure)) return "3: a version that was stopped reaches a site";
+  const rollbacks = rollbacksOf(past, site, earlier);
+  if (rollbacks.length === 0) return "1: a site changes that no run and no revert covers";
+  const isByPerson = rollbacks.some((rollback) => rollback.isByPerson);
+  const { to } = wayBack(past, site, earlier, { isByPerson, from });
+  return to.length === 0 ? "1: a site goes back that may not" : "1: a revert goes to the wrong version";
 }
 
-/** A file starts no run only for a version that was stopped, or that a site may not run. */
-export function judgeRefusal(past: Past, { release, sites, refusal }: Commit): string | null {
-  const wasStopped = past.lines(new RegExp(` ${release.version} (revert|abort)`)).length > 0;
-  if (refusal === null || (wasStopped && /was (reverted|aborted)/.test(refusal))) return null;
-  const isTrue = /floor|irreversible|scope/.test(refusal) && sites.some((site) => past.cannotRun(site, release));
-  return isTrue ? null : "2: a file is refused without a true reason";
+export interface Start extends Step {
+  lane: Lane;
 }
 
-/** The hub stops a run by itself only for a site that has failed, or for a wave without sites. */
-export function judgeStop(past: Past, rollout: string, line: string): string | null {
-  const wish = past.wishes.get(rollout);
-  if (wish === undefined || past.stopByHub(wish, line) === null || !past.isStaged(wish)) return null;
-  const { version } = wish.release;
-  if (line.includes("no site can show") && past.kept.has(CANARY.site)) return null;
-  const hasFailed = (site: string) =>
-    past.isBelowFloor(site, version) || past.history(site).some((held) => held.hasFailed && held.version === version);
-  return wish.sites.some(hasFailed) ? null : "5: a run stops, and no site has failed";
+/** The pace counts the moments at which clusters really start. `starts` are the earlier ones. */
+export function judgePace(past: Past, { site, held, lane }: Start, starts: readonly Start[]): string | null {
+  const { concurrent = Number.POSITIVE_INFINITY, perMinute = Number.POSITIVE_INFINITY } = lane.pace ?? {};
+  const others = starts.filter((start) => start.lane.name === lane.name && start.site !== site);
+  const recent = others.filter((start) => start.held.at > held.at - 60_000 + IN_FLIGHT_MS);
+  if (recent.length >= perMinute) return "7: more sites start in a minute than the pace allows";
+  const onTheirWay = others.filter(
+    (start) =>
+      past.history(start.site, held.bundle).at(-1) === start.held &&
+      past.lastAt(start.site, "lose disk") < start.held.at &&
+      !start.held.hasFailed &&
+      (start.held.healthyAt ?? Number.POSITIVE_INFINITY) > held.at,
+  );
+  return onTheirWay.length >= concurrent ? "7: more sites are on their way than the pace allows" : null;
 }

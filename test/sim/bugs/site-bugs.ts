@@ -4,8 +4,8 @@ import type * as holdOf from "../../../agent/target/bundle-state.ts";
 import type * as wantedOf from "../../../agent/target/desired-state.ts";
 import type * as mayStart from "../../../agent/target/start-checks.ts";
 import type * as eligible from "../../../hub/common/waves/eligibility.ts";
-import type * as effects from "../../../hub/rollout/effects.ts";
-import type * as outcome from "../../../hub/rollout/sites/outcome.ts";
+import type * as admissionOf from "../../../hub/rollout/admission.ts";
+import type * as desiredOf from "../../../hub/rollout/desired-version.ts";
 import type * as verifyAssignment from "../../../shared/verify/assignment.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
@@ -15,10 +15,14 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     name: "the hub assigns an earlier version",
     breaks: ["authorised"],
     functions: {
-      "hub/rollout/sites/outcome.ts targetFor":
-        (real: typeof outcome.targetFor): typeof outcome.targetFor =>
-        (run, progress) =>
-          run.phase.kind === "rolling" && run.phase.wave > 0 ? (run.known?.[0] ?? run.target) : real(run, progress),
+      "hub/rollout/admission.ts admission":
+        (real: typeof admissionOf.admission): typeof admissionOf.admission =>
+        (owner, site, facts, takePlace) => {
+          const found = real(owner, site, facts, takePlace);
+          const [first] = facts.history.lastRuns.values();
+          const isLaterWave = owner.run.stage.kind === "rolling" && owner.run.stage.wave > 0;
+          return "target" in found && isLaterWave && first ? { ...found, target: first.target } : found;
+        },
     },
   },
   {
@@ -77,10 +81,12 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     name: "the hub does not end assignments of a stopped run",
     breaks: ["withdrawn"],
     functions: {
-      "hub/rollout/effects.ts effectsAt":
-        (real: typeof effects.effectsAt): typeof effects.effectsAt =>
-        (...args) =>
-          real(...args).filter(({ kind }) => kind !== "end"),
+      "hub/rollout/desired-version.ts desiredVersion":
+        (real: typeof desiredOf.desiredVersion): typeof desiredOf.desiredVersion =>
+        (...args) => {
+          const desired = real(...args);
+          return { ...desired, revision: desired.revision && { ...desired.revision, mayStart: true } };
+        },
     },
   },
   {
@@ -132,13 +138,18 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     breaks: ["held"],
     often: ["site-held"],
     functions: {
-      "hub/rollout/sites/outcome.ts nextProgress":
-        (real: typeof outcome.nextProgress): typeof outcome.nextProgress =>
-        (before, member, view) => {
-          const report = member?.site.report ?? null;
-          if (member === undefined || report === null) return real(before, member, view);
+      "hub/rollout/admission.ts admission":
+        (real: typeof admissionOf.admission): typeof admissionOf.admission =>
+        (owner, site, ...more) => {
+          const { member } = site;
+          const { report } = member.site;
+          if (report === null) return real(owner, site, ...more);
           const { held: _, ...body } = report.body;
-          return real(before, { ...member, site: { ...member.site, report: { ...report, body } } }, view);
+          return real(
+            owner,
+            { ...site, member: { ...member, site: { ...member.site, report: { ...report, body } } } },
+            ...more,
+          );
         },
     },
   },

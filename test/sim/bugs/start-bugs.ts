@@ -1,8 +1,9 @@
 import type * as changesOf from "../../../hub/engine/rollout-changes.ts";
-import type * as inputOf from "../../../hub/rollout/apply-input.ts";
+import type * as actionOf from "../../../hub/rollout/apply-action.ts";
+import type * as approvalOf from "../../../hub/rollout/approvals.ts";
+import type * as blockerOf from "../../../hub/rollout/blockers.ts";
+import type * as fileOf from "../../../hub/rollout/file-change.ts";
 import type * as prepareOf from "../../../hub/rollout/gates/ready-gate.ts";
-import type * as beginOf from "../../../hub/rollout/gates/start-gate.ts";
-import type * as queueOf from "../../../hub/rollout/run-order.ts";
 import type * as outcome from "../../../hub/rollout/sites/outcome.ts";
 import type * as ready from "../../../hub/rollout/sites/readiness.ts";
 import type * as verbOf from "../../../hub/rollout/verb-rules.ts";
@@ -17,18 +18,15 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "any edit of the file starts an aborted version again",
     breaks: ["again"],
     functions: {
-      "hub/engine/rollout-changes.ts rolloutChanges":
-        (real: typeof changesOf.rolloutChanges): typeof changesOf.rolloutChanges =>
-        (followed, past) =>
-          real(followed, { ...past, runs: [...past.runs].map((run) => ({ ...run, phase: { kind: "planned" } })) }),
+      "hub/rollout/file-change.ts goesUp": (): typeof fileOf.goesUp => () => true,
     },
   },
   {
     name: "a wave opens with one approval too few",
     breaks: ["approved"],
     functions: {
-      "hub/rollout/verb-rules.ts approvalsFor":
-        (real: typeof verbOf.approvalsFor): typeof verbOf.approvalsFor =>
+      "hub/rollout/approvals.ts approvalsFor":
+        (real: typeof approvalOf.approvalsFor): typeof approvalOf.approvalsFor =>
         (run, opens) => {
           const { needed, given } = real(run, opens);
           return { needed: needed === 0 ? 0 : needed - 1, given };
@@ -41,9 +39,9 @@ export const START_BUGS: readonly PlantedBug[] = [
     functions: {
       "hub/rollout/verb-rules.ts refusalReason":
         (real: typeof verbOf.refusalReason): typeof verbOf.refusalReason =>
-        (run, act) => {
+        (run, act, blockers) => {
           const { startedBy: _, ...rest } = run;
-          return real(act.kind === "approve" ? rest : run, act);
+          return real(act.verb === "approve" ? rest : run, act, blockers);
         },
     },
   },
@@ -56,26 +54,31 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "rollouts do not wait for others in `after`",
     breaks: ["after"],
     functions: {
-      "hub/rollout/gates/start-gate.ts startBlocker":
-        (real: typeof beginOf.startBlocker): typeof beginOf.startBlocker =>
-        (run, now) =>
-          real({ ...run, spec: { ...run.spec, after: [] } }, now),
+      "hub/rollout/blockers.ts blockers":
+        (real: typeof blockerOf.blockers): typeof blockerOf.blockers =>
+        (run, facts) =>
+          real({ ...run, spec: { ...run.spec, after: [] } }, facts),
     },
   },
   {
     name: "rollouts do not wait for the soak in `after`",
     breaks: ["after"],
     functions: {
-      "hub/rollout/gates/start-gate.ts startBlocker":
-        (real: typeof beginOf.startBlocker): typeof beginOf.startBlocker =>
-        ({ spec, ...run }, now) =>
-          real({ ...run, spec: { ...spec, after: spec.after?.map(({ rollout }) => ({ rollout })) } }, now),
+      "hub/rollout/blockers.ts blockers":
+        (real: typeof blockerOf.blockers): typeof blockerOf.blockers =>
+        ({ spec, ...run }, facts) =>
+          real({ ...run, spec: { ...spec, after: spec.after?.map(({ rollout }) => ({ rollout })) } }, facts),
     },
   },
   {
     name: "rollouts with common sites do not wait for each other",
     breaks: ["apart"],
-    functions: { "hub/rollout/run-order.ts orderInputs": (): typeof queueOf.orderInputs => () => [] },
+    functions: {
+      "hub/rollout/blockers.ts blockers":
+        (real: typeof blockerOf.blockers): typeof blockerOf.blockers =>
+        (run, facts) =>
+          real(run, { ...facts, runs: [] }),
+    },
   },
   {
     name: "windows are ignored",
@@ -126,16 +129,17 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "a skipped site stays in the run",
     breaks: ["told"],
     functions: {
-      "hub/rollout/apply-input.ts applyInput":
-        (real: typeof inputOf.applyInput): typeof inputOf.applyInput =>
-        (run, input, fleet, now) =>
-          input.kind === "skip" ? { run, notices: [] } : real(run, input, fleet, now),
+      "hub/rollout/apply-action.ts applyAction":
+        (real: typeof actionOf.applyAction): typeof actionOf.applyAction =>
+        (run, action, ...more) =>
+          action.verb === "skip" ? { run, news: null } : real(run, action, ...more),
     },
   },
   {
     name: "a file starts a reverted version again",
     breaks: ["ordered", "again"],
     functions: {
+      "hub/rollout/file-change.ts whyNoRun": (): typeof fileOf.whyNoRun => () => null,
       "hub/engine/rollout-changes.ts rolloutChanges":
         (real: typeof changesOf.rolloutChanges): typeof changesOf.rolloutChanges =>
         (followed, past) => {
@@ -163,6 +167,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "sites count as ready without an answer",
     breaks: ["ready"],
     functions: {
+      "hub/rollout/sites/readiness.ts isReady": (): typeof ready.isReady => () => true,
       "hub/rollout/sites/readiness.ts readiness": (): typeof ready.readiness => () => ({
         outcome: "ready",
         code: null,

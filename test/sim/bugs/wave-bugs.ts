@@ -1,9 +1,9 @@
 import type * as planOf from "../../../hub/common/waves/create-plan.ts";
-import type * as effects from "../../../hub/rollout/effects.ts";
+import type * as admissionOf from "../../../hub/rollout/admission.ts";
+import type * as desiredOf from "../../../hub/rollout/desired-version.ts";
 import type * as gateOf from "../../../hub/rollout/gates/wave-gate.ts";
 import type * as pace from "../../../hub/rollout/pace.ts";
 import type * as evidence from "../../../hub/rollout/sites/evidence.ts";
-import type * as outcome from "../../../hub/rollout/sites/outcome.ts";
 import type * as wake from "../../../hub/rollout/sites/site-next-check.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
@@ -68,20 +68,28 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     name: "a paused run assigns versions",
     breaks: ["stopped"],
     functions: {
-      "hub/rollout/sites/outcome.ts isAssigning":
-        (real: typeof outcome.isAssigning): typeof outcome.isAssigning =>
-        (run, progress) =>
-          run.phase.kind === "paused" || real(run, progress),
+      "hub/rollout/admission.ts admission":
+        (real: typeof admissionOf.admission): typeof admissionOf.admission =>
+        (owner, ...more) =>
+          real({ ...owner, blockers: owner.blockers.filter(({ kind }) => kind !== "person") }, ...more),
     },
   },
   {
     name: "assignments are not withdrawn",
     breaks: ["withdrawn"],
     functions: {
-      "hub/rollout/effects.ts effectsAt":
-        (real: typeof effects.effectsAt): typeof effects.effectsAt =>
-        (...args) =>
-          real(...args).filter(({ kind }) => kind !== "withdraw"),
+      "hub/rollout/desired-version.ts desiredVersion":
+        (real: typeof desiredOf.desiredVersion): typeof desiredOf.desiredVersion =>
+        (site, facts, takePlace) => {
+          const desired = real(site, facts, takePlace);
+          const { sent } = site;
+          const target = facts.runs.get(sent?.run ?? "")?.run.target;
+          if (desired.reason !== "staying" || sent === undefined || sent.digest !== target?.digest) return desired;
+          return {
+            ...desired,
+            revision: { target, record: sent.record, run: sent.run, mayStart: true, mayGoDown: false },
+          };
+        },
     },
   },
   {

@@ -6,10 +6,8 @@ import { checkReady } from "./readiness.ts";
 import { hasStarted } from "./run-start.ts";
 import { checkWindow } from "./windows.ts";
 
-function sendsBack({ phase }: ObservedRun): boolean {
-  return (
-    phase.kind === "reverting" || phase.kind === "reverted" || (phase.kind === "superseded" && "rollback" in phase)
-  );
+function sendsBack({ revert }: ObservedRun): boolean {
+  return revert !== undefined && revert.isAborted !== true;
 }
 
 function assignsVersions(run: ObservedRun): boolean {
@@ -23,7 +21,7 @@ export function runsAlready({ heard }: Facts, site: string, bundle: string, assi
   const { digest, values, record } = assigned;
   const item = heard.get(site)?.report?.body.items.find((reported) => reported.bundle === bundle);
   // A machine that has lost its disk gets what its site had committed.
-  if (item === undefined) return assigned.repeatsReport === true;
+  if (item === undefined) return assigned.kind === "repeat";
   if (!SETTLED.has(item.state) || item.record !== record) return false;
   return item.digest === shortenDigest(digest) && item.values === values;
 }
@@ -34,7 +32,7 @@ function checkTakenOver(checker: Facts, site: string, was: Assigned | null, run:
   if (holder === undefined || holder.rollout === run.rollout) return;
   const isSettled = holder.phase.kind === "completed" || holder.phase.kind === "reverted";
   const isNewer = (checker.begun.get(holder.id) ?? 0) > (checker.begun.get(run.id) ?? 0);
-  if (!hasStarted(holder.phase) && !(isSettled && isNewer)) return;
+  if (!hasStarted(holder) && !(isSettled && isNewer)) return;
   const words = `${run.id} takes ${site} from ${holder.id}, which is ${holder.phase.kind}`;
   checker.fail("apart", words, [run.id, holder.id, site]);
 }
@@ -49,11 +47,11 @@ export function checkAssigned(
   const run = checker.runs.get(id);
   if (run === undefined)
     return checker.fail("authorised", `${site} is assigned ${bundle} by ${id}, which does not exist`, [site]);
-  if (runsAlready(checker, site, bundle, assigned)) return;
+  if (runsAlready(checker, site, bundle, assigned) || assigned.ended !== undefined) return;
   const about = [site, id];
-  const known = [run.target, ...(run.known ?? [])].find(
-    (target) => target.digest === digest && target.values === values,
-  );
+  const known = [...checker.runs.values()]
+    .map(({ target }) => target)
+    .find((target) => target.digest === digest && target.values === values);
   const what = known?.version ?? digest.slice(0, 8);
   if (!assignsVersions(run))
     checker.fail("stopped", `${site} is assigned ${what} by ${id}, which is ${run.phase.kind}`, about);

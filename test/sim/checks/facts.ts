@@ -26,6 +26,8 @@ export interface Facts {
   readonly begun: ReadonlyMap<string, number>;
   /** `site digest`, where an event has said that the version must wait. Old agents send no more. */
   readonly waited: ReadonlySet<string>;
+  /** `site digest` of what sites have reported as committed, now or before. */
+  readonly committedBy: ReadonlySet<string>;
   /** Retired sites. */
   readonly barred: ReadonlySet<string>;
   readonly asks: OperatorRequests;
@@ -85,7 +87,10 @@ export function mayBeAhead(report: Report | undefined, { target: { bundle, diges
 }
 
 /** The site waits for its signed delay, or for another bundle. */
-export function isWaiting({ heard, waited }: Facts, site: string, { target }: ObservedRun): boolean {
+export function isWaiting({ heard, waited }: Facts, site: string, { target, sites }: ObservedRun): boolean {
+  // The hub keeps the version from a site that would wait. `npm run promises` checks when it starts.
+  const { outcome, code } = sites.get(site) ?? {};
+  if (outcome === "deferred" && (code === "requires" || (code === "rushed" && target.delays))) return true;
   const { items = [], blocked = [] } = heard.get(site)?.report?.body ?? {};
   const isFirst = !items.some(({ bundle }) => bundle === target.bundle);
   if (isFirst && waited.has(`${site} ${shortenDigest(target.digest)}`)) return true;

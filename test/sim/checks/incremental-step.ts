@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { step as stepOf } from "../../../hub/rollout/step.ts";
+import type { Step, StepInput, step as stepOf } from "../../../hub/rollout/step.ts";
 
 /** Every step twice would be too slow. */
 const EVERY = 16;
@@ -13,25 +13,42 @@ export function compareWithFullStep(
   differs: (words: string, run: string) => void,
 ): (real: typeof stepOf) => typeof stepOf {
   let unchecked = 0;
-  return (real) => (run, fleet, inputs, now, since, returning) => {
-    if (since === undefined || (unchecked += 1) < Math.max(EVERY, fleet.size))
-      return real(run, fleet, inputs, now, since, returning);
+  return (real) => (input, previous) => {
+    if (previous === undefined || (unchecked += 1) < Math.max(EVERY, input.fleet.size)) return real(input, previous);
     unchecked = 0;
     // The incremental step changes its counts in place, so it comes second.
-    const whole = real(run, fleet, inputs, now, undefined, returning);
-    const taken = real(run, fleet, inputs, now, since, returning);
-    const parts = {
-      phase: [whole.run.phase, taken.run.phase],
-      sites: [[...whole.run.sites], [...taken.run.sites]],
-      given: [whole.run.given, taken.run.given],
-      effects: [whole.effects, taken.effects],
-      because: [whole.status, taken.status],
-    };
-    for (const [part, [a, b]] of Object.entries(parts)) {
-      if (!isDeepStrictEqual(a, b)) differs(`${part} of ${run.id}: ${shortened(a, b)}`, run.id);
+    const whole = real(input);
+    const taken = real(input, previous);
+    for (const [index, { run, status }] of whole.runs.entries()) {
+      const other = taken.runs[index];
+      const parts = {
+        phase: [run.phase, other?.run.phase],
+        sites: [[...run.sites], [...(other?.run.sites ?? [])]],
+        given: [run.given, other?.run.given],
+        because: [status, other?.status],
+      };
+      for (const [part, [a, b]] of Object.entries(parts)) {
+        if (!isDeepStrictEqual(a, b)) differs(`${part} of ${run.id}: ${shortened(a, b)}`, run.id);
+      }
     }
+    const [all, changed] = [itemsAfter(whole, input), itemsAfter(taken, input)];
+    if (!isDeepStrictEqual(all, changed))
+      differs(`versions of ${input.bundle}: ${shortened(all, changed)}`, input.runs.at(-1)?.id ?? "");
     return taken;
   };
+}
+
+/** What each site may start after the step. A site that was not evaluated keeps what it was sent. */
+function itemsAfter({ desired }: Step, { fleet, bundle }: StepInput): string[] {
+  return [...fleet.values()].map(({ id, assigned }) => {
+    const [found, sent] = [desired.get(id), assigned[bundle]];
+    const stored = sent && `${sent.digest} ${sent.values} ${sent.record} ${sent.ended === undefined}`;
+    const { revision } = found ?? {};
+    const wanted = revision
+      ? `${revision.target.digest} ${revision.target.values} ${revision.record} ${revision.mayStart}`
+      : undefined;
+    return `${id} ${found === undefined ? stored : wanted}`;
+  });
 }
 
 function shortened(a: unknown, b: unknown): string {

@@ -1,5 +1,4 @@
 import type { Assigned } from "../../../hub/fleet/site.ts";
-import type { Phase } from "../../../hub/rollout/run.ts";
 import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
 import { pendingProgress } from "../../../hub/rollout/sites/site-progress.ts";
 import type { StoredRun } from "../../../hub/rollout/stored-run.ts";
@@ -31,9 +30,11 @@ export class InvariantChecker implements Facts {
   readonly starts = new Map<string, number[]>();
   readonly begun = new Map<string, number>();
   readonly waited = new Set<string>();
+  readonly committedBy = new Set<string>();
   readonly barred = new Set<string>();
   /** The hub was restored, and nobody has resumed a run. */
   private isRestored = false;
+  private term = 1;
   /** Sites that were connected before the hub started, and have not sent anything since. */
   private missing = new Set<string>();
   private startedAt = 0;
@@ -85,6 +86,7 @@ export class InvariantChecker implements Facts {
     this.pending.clear();
     this.asks.hubStarted();
     this.isRestored = state.meta.restored !== null;
+    this.term = state.meta.term;
     const connected = state.sites.filter(({ id, presence }) => presence === "online" && this.recorded.has(id));
     this.missing = new Set(connected.map(({ id }) => id));
     this.startedAt = this.now();
@@ -96,12 +98,20 @@ export class InvariantChecker implements Facts {
     this.missing.delete(site);
     const message = { arrivedAt: this.now(), kind, body: bodyOf(frame) };
     if (kind === "up/event") this.noteWaits(site, message.body as { events: SiteEvent[] });
+    if (kind === "up/report") this.noteCommits(site, message.body as Report);
     const waiting = this.pending.get(site) ?? [];
     this.pending.set(site, [...waiting, message]);
     return () => {
       this.pending.set(site, this.pending.get(site)?.filter((other) => other !== message) ?? []);
       if (this.recorded.has(site)) this.hear(site, message);
     };
+  }
+
+  private noteCommits(site: string, { items }: Report): void {
+    for (const { digest, state, previous } of items) {
+      if (state === "committed" || state.startsWith("revert")) this.committedBy.add(`${site} ${digest}`);
+      if (previous !== undefined) this.committedBy.add(`${site} ${previous}`);
+    }
   }
 
   private noteWaits(site: string, { events }: { events: readonly SiteEvent[] }): void {
@@ -125,18 +135,18 @@ export class InvariantChecker implements Facts {
 
   committed(effect: string, batch: Batch): void {
     for (const { site } of batch.records ?? []) this.recorded.set(site, true);
-    const before = new Map<string, Phase | undefined>();
+    const before = new Map<string, ObservedRun | undefined>();
     for (const { run, sites } of batch.runs ?? []) {
       const known = this.runs.get(run.id);
-      before.set(run.id, known?.phase);
-      if (run.phase.kind === "completed" && known?.phase.kind !== "completed")
-        this.completions.push({ rollout: run.rollout, digest: run.target.digest, at: run.phase.at });
+      before.set(run.id, known);
+      if (run.stage.kind === "completed" && known?.stage.kind !== "completed")
+        this.completions.push({ rollout: run.rollout, digest: run.target.digest, at: run.stage.at });
       this.merge(run, sites);
     }
-    for (const [id, phase] of before)
-      if (phase === undefined)
-        checkNotRestarted(this, this.run(id), (other) => before.get(other) ?? this.runs.get(other)?.phase);
+    for (const [id, known] of before)
+      if (known === undefined) checkNotRestarted(this, this.run(id), (other) => before.get(other.id) ?? other);
     if (batch.meta !== undefined) this.isRestored = batch.meta.restored !== null;
+    this.term = batch.meta?.term ?? this.term;
     if (this.isRestored && effect === "decide") this.checkPaused();
     // Gates are checked by the assignments before this commit.
     for (const { run } of batch.runs ?? []) this.stepped(before.get(run.id), this.run(run.id));
@@ -144,12 +154,14 @@ export class InvariantChecker implements Facts {
     const replaced = (batch.assignments ?? []).map((entry) => ({ entry, before: this.assignments.get(entry.site) }));
     for (const { entry } of replaced) this.assignments.set(entry.site, entry);
     for (const { entry, before } of replaced) this.replaced(entry, before);
-    if ((batch.runs ?? []).some(({ run: { id, phase } }) => before.get(id)?.kind !== phase.kind)) checkWithdrawn(this);
+    if ((batch.runs ?? []).some(({ run: { id, phase } }) => before.get(id)?.phase.kind !== phase.kind))
+      checkWithdrawn(this);
   }
 
-  /** All runs of a restored hub are paused, also those that Git starts meanwhile. */
+  /** All runs of a restored hub are paused, also new ones. Only a new revert acts at once. */
   private checkPaused(): void {
-    for (const { id, phase } of this.runs.values()) {
+    for (const { id, phase, revert } of this.runs.values()) {
+      if (revert?.term === this.term) continue;
       if (phase.kind !== "paused" && phase.kind !== "aborted" && phase.kind !== "superseded")
         this.fail("restored", `${id} is ${phase.kind} where the hub was restored, and no person resumed anything`, [
           id,
@@ -220,13 +232,13 @@ export class InvariantChecker implements Facts {
     if (!idle && !isOffline) this.starts.set(run, [...(this.starts.get(run) ?? []), at]);
   }
 
-  private stepped(before: Phase | undefined, run: ObservedRun): void {
+  private stepped(before: ObservedRun | undefined, run: ObservedRun): void {
     const { phase } = run;
-    if (hasStarted(phase) && !this.begun.has(run.id)) this.begun.set(run.id, this.now());
+    if (hasStarted(run) && !this.begun.has(run.id)) this.begun.set(run.id, this.now());
     checkStart(this, before, run, "since" in phase ? phase.since : this.now());
-    checkReadyGate(this, before, run);
+    checkReadyGate(this, before?.phase, run);
     if (before === undefined) checkPlan(this, run);
-    else checkGate(this, before, run);
+    else checkGate(this, before, run, "since" in phase ? phase.since : "at" in phase ? phase.at : this.now());
   }
 
   fail(invariant: Invariant, words: string, about: readonly string[]): void {

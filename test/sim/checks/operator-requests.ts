@@ -64,6 +64,11 @@ export class OperatorRequests {
     const isStarted = [...this.checker.runs.values()].some(
       (started) => started.rollout === rollout && started.startedBy === who && started.reason === reason,
     );
+    // A revert is about the version, which a newer run of the rollout may have too.
+    const isReverted = [...this.checker.runs.values()].some(
+      (other) => other.rollout === rollout && other.target.digest === run?.target.digest && other.revert !== undefined,
+    );
+    if (verb === "revert" && isReverted) return;
     if (verb === "start" ? isStarted : run !== undefined && isDone(run, who, request)) return;
     this.checker.fail("told", `the hub accepted ${verb} of ${id} by ${who}, and the run is ${run?.phase.kind}`, [id]);
   }
@@ -72,7 +77,7 @@ export class OperatorRequests {
 const OUT: ReadonlySet<string> = new Set(["skipped", "ineligible"]);
 
 function isDone(
-  { phase, sites, approvals = [] }: ObservedRun,
+  { phase, sites, back, pauses = [], approvals = [] }: ObservedRun,
   who: string,
   { verb, site, opens }: OperatorRequest,
 ): boolean {
@@ -80,11 +85,12 @@ function isDone(
     case "pause":
       return phase.kind === "paused";
     case "resume":
-      return phase.kind !== "paused" || phase.because.kind !== "person";
+      return !pauses.some(({ kind }) => kind === "person");
     case "abort":
       return phase.kind === "aborted";
     case "revert":
-      return phase.kind === "reverting" || phase.kind === "reverted";
+      // For a return, it only lets the sites go on.
+      return back;
     case "skip":
       // The site may be ineligible by its record.
       return site !== undefined && OUT.has(sites.get(site)?.outcome ?? "");

@@ -1,17 +1,13 @@
-import type { Phase } from "../../../hub/rollout/run.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
 
-/** In these phases no site is being updated. */
-const SETTLED: ReadonlySet<string> = new Set(["completed", "reverted", "aborted", "superseded"]);
-
 /** What a run and its waves wait for besides reports: commits, other runs and people. */
-export function checkStart(checker: Facts, before: Phase | undefined, run: ObservedRun, now: number): void {
+export function checkStart(checker: Facts, before: ObservedRun | undefined, run: ObservedRun, now: number): void {
   if (before === undefined) checkOrder(checker, run);
   if (before === undefined) checkUnchanged(checker, run);
-  if (hasStarted(run.phase) && !hasStarted(before)) {
+  if (run.stage.kind !== "planned" && (before?.stage.kind ?? "planned") === "planned") {
     checkApart(checker, run);
-    if (!SETTLED.has(before?.kind ?? "")) checkAfter(checker, run, now);
+    checkAfter(checker, run, now);
   }
   checkApprovals(checker, before, run);
 }
@@ -28,23 +24,20 @@ function checkOrder(checker: Facts, { id, rollout, commit, startedBy, reason }: 
   }
 }
 
-const GIVEN_UP: ReadonlySet<string> = new Set(["aborted", "reverting", "reverted"]);
-
-/** `phaseOf`: the phase before this run was planned, which superseded the older run. */
-export function checkNotRestarted(checker: Facts, run: ObservedRun, phaseOf: (id: string) => Phase | undefined): void {
+/** `asBefore`: a run as it was before this one was planned, and superseded it. */
+export function checkNotRestarted(checker: Facts, run: ObservedRun, asBefore: (run: ObservedRun) => ObservedRun): void {
   const { id, rollout, target, reason } = run;
   const last = [...checker.runs.values()].findLast((other) => other.rollout === rollout && other.id !== id);
   if (last === undefined || reason !== undefined || last.target.digest !== target.digest) return;
-  const found = phaseOf(last.id);
-  const phase = (found?.kind === "paused" ? found.resume.to?.kind : found?.kind) ?? "";
-  if (!GIVEN_UP.has(phase)) return;
-  checker.fail("again", `a commit starts ${target.version} again as ${id}; ${last.id} is ${phase}`, [id, last.id]);
+  const { revert, abort, phase } = asBefore(last);
+  // A file that went down and up again asks for the version.
+  if ((revert === undefined || revert.because.kind === "file") && abort === undefined) return;
+  checker.fail("again", `a commit starts ${target.version} again as ${id}; ${last.id} is ${phase.kind}`, [id, last.id]);
 }
 
 function checkApart(checker: Facts, run: ObservedRun): void {
   for (const other of checker.runs.values()) {
-    if (other.rollout === run.rollout || other.target.bundle !== run.target.bundle || !hasStarted(other.phase))
-      continue;
+    if (other.rollout === run.rollout || other.target.bundle !== run.target.bundle || !hasStarted(other)) continue;
     const site = [...run.sites.keys()].find((id) => other.sites.has(id));
     if (site !== undefined)
       checker.fail("apart", `${run.id} starts while ${other.id} updates ${site}`, [run.id, other.id, site]);
@@ -63,27 +56,21 @@ function checkAfter(checker: Facts, { id, back, spec, target }: ObservedRun, now
   }
 }
 
-/** Only a return goes on without approvals, and only to sites that are assigned nothing else. */
-function checkUnchanged(checker: Facts, { id, back, plan, target, unchangedFrom }: ObservedRun): void {
-  if (unchangedFrom === undefined) return;
+/** Only a return goes on without approvals, and only with a version that has been at some site. */
+function checkUnchanged(checker: Facts, { id, back, target, provenFrom, plan }: ObservedRun): void {
+  if (provenFrom === undefined) return;
   if (!back) checker.fail("approved", `${id} is no return, and leaves out approvals`, [id]);
-  for (const site of plan.waves.slice(unchangedFrom).flatMap(({ sites }) => sites)) {
-    const { digest, values } = checker.assignments.get(site)?.assigned[target.bundle] ?? target;
-    if (digest === target.digest && values === target.values) continue;
-    checker.fail("approved", `${id} needs no approval for ${site}, which is assigned another version`, [id, site]);
+  if (checker.completions.some(({ digest }) => digest === target.digest)) return;
+  for (const site of plan.waves.slice(provenFrom).flatMap(({ sites }) => sites)) {
+    if (checker.committedBy.has(`${site} ${shortenDigest(target.digest)}`)) continue;
+    checker.fail("approved", `${id} needs no approval for ${site}, which has never committed its version`, [id, site]);
   }
 }
 
-function checkApprovals(
-  checker: Facts,
-  before: Phase | undefined,
-  { id, phase, plan, spec, startedBy, unchangedFrom = Number.POSITIVE_INFINITY }: ObservedRun,
-): void {
-  const from = opened(before, plan.waves.length);
-  const to = opened(phase, plan.waves.length);
-  if (from === null || to === null) return;
-  for (let opens = from + 1; opens <= to; opens += 1) {
-    if (opens > 0 && opens >= unchangedFrom) continue;
+function checkApprovals(checker: Facts, before: ObservedRun | undefined, run: ObservedRun): void {
+  const { id, plan, spec, startedBy, provenFrom = Number.POSITIVE_INFINITY } = run;
+  for (let opens = opened(before) + 1; opens <= opened(run); opens += 1) {
+    if (opens > 0 && opens >= provenFrom) continue;
     const passed = spec.waves.find(({ name }) => name === plan.waves[opens - 1]?.name);
     const needed = opens === 0 ? (spec.lane === "emergency" ? 2 : 0) : (passed?.approve ?? 0);
     const said = [...(checker.asks.approvals.get(`${id} ${opens}`) ?? [])].filter((who) => who !== startedBy);
@@ -95,30 +82,15 @@ function checkApprovals(
 }
 
 /** Sites prepare or are being updated, or will be after a pause. */
-export function hasStarted(phase: Phase | undefined): boolean {
-  if (phase === undefined || phase.kind === "planned") return false;
-  if (phase.kind === "paused" && phase.resume.to !== undefined) return hasStarted(phase.resume.to);
-  return phase.kind === "paused" ? phase.resume.before !== "planned" : !SETTLED.has(phase.kind);
+export function hasStarted({ stage, revert, abort, superseded }: ObservedRun): boolean {
+  if ((abort ?? superseded) !== undefined) return false;
+  return revert === undefined
+    ? stage.kind === "preparing" || stage.kind === "rolling"
+    : revert.finishedAt === undefined;
 }
 
-/**
- * Index of the last wave that opened: -1 before the first, and the number of waves at the end. Null
- * if the run opens no more waves.
- */
-function opened(phase: Phase | undefined, end: number): number | null {
-  switch (phase?.kind) {
-    case undefined:
-    case "planned":
-    case "preparing":
-      return -1;
-    case "rolling":
-      return phase.wave;
-    case "paused":
-      if (phase.resume.to !== undefined) return opened(phase.resume.to, end);
-      return phase.resume.before === undefined ? phase.resume.wave : -1;
-    case "completed":
-      return end;
-    default:
-      return null;
-  }
+/** Index of the last wave that opened: -1 before the first, and the number of waves at the end. */
+export function opened(run: ObservedRun | undefined): number {
+  if (run?.stage.kind === "completed") return run.plan.waves.length;
+  return run?.stage.kind === "rolling" ? run.stage.wave : -1;
 }

@@ -1,30 +1,21 @@
 import { exceeds, minCount } from "../../../hub/common/waves/percent.ts";
-import type { Phase } from "../../../hub/rollout/run.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { type Facts, hasAccepted, isCurrent, isWaiting, mayBeAhead, type ObservedRun, verdictOf } from "./facts.ts";
 import { mayBeAssigned } from "./readiness.ts";
+import { opened } from "./run-start.ts";
 
 /**
  * Checks the gates that a run has passed. It counts everything again from the reports that the hub
  * confirmed, and uses only the times of the run.
  */
-export function checkGate(checker: Facts, before: Phase, run: ObservedRun): void {
-  const { phase } = run;
-  const from = before.kind === "rolling" ? before.wave : resumed(before);
-  const to = phase.kind === "rolling" ? phase.wave : phase.kind === "completed" ? run.plan.waves.length : null;
-  if (from === null || to === null || to <= from || before.kind === "completed") return;
-  if (checker.asks.promoting.has(run.id)) return;
-  const now = phase.kind === "rolling" ? phase.since : phase.kind === "completed" ? phase.at : 0;
+export function checkGate(checker: Facts, before: ObservedRun, run: ObservedRun, now: number): void {
+  const [from, to] = [Math.max(0, opened(before)), opened(run)];
+  if (before.stage.kind === "preparing" || to <= from || checker.asks.promoting.has(run.id)) return;
   for (let wave = from; wave < to; wave += 1) checkWave(checker, run, wave, now);
   for (let wave = 0; wave < from; wave += 1) {
     const { failed, succeeded, countedAtMost } = tally(checker, run, wave, now, true);
     if (tooMany(run, failed, failed + succeeded, countedAtMost)) fail(checker, run, wave, `${failed} failed there`);
   }
-}
-
-function resumed(phase: Phase): number | null {
-  if (phase.kind === "planned") return 0;
-  return phase.kind === "paused" && phase.resume.to === undefined ? phase.resume.wave : null;
 }
 
 function checkWave(checker: Facts, run: ObservedRun, wave: number, now: number): void {
@@ -78,7 +69,7 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     offline: 0,
     others,
   };
-  const isUrgent = run.back || run.spec.lane === "emergency";
+  const isUrgent = wave >= (run.provenFrom ?? Number.POSITIVE_INFINITY) || run.spec.lane === "emergency";
   const soak = isUrgent ? 0 : (run.plan.waves[wave]?.soakSeconds ?? 0);
   for (const [site, progress] of run.sites) {
     // Sites that join in this step come after the gate.
@@ -107,7 +98,9 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     const offlineAfter = durationMs(run.spec.site.offlineAfter);
     if (given === undefined || report === null || !hasAccepted(report.body, given.introduced)) {
       const since = given?.at ?? now;
-      const mayBeOffline = now - Math.max(heard?.arrivedAt ?? 0, since) >= offlineAfter;
+      // With a pace, a silent site has no assignment.
+      const mayBeSince = given?.at ?? (run.spec.pace === undefined ? now : 0);
+      const mayBeOffline = now - Math.max(heard?.arrivedAt ?? 0, mayBeSince) >= offlineAfter;
       const isOffline = now - Math.max(heard?.confirmedAt ?? 0, since) >= offlineAfter;
       if (isOffline) found.offline += 1;
       if (!mayBeOffline && run.spec.windows === undefined && report?.body.held === undefined) found.countedAtLeast += 1;

@@ -5,6 +5,7 @@ import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
 import type { Session } from "../../../hub/people/session.ts";
 import type { ArchivedRun } from "../../../hub/rollout/archived-run.ts";
+import type { SeenRollout } from "../../../hub/rollout/seen-rollout.ts";
 import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
 import type { StoredRun } from "../../../hub/rollout/stored-run.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
@@ -14,7 +15,6 @@ import type {
   Meta,
   Notice,
   Person,
-  SeenRollout,
   SiteAssignment,
   Store,
   StoredDiff,

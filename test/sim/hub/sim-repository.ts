@@ -60,17 +60,17 @@ export class SimRepository {
     return found;
   }
 
-  publish({ bundle, version, digest, pair, floor, scope, phases }: Version): void {
+  publish({ bundle, version, digest, pair, floor, scope, phases, requires, createdAt }: Version): void {
     const versions = this.bundles.get(bundle) ?? new Map<string, SeenVersion>();
     const ref = { branch: `bundles/${bundle}`, id: digest.slice(0, 8), version };
     const publication = {
-      createdAt: "2026-01-01T00:00:00Z",
+      createdAt,
       signedBy: ["owner"],
       source: { repo: "", commit: "", path: "" },
     };
     const read = { ref, digest, pair, floor, variables: VARIABLES, filesChecked: true, publication };
     const noReturn = phases?.some((phase) => phase.noReturn === true) === true;
-    versions.set(version, { kind: "accepted", ...read, scope, noReturn });
+    versions.set(version, { kind: "accepted", ...read, scope, noReturn, ...(requires && { requires }) });
     this.bundles.set(bundle, versions);
     this.commits += 1;
   }

@@ -11,6 +11,8 @@ import { withJobUpdates } from "../../../agent/target/job-records.ts";
 import type { TrustedTime } from "../../../agent/target/trusted-time.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { recordFloor } from "../../../shared/documents/site-secrets.ts";
 import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import { earliestStart, isInScope } from "../../../shared/verify/bundle.ts";
@@ -41,7 +43,7 @@ interface Deps {
   boot: string;
   hold: SimHold;
   record(): VerifiedSiteRecord;
-  hasRecord(number: number): boolean;
+  recordOnDisk(number: number): SiteRecord | undefined;
   trust(): Trust;
   time(): TrustedTime;
   stored(digest: string): Version | null;
@@ -124,15 +126,16 @@ export class SimBundle {
   wanted(set: AssignmentSet, mode: "run" | "prepare"): DesiredState | null {
     const item = set.items.find((candidate) => candidate.bundle === this.bundle && candidate.mode === mode);
     if (item === undefined) return null;
-    const { hasRecord, fetch, versions } = this.deps;
-    const onDisk = this.onDisk(item.digest);
+    const { recordOnDisk, fetch, versions } = this.deps;
+    const record = recordOnDisk(item.record);
+    const onDisk = this.onDisk(item.digest, record === undefined ? 0 : recordFloor(record, this.bundle));
     const version = versions.get(item.digest);
     if (onDisk === null && version !== undefined) fetch(version);
-    const isRecordOnDisk = hasRecord(item.record);
+    const isRecordOnDisk = record !== undefined;
     return fromAssignment(item, set, { values: hashValues(item.values), isRecordOnDisk, onDisk });
   }
 
-  private onDisk(digest: string): VersionOnDisk | null {
+  private onDisk(digest: string, lowestRecord: number): VersionOnDisk | null {
     const found = this.deps.stored(digest);
     if (found === null) return null;
     const { version, pair, floor, holdAtMostMs: maxHoldMs } = found;
@@ -145,7 +148,7 @@ export class SimBundle {
       renderError: null,
       claimConflict: null,
     };
-    return { digest, version, pair, floor, maxHoldMs, ...fits };
+    return { digest, version, pair, floor, recordFloor: lowestRecord, maxHoldMs, ...fits };
   }
 
   private requirementMessage(next: Version): string | null {

@@ -32,8 +32,8 @@ export class SimCluster {
   readonly history: Applied[] = [];
   /** Factors for the time until objects are applied, and until they are healthy then. */
   readonly slowness = { apply: 1, start: 1 };
+  readonly behaviourOf: (version: Version, values: string) => Behaviour;
   private readonly random: Random;
-  private readonly behaviourOf: (version: Version, values: string) => Behaviour;
   private applied: Applied | null = null;
   /** Until then, the Pods of a restart are not ready. */
   private restartsUntil = 0;

@@ -9,7 +9,8 @@ import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
 import type { PreparedRevision as Reported } from "../../../shared/messages/report.ts";
 import type { VerifiedSiteRecord } from "../../../shared/verify/site-record.ts";
 import type { SimContext } from "../sim-context.ts";
-import { behaviourOf, REFUSED_WITH, type Version } from "../versions.ts";
+import { REFUSED_WITH, type Version } from "../versions.ts";
+import type { SimCluster } from "./sim-cluster.ts";
 
 const REST_MS = 60_000;
 
@@ -21,6 +22,7 @@ interface Deps {
   boot: string;
   record(): VerifiedSiteRecord;
   /** Whether the downloaded version was refused. */
+  clusterOf(bundle: string): SimCluster;
   isForged(digest: string): boolean;
   /** The version to prepare. */
   wanted(bundle: string, set: AssignmentSet): DesiredState | null;
@@ -101,14 +103,14 @@ export class SimPreparer {
   }
 
   private rehearse(bundle: string, wanted: DesiredState, at: number): void {
-    const { context, site, versions, onChange } = this.deps;
+    const { context, clusterOf, versions, onChange } = this.deps;
     this.underway = wanted.digest;
     context.queue.after(context.random.delay(3_000), () => {
       if (this.over) return;
       this.underway = null;
       this.restUntil = context.queue.now + REST_MS;
       const version = versions.get(wanted.digest);
-      const isRefused = version === undefined || behaviourOf(version, site, wanted.values) === "refused";
+      const isRefused = version === undefined || clusterOf(bundle).behaviourOf(version, wanted.values) === "refused";
       this.keep(bundle, wanted, isRefused ? "kube" : null, at);
       onChange();
     });

@@ -67,8 +67,8 @@ export class SimSite {
   private readonly options: SiteOptions;
   /** Version marks in the cluster, which survive a lost disk. */
   private readonly vault = new Map<string, VersionMarks>();
-  /** Numbers of records that it still has. No source has them any more. */
-  private readonly olderRecords = new Set<number>();
+  /** By number: the records that it still has. No source has them any more. */
+  private readonly olderRecords = new Map<number, SiteRecord>();
   private process: Process | null = null;
   private suspended: ReportedSuspension[] = [];
 
@@ -100,7 +100,7 @@ export class SimSite {
 
   learn(record: SiteRecord): void {
     if (record.number <= this.record.number) return;
-    this.olderRecords.add(this.record.number);
+    this.olderRecords.set(this.record.number, this.record);
     this.record = record as VerifiedSiteRecord;
     this.wake();
   }
@@ -211,6 +211,7 @@ export class SimSite {
         versions: options.versions,
         boot,
         record: () => this.record,
+        clusterOf: options.clusterOf,
         isForged: (digest) => this.shelf.isForged(digest),
         wanted: (bundle, set) => this.bundle(process, bundle).wanted(set, "prepare"),
         onChange: () => this.wake(),
@@ -311,7 +312,7 @@ export class SimSite {
       if (situation !== null) situations.push(situation);
     }
     const prepared = process.preparer.look(set, { time, versionMarksKnown, now: now + this.clock.offset });
-    for (const number of this.olderRecords)
+    for (const number of this.olderRecords.keys())
       if (!neededRecords(cache, set).has(number)) this.olderRecords.delete(number);
     if (this.isDeaf()) process.link.cut();
     const every = reportIntervalMs(set?.items ?? []);
@@ -360,7 +361,7 @@ export class SimSite {
       boot: process.boot,
       hold: this.hold,
       record: () => this.record,
-      hasRecord: (number) => number === this.record.number || this.olderRecords.has(number),
+      recordOnDisk: (number) => (number === this.record.number ? this.record : this.olderRecords.get(number)),
       trust: () => this.trust(),
       time: () => this.time(),
       stored: (digest) => this.shelf.stored(digest),

@@ -1,0 +1,336 @@
+/** What each deed means for the intent of people, according to the manual. */
+import {
+  type Commit,
+  type DatedDeed,
+  isEarlier,
+  isSame,
+  type Release,
+  type Restore,
+  type RolloutFile,
+  type RunCommand,
+} from "./facts.ts";
+import { type FleetPause, Intent, type Rollback, type Wish } from "./intent.ts";
+import { Past } from "./past.ts";
+import { readLine } from "./texts.ts";
+
+/** The state of affairs just before a deed, or at a time. */
+export function replay(facts: Past["facts"], end: DatedDeed | number): Past {
+  const past = new Past(facts);
+  past.now = typeof end === "number" ? end : end.at;
+  const { now } = past;
+  for (const deed of facts.deeds) {
+    if (deed === end || deed.at > now) break;
+    follow(past, deed);
+  }
+  past.now = now;
+  return past;
+}
+
+export function follow(past: Past, deed: DatedDeed): void {
+  const { intent } = past;
+  past.now = deed.at;
+  switch (deed.did) {
+    case "commit":
+      return commit(past, deed);
+    case "delete":
+      return deleteFile(past, deed.rollout);
+    case "watch":
+      return watch(past, deed.rollout, deed.line);
+    case "fleet pause":
+      return void intent.fleetPauses.push({ from: deed.at, until: null });
+    case "freeze":
+      return void intent.fleetPauses.push({ from: deed.from, until: deed.until });
+    case "fleet resume":
+      return resumeFleet(past);
+    case "restore":
+      return restore(past, deed, past.deeds("backup").at(-1));
+    case "new hub":
+      return restore(past, deed, undefined);
+    case "site hold":
+      return void intent.holds.add(deed.site);
+    case "site release":
+      return void intent.holds.delete(deed.site);
+    case "site revert":
+      return void intent.pins.set(deed.site, { at: deed.at, waitsForResume: false });
+    case "site retry":
+      return void intent.pins.delete(deed.site);
+    default:
+      if ("isLimited" in deed) command(past, deed);
+  }
+}
+
+function commit(past: Past, { rollout, file, refusal }: Commit): void {
+  const { intent } = past;
+  const before = intent.wishes.get(rollout);
+  const files = intent.files.get(rollout) ?? [];
+  const replaced = files.at(-1);
+  intent.files.set(rollout, [...files, file]);
+  const isOther = !isSame(replaced, file);
+  const isDown = replaced !== undefined && isEarlier(file, replaced);
+  if (isOther && file.bundle === "pos") for (const site of file.sites) intent.pins.delete(site);
+  if (before !== undefined && isDown) goDown(past, before, files, file);
+  if (refusal !== null) {
+    if (before !== undefined) before.badFile = { refused: file };
+  } else if (before === undefined || isOther || !isSame(before.file, file)) ask(past, rollout, file, isDown);
+  else edit(past, before, file);
+}
+
+/** A file that goes down is a revert of what it replaces, whether or not it starts a run. */
+function goDown(past: Past, wish: Wish, files: readonly RolloutFile[], file: RolloutFile): void {
+  const passed = files.filter((each) => isEarlier(file, each));
+  for (const each of passed) {
+    const isReplaced = each === files.at(-1);
+    const sites = new Set([...each.sites, ...(isSame(each, wish.file) ? wish.listed : [])]);
+    takeBack(past, wish, { release: each, sites, force: isReplaced ? "owed" : "allowed", pace: file.pace });
+  }
+}
+
+/** A person asks for a release, by the file or by `start`. */
+function ask(past: Past, rollout: string, file: RolloutFile, isDown: boolean): Wish {
+  const { intent, now } = past;
+  const before = intent.wishes.get(rollout);
+  const isSameVersion = before?.file.version === file.version;
+  const completions = intent.completionsOf(file).filter((each) => each.rollout === rollout);
+  const isReturn = isDown && completions.length > 0;
+  const wish: Wish = {
+    ...newRun(past, before),
+    rollout,
+    file,
+    listed: new Set(file.sites),
+    askedAt: now,
+    liftedAt: isDown || before === undefined ? -1 : now,
+    unfinishedAt: now,
+    isDown,
+    brings: isReturn ? (completions.every(({ at }) => intent.isForgotten(at)) ? "either" : "nothing") : "version",
+    end: null,
+    // Other values may be the cure for failures, so they end only that pause.
+    pauses: new Set(isSameVersion ? [...before.pauses].filter((pause) => pause !== "failure") : []),
+    passes: isSameVersion ? before.passes : new Map(),
+    isApproved: false,
+  };
+  if (intent.isRestored) wish.pauses.add("restore");
+  intent.wishes.set(rollout, wish);
+  if (isDown) return wish;
+  for (const rollback of intent.rollbacks)
+    if (isSame(rollback.release, file) && file.sites.some((site) => rollback.sites.has(site)))
+      Object.assign(rollback, { force: "allowed", liftedAt: rollback.liftedAt ?? now });
+  return wish;
+}
+
+/**
+ * Another line of the file has changed. The new run keeps the pauses and the end of the last one.
+ */
+function edit(past: Past, before: Wish, file: RolloutFile): void {
+  const isUnchanged = JSON.stringify(before.file) === JSON.stringify(file);
+  if (isUnchanged || before.end !== null) return void (before.badFile = null);
+  const mayBeRecords = past.intent.completionsOf(file).length > 0 && past.hasNewerRecords(file);
+  past.intent.wishes.set(before.rollout, {
+    ...before,
+    ...newRun(past, before),
+    file,
+    listed: new Set([...before.listed, ...file.sites]),
+    unfinishedAt: before.completedAt === null ? before.unfinishedAt : past.now,
+    brings: before.brings === "version" && !mayBeRecords ? "version" : "either",
+  });
+}
+
+function newRun({ now }: Past, before: Wish | undefined) {
+  const previous = before === undefined ? null : before.beganAt === null ? before.previous : before;
+  return {
+    plannedAt: now,
+    phase: "planned",
+    beganAt: null,
+    openedAt: null,
+    completedAt: null,
+    badFile: null,
+    previous,
+  };
+}
+
+function deleteFile({ intent }: Past, rollout: string): void {
+  const wish = intent.wishes.get(rollout);
+  if (wish !== undefined) wish.badFile = { refused: null };
+}
+
+function command(past: Past, { did, rollout, isLimited }: RunCommand): void {
+  const wish = past.intent.wishes.get(rollout);
+  if (wish === undefined) return;
+  if (did === "pause") wish.pauses.add("person");
+  if (did === "approve") wish.isApproved = true;
+  if (did === "retry" && wish.pauses.delete("failure")) return;
+  if (did === "resume" || did === "retry") resume(past, wish, isLimited);
+  if (did === "start") start(past, wish);
+  if (did === "revert") revert(past, wish, true);
+  if (did === "abort") abort(past, wish);
+}
+
+/**
+ * It ends one kind of pause, and never another one with it. Only a role without limits is the first
+ * to go on after a restore, or lets a run pass a pause of the fleet.
+ */
+function resume({ intent, now }: Past, wish: Wish, isLimited: boolean): void {
+  if (wish.pauses.delete("person") || wish.pauses.delete("failure")) return;
+  if (wish.pauses.has("restore")) return isLimited && intent.isRestored ? undefined : endRestore(intent, [wish]);
+  const holding = firstKindOf(intent.fleetPausesAt(now).filter((pause) => !wish.passes.has(pause)));
+  if (!isLimited) for (const pause of holding) wish.passes.set(pause, now);
+  if (holding.length === 0 && wish.badFile !== null) wish.badFile.isPassed = true;
+}
+
+/** Pauses without dates end before freezes do. */
+function firstKindOf(pauses: FleetPause[]): FleetPause[] {
+  const undated = pauses.filter(({ until }) => until === null);
+  return undated.length > 0 ? undated : pauses;
+}
+
+/** It ends the pauses without dates, or else the pause after a restore, or else the freezes. */
+function resumeFleet({ intent, now }: Past): void {
+  const wishes = [...intent.wishes.values()];
+  const ended = firstKindOf(intent.fleetPausesAt(now));
+  const isRestored = intent.isRestored || wishes.some(({ pauses }) => pauses.has("restore"));
+  if (isRestored && ended[0]?.until !== null) return endRestore(intent, wishes);
+  intent.fleetPauses = intent.fleetPauses.filter((pause) => !ended.includes(pause));
+}
+
+function endRestore(intent: Intent, wishes: readonly Wish[]): void {
+  intent.isRestored = false;
+  for (const { rollout, pauses, listed } of wishes) {
+    pauses.delete("restore");
+    for (const rollback of intent.rollbacks) if (rollback.rollout === rollout) rollback.waitsForResume = false;
+    for (const [site, pin] of intent.pins) if (listed.has(site)) pin.waitsForResume = false;
+  }
+}
+
+function start(past: Past, before: Wish): void {
+  const { intent } = past;
+  const file = before.badFile?.refused ?? before.file;
+  const isInPlace = intent.completionsOf(file).length > 0 && !intent.stopsOf(file).some(({ isSure }) => isSure);
+  const wish = ask(past, before.rollout, file, false);
+  // A restore pauses the runs that the hub finds or plans, and not one that a person starts.
+  wish.pauses.delete("restore");
+  if (isInPlace) wish.brings = before.end === null && past.hasNewerRecords(file) ? "records" : "either";
+}
+
+function revert(past: Past, wish: Wish, isByPerson: boolean): void {
+  const { brings, plannedAt, file } = wish;
+  const isRepeated = wish.end === "revert";
+  Object.assign(wish, { end: "revert", pauses: new Set([...wish.pauses].filter((pause) => pause === "restore")) });
+  if (brings === "nothing") {
+    // The rollback that the file has asked for is owed again, also after an abort or a restore.
+    for (const rollback of past.intent.rollbacks)
+      if (
+        isByPerson &&
+        rollback.rollout === wish.rollout &&
+        rollback.force !== "allowed" &&
+        rollback.at >= wish.askedAt
+      )
+        Object.assign(rollback, { force: "owed", waitsForResume: false });
+    return;
+  }
+  if (brings !== "version") {
+    const force = brings === "records" ? "owed" : "allowed";
+    takeBack(past, wish, { isByPerson, isOfRecords: true, since: plannedAt, force });
+  }
+  if (brings === "records" && !isRepeated)
+    return takeBack(past, wish, { isByPerson, since: plannedAt, force: "allowed" });
+  const force = brings === "version" ? "owed" : "allowed";
+  const completion = past.intent.completionsOf(file).findLast(({ rollout }) => rollout === wish.rollout);
+  if (isByPerson || completion === undefined) return takeBack(past, wish, { isByPerson, force });
+  takeBack(past, wish, { isByPerson, force, since: wish.unfinishedAt });
+  // The completed run may have served more sites since, and a restored hub may not know of that
+  // run.
+  takeBack(past, wish, {
+    isByPerson,
+    force: "allowed",
+    since: past.intent.isForgotten(completion.at) ? 0 : completion.at,
+  });
+}
+
+function takeBack({ intent, now }: Past, wish: Wish, details: Partial<Rollback>): void {
+  const rollback: Rollback = {
+    release: wish.file,
+    rollout: wish.rollout,
+    sites: new Set(wish.listed),
+    since: 0,
+    at: now,
+    isByPerson: true,
+    isOfRecords: false,
+    force: "owed",
+    liftedAt: null,
+    waitsForResume: false,
+    pace: wish.file.pace,
+    ...details,
+  };
+  intent.rollbacks.push(rollback);
+  const { release, force, isOfRecords } = rollback;
+  intent.stops.push({ release, by: "revert", at: now, isSure: force === "owed" && !isOfRecords });
+}
+
+/** It ends the run, and the rollbacks of its rollout that the run stands for. */
+function abort({ intent, now }: Past, wish: Wish): void {
+  for (const rollback of intent.rollbacks)
+    if (rollback.rollout === wish.rollout && rollback.force === "owed" && rollback.at >= wish.askedAt)
+      rollback.force = "aborted";
+  intent.stops.push({ release: wish.file, by: "abort", at: now, isSure: true });
+  Object.assign(wish, { end: "abort", pauses: new Set() });
+}
+
+/**
+ * Only the hub knows when a run begins, completes or stops by itself. `requests.ts` judges that.
+ */
+function watch(past: Past, rollout: string, line: string): void {
+  const { intent, now } = past;
+  const wish = intent.wishes.get(rollout);
+  const { version, phase, isByFailures } = readLine(line);
+  if (wish === undefined || version !== wish.file.version) return;
+  wish.phase = phase;
+  if (["preparing", "rolling", "completed"].includes(phase) && wish.beganAt === null) begin(past, wish);
+  if (phase === "rolling") wish.openedAt ??= now;
+  if (wish.end !== null) return;
+  if (phase === "rolling") wish.completedAt = null;
+  if (phase === "completed" && wish.completedAt === null) complete(past, wish);
+  if (isByFailures && phase === "paused") wish.pauses.add("failure");
+  if (isByFailures && phase.startsWith("revert")) revert(past, wish, false);
+}
+
+/**
+ * For a site that it takes over from another rollout, the file now names another version. That ends
+ * a pin.
+ */
+function begin(past: Past, wish: Wish): void {
+  wish.beganAt = past.now;
+  if (wish.file.bundle !== "pos") return;
+  for (const site of wish.file.sites)
+    if (past.rivals(wish, site).some(({ file, beganAt }) => beganAt !== null && !isSame(file, wish.file)))
+      past.intent.pins.delete(site);
+}
+
+/** A stopped release has proved itself when a run that was allowed to pass the stop completes. */
+function complete({ intent, now }: Past, wish: Wish): void {
+  const { rollout, file } = wish;
+  wish.completedAt = now;
+  if (intent.stopsFor(wish).some(({ isSure }) => isSure)) return;
+  intent.completions.push({ rollout, file, at: now });
+  const isOfFile = ({ release }: { release: Release }) => isSame(release, file);
+  intent.stops = intent.stops.filter((stop) => !isOfFile(stop));
+  for (const { sites } of intent.rollbacks.filter(isOfFile)) for (const site of file.sites) sites.delete(site);
+}
+
+/** The hub knows what it knew at the backup, and reads the newest files from Git. */
+function restore(past: Past, { refusals }: Restore, backup: DatedDeed | undefined): void {
+  const { intent: lost, now } = past;
+  const intent = backup === undefined ? new Intent() : replay(past.facts, backup).intent;
+  past.intent = Object.assign(intent, {
+    isRestored: true,
+    gaps: [...lost.gaps, { from: backup?.at ?? 0, until: now }],
+  });
+  intent.completions = lost.completions;
+  for (const [rollout, files] of lost.files) {
+    const file = files.at(-1);
+    const known = intent.files.get(rollout)?.at(-1);
+    if (file === undefined) continue;
+    if (file !== known) commit(past, { did: "commit", rollout, file, refusal: refusals[rollout] ?? null });
+    if (lost.wishes.get(rollout)?.badFile?.refused === null) deleteFile(past, rollout);
+  }
+  for (const { pauses } of intent.wishes.values()) pauses.add("restore");
+  for (const each of [...intent.rollbacks, ...intent.pins.values()]) each.waitsForResume = true;
+}

@@ -1,0 +1,129 @@
+import { isEarlier, isSame, type Release, type RolloutFile } from "./facts.ts";
+
+/** What people want of one rollout: its last run. */
+export interface Wish {
+  rollout: string;
+  file: RolloutFile;
+  /** The sites that the file has listed since it names this release. */
+  listed: Set<string>;
+  /** When a person last asked for the release, by the file or by `start`. */
+  askedAt: number;
+  /** The run may pass the stops from before this time. */
+  liftedAt: number;
+  /** When the run was planned. Each edit of the file plans another run. */
+  plannedAt: number;
+  /** When the first run was planned that has not completed since. */
+  unfinishedAt: number;
+  /** As `skerry rollout watch` has last shown it. */
+  phase: string;
+  beganAt: number | null;
+  /** When its first wave opened. */
+  openedAt: number | null;
+  completedAt: number | null;
+  /** The file went down to this release. */
+  isDown: boolean;
+  /** What a revert takes back. `either`: the manual allows more than one reading. */
+  brings: "version" | "records" | "nothing" | "either";
+  end: "revert" | "abort" | null;
+  pauses: Set<"person" | "failure" | "restore">;
+  /** The file is deleted, or it is `refused`. */
+  badFile: { refused: RolloutFile | null; isPassed?: true } | null;
+  /** The pauses of the fleet that a person has let the rollout pass, and when. */
+  passes: Map<FleetPause, number>;
+  isApproved: boolean;
+  /** A completed run serves its sites until the next run begins. */
+  previous: Wish | null;
+}
+
+export interface FleetPause {
+  from: number;
+  /** Null for a pause without dates, and a time for a freeze. */
+  until: number | null;
+}
+
+/** A release that must reach no further site, in any rollout. */
+export interface Stop {
+  release: Release;
+  by: "revert" | "abort";
+  at: number;
+  /** False where the manual leaves open whether the release is stopped. */
+  isSure: boolean;
+}
+
+/** Sites that go back from a release. */
+export interface Rollback {
+  release: Release;
+  rollout: string;
+  sites: Set<string>;
+  /** It covers only the sites that took the release from this time on. */
+  since: number;
+  at: number;
+  isByPerson: boolean;
+  /** It takes back the site records that came with the run, and not the release. */
+  isOfRecords: boolean;
+  /** `allowed`: the sites may go back or stay. */
+  force: "owed" | "aborted" | "allowed";
+  /** When a person asked for the release again. */
+  liftedAt: number | null;
+  /** It comes from a backup, and moves no site until a person resumes. */
+  waitsForResume: boolean;
+  pace: RolloutFile["pace"];
+}
+
+/** A person has sent one site back with `site revert`. */
+export interface Pin {
+  at: number;
+  waitsForResume: boolean;
+}
+
+export interface Completion {
+  rollout: string;
+  file: RolloutFile;
+  at: number;
+}
+
+/** What people have told the hub. A restore puts it back to the time of the backup. */
+export class Intent {
+  /** By rollout. */
+  readonly wishes = new Map<string, Wish>();
+  /** By rollout: each content of its file, oldest first. */
+  readonly files = new Map<string, RolloutFile[]>();
+  /** By site. People pin only the bundle `pos`. */
+  readonly pins = new Map<string, Pin>();
+  readonly holds = new Set<string>();
+  stops: Stop[] = [];
+  rollbacks: Rollback[] = [];
+  completions: Completion[] = [];
+  fleetPauses: FleetPause[] = [];
+  /** The hub was restored or is new, and nobody has resumed anything yet. */
+  isRestored = false;
+  /** The times of which the hub has lost its records. */
+  gaps: { from: number; until: number }[] = [];
+
+  fleetPausesAt(now: number): FleetPause[] {
+    return this.fleetPauses.filter(({ from, until }) => from <= now && now < (until ?? Number.POSITIVE_INFINITY));
+  }
+
+  stopsOf(release: Release): Stop[] {
+    return this.stops.filter((stop) => isSame(stop.release, release));
+  }
+
+  /** The stops that hold for this run. */
+  stopsFor({ file, liftedAt }: Wish): Stop[] {
+    return this.stopsOf(file).filter(({ at }) => at > liftedAt);
+  }
+
+  completionsOf(release: Release): Completion[] {
+    return this.completions.filter(({ file }) => isSame(file, release));
+  }
+
+  isForgotten(time: number): boolean {
+    return this.gaps.some(({ from, until }) => from <= time && time <= until);
+  }
+
+  /** Whether the site runs something newer that this rollout has never named. */
+  isAhead({ rollout, file }: Wish, held: Release | undefined): boolean {
+    if (held === undefined || held.version === file.version || isEarlier(held, file)) return false;
+    return this.files.get(rollout)?.some(({ version }) => version === held.version) !== true;
+  }
+}

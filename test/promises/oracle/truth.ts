@@ -1,0 +1,80 @@
+/** What people are shown is true in the clusters whose reports arrive. */
+import { type Breach, type Held, IN_FLIGHT_MS, isOlder, isSame } from "./facts.ts";
+import type { Wish } from "./intent.ts";
+import type { Past } from "./past.ts";
+import { rollbacksOf } from "./returns.ts";
+import { siteRow, statusLine } from "./texts.ts";
+
+export function* judgeTexts(past: Past): Generator<Breach> {
+  const { clusters, silent, shown } = past.facts;
+  for (const site of clusters.get("pos")?.keys() ?? []) {
+    const as = silent.has(site) ? null : falseState(past, site);
+    if (as !== null)
+      yield { kind: `6: a site is shown ${as}, and that is not true`, detail: siteRow(shown, site).text };
+  }
+  for (const wish of past.intent.wishes.values()) yield* judgeCounts(past, wish);
+  // A freeze may have begun or ended at this very moment.
+  const truths = [past.now, past.now - IN_FLIGHT_MS].map((time) => past.intent.fleetPausesAt(time).length > 0);
+  if (!truths.includes(/^paused /m.test(shown.fleet)))
+    yield { kind: "6: the pause of the fleet is shown wrongly", detail: "" };
+}
+
+function* judgeCounts(past: Past, { rollout, file, listed }: Wish): Generator<Breach> {
+  const { silent, shown } = past.facts;
+  const detail = statusLine(shown, rollout);
+  const isNotBack = (site: string) =>
+    !silent.has(site) &&
+    !past.intent.pins.has(site) &&
+    rollbacksOf(past, site, past.history(site, file.bundle)).some(
+      ({ release, force }) => force === "owed" && isSame(release, file),
+    );
+  if (/ (\d+) of \1 back/.test(detail) && !/cannot (go|roll) back/.test(detail) && [...listed].some(isNotBack))
+    yield { kind: "6: all sites are shown as back, and are not", detail };
+  const [, version, healthy = 0] = / (v[\d.]+) completed: (\d+) of/.exec(detail) ?? [];
+  const has = (site: string) => {
+    const history = past.history(site, file.bundle);
+    // A completed run still counts a site that another rollout has taken over since.
+    const isTakenOver = [...past.intent.files].some(
+      ([name, all]) => name !== rollout && all.some((each) => each.bundle === file.bundle && each.sites.includes(site)),
+    );
+    return (isTakenOver ? history : history.slice(-1)).some((held) => held.version === version);
+  };
+  if (Number(healthy) > [...listed].filter((site) => silent.has(site) || has(site)).length)
+    yield { kind: "6: more sites are shown with a version than run it", detail };
+}
+
+function falseState(past: Past, site: string): string | null {
+  const { condition, versions, why } = siteRow(past.facts.shown, site);
+  const histories = [...past.facts.clusters.keys()].map((bundle) => [bundle, past.history(site, bundle)] as const);
+  const lasts = histories.flatMap(([, history]) => history.at(-1) ?? []);
+  const files = [...past.intent.wishes.values()].flatMap(({ file }) => (past.selects(file, site) ? file : []));
+  const isBarred = files.some((file) => past.cannotRun(site, file));
+  // An agent that has lost its disk does not know what the cluster still runs.
+  const hasLostDisk = past.lastAt(site, "lose disk") >= 0;
+  const isWrong = ([bundle, history]: (typeof histories)[number]) =>
+    versions.get(bundle) !== history.at(-1)?.version && !(hasLostDisk && !versions.has(bundle));
+  if (histories.some(isWrong)) return "with a version";
+  if (condition === "healthy" && !lasts.every(({ healthyAt }) => healthyAt !== null)) return "as healthy";
+  if (condition === "failed" && !histories.some(([, history]) => hasTrouble(past, site, history))) return "as failed";
+  const newerThan = /newer version than (v\d+)\b(?!\.\d)/.exec(why)?.[1];
+  if (newerThan !== undefined && !isOlder(newerThan, versions.get("pos") ?? "v0")) return "as ahead";
+  const isOnItsWay =
+    (condition === "moving" && !isBarred && !why.includes("waits")) ||
+    /^(installs|has installed|has not confirmed)/.test(why);
+  return past.facts.isAtRest && isOnItsWay ? "as on its way" : null;
+}
+
+/**
+ * The site stays on what it should leave, or it lacks a release that has failed there or that it
+ * may not run.
+ */
+function hasTrouble(past: Past, site: string, history: readonly Held[]): boolean {
+  const last = history.at(-1);
+  if (last === undefined) return false;
+  if (last.hasFailed || rollbacksOf(past, site, history).length > 0 || past.intent.pins.has(site)) return true;
+  return [...past.intent.wishes.values()].some(({ file, end, listed }) => {
+    if (file.bundle !== last.bundle || !listed.has(site) || (end === null && isSame(last, file))) return false;
+    const isBarred = past.cannotRun(site, file) && past.facts.signed.get(file.version)?.notFor !== site;
+    return isBarred || past.isBlocked(file) || history.some(({ hasFailed }) => hasFailed);
+  });
+}
