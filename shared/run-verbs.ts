@@ -17,7 +17,7 @@ export const RUN_PHASES = [
 export type RunPhase = (typeof RUN_PHASES)[number];
 
 export const VERBS = {
-  pause: ["planned", "preparing", "rolling"],
+  pause: ["planned", "preparing", "rolling", "paused"],
   resume: ["paused"],
   /** Approves the next wave. */
   approve: ["planned", "preparing", "rolling", "paused"],
@@ -28,29 +28,29 @@ export const VERBS = {
   /** Tries failed sites again, and asks sites again that were not ready. */
   retry: ["preparing", "rolling", "paused", "completed"],
   /** Returns every site to its previous version, also those that an automatic rollback has left. */
-  revert: ["rolling", "paused", "completed", "reverting", "reverted"],
+  revert: RUN_PHASES,
   /** Stops the run. Sites keep what they have. */
   abort: ["planned", "preparing", "rolling", "paused", "reverting"],
-  /** Starts a new run with the same version; the phase is that of the last run. */
-  start: ["completed", "reverted", "aborted"],
+  /** Starts a new run with the same version. The last run has ended, or a stop has paused it. */
+  start: ["paused", "completed", "reverted", "aborted"],
 } as const satisfies Record<string, readonly RunPhase[]>;
 export type Verb = keyof typeof VERBS;
 /** The verbs for an existing run. */
 export type RunVerb = Exclude<Verb, "start">;
 
-/** The verbs for one site, and the phases of its current run in which they are allowed. */
-export const SITE_VERBS = {
-  /** Polls the sources now. */
-  sync: RUN_PHASES,
-  /** Tries a failed version again. */
-  retry: ["rolling", "paused", "completed", "reverting", "reverted"],
-  /** Assigns the same version again, with the current site record. */
-  redeploy: ["rolling", "paused", "completed", "reverting", "reverted", "aborted", "superseded"],
-  /** Assigns nothing new until `release`. */
-  hold: RUN_PHASES,
-  release: RUN_PHASES,
-} as const satisfies Record<string, readonly RunPhase[]>;
-export type SiteVerb = keyof typeof SITE_VERBS;
+/** The verbs for one site. */
+export const SITE_VERBS = [
+  // Polls the sources now.
+  "sync",
+  // Tries a failed version again.
+  "retry",
+  // Assigns the same version again, with the current site record.
+  "redeploy",
+  // Assigns nothing new until `release`.
+  "hold",
+  "release",
+] as const;
+export type SiteVerb = (typeof SITE_VERBS)[number];
 
 /** The verbs for all rollouts at the same time. */
 export const FLEET_VERBS = ["pause", "resume"] as const satisfies Verb[];
@@ -58,16 +58,6 @@ export type FleetVerb = (typeof FLEET_VERBS)[number];
 
 /** These verbs are for the open wave, and must name it. */
 export const WAVE_VERBS: ReadonlySet<Verb> = new Set<Verb>(["approve", "promote"]);
-
-/**
- * The phase that a verb leads to. Repeating the verb in that phase is not an error, since the first
- * response may have been lost.
- */
-export const RESULTING_PHASE: Partial<Readonly<Record<Verb, RunPhase>>> = {
-  pause: "paused",
-  revert: "reverting",
-  abort: "aborted",
-};
 
 export function isVerbAllowed(verb: Verb, phase: RunPhase): boolean {
   const phases: readonly RunPhase[] = VERBS[verb];

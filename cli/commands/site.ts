@@ -87,7 +87,7 @@ export function siteCommand(context: CliContext): Command {
     if (output === "json") context.printJson(answer);
     else context.print(answer.words);
   };
-  for (const verb of Object.keys(SITE_VERBS) as SiteVerb[]) {
+  for (const verb of SITE_VERBS) {
     withVerbOptions(command.command(`${verb} <id>`).description(VERB_DESCRIPTIONS[verb])).action(
       (site: string, options: VerbOptions) => act(site, verb, options),
     );

@@ -13,7 +13,7 @@ import { findSite } from "./site-show.ts";
 const ALL_VERBS = [
   ...new Set<Action>([
     ...Object.keys(VERBS),
-    ...Object.keys(SITE_VERBS),
+    ...SITE_VERBS,
     "join",
     "logs",
     "restart",

@@ -4,7 +4,7 @@ import { damagedDatabase } from "../store/store.ts";
 
 /** Asked of the file, because a backup may have an older schema. */
 const JSON_COLUMNS = `SELECT t.name AS "table", c.name AS "column" FROM sqlite_schema t, pragma_table_info(t.name) c
-  WHERE t.type = 'table' AND c.type = 'TEXT' AND c.name IN ('body', 'plan', 'assigned', 'signatures', 'paused')`;
+  WHERE t.type = 'table' AND c.type = 'TEXT' AND c.name IN ('body', 'plan', 'assigned', 'signatures', 'paused', 'requests')`;
 
 /**
  * Reads all pages, indexes and documents of a hub's database, also while a hub uses it. Throws

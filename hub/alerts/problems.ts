@@ -8,7 +8,6 @@ import { describePause, describeStatus } from "../rollout/run-status.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { AlertKind } from "../store/alert-state.ts";
 import { failureReasons } from "../views/failure-reasons.ts";
-import { stoppedBy } from "../views/fleet-pause.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import { machineWarnings } from "../views/site-facts.ts";
 import type { Snapshot } from "../views/snapshot.ts";
@@ -57,9 +56,9 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
     kubeCertificate: new Map<string, Problem>(),
   } satisfies Record<AlertKind, Map<string, Problem>>;
   const context = conditionContext(snapshot);
-  for (const { run, status } of context.runs) {
+  for (const { run, status, blockers = [] } of context.runs) {
     const [since, afterMs] = [phaseSince(run), 0];
-    const isFrozen = stoppedBy(run, snapshot.paused)?.isFreeze === true;
+    const isFrozen = blockers.length > 0 && blockers.every((each) => each.kind === "freeze" || "status" in each);
     if (status.kind === "paused" && !isFrozen) problems.paused.set(run.id, pauseProblem(run, status.why, snapshot));
     if (status.kind === "approval") problems.approval.set(run.id, { since, afterMs, words: describeStatus(status) });
   }

@@ -1,19 +1,17 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
-import type { ArchivedRun } from "../rollout/archived-run.ts";
-import type { Effect, Run } from "../rollout/run.ts";
+import type { Step } from "../rollout/step.ts";
 import type { SiteAssignment } from "../store/store.ts";
-import { applyEffects, endAll, type SetContent } from "./set-items.ts";
+import { type SetContent, withDesired } from "./set-items.ts";
 
 export interface AssignmentInput {
   /** The stored sets, by site. */
   current: ReadonlyMap<string, Pick<SiteAssignment, "set" | "assigned">>;
-  effects: readonly Effect[];
-  /** Sites without effects whose sets may be outdated. Left out: the whole fleet. */
+  /** One for each bundle. */
+  steps: readonly Pick<Step, "desired" | "facts">[];
+  /** More sites whose sets may be outdated. Left out: the whole fleet. */
   alsoCheck?: Iterable<string>;
-  runs: ReadonlyMap<string, Run>;
-  archive: ReadonlyMap<string, ArchivedRun>;
   fleet: ReadonlyMap<string, FleetMember>;
   fleetName: string;
   term: number;
@@ -32,24 +30,24 @@ export interface ChangedSet {
 
 /** The sets that must be replaced, because their items changed or they are outdated. */
 export function changedSets(input: AssignmentInput): ChangedSet[] {
-  const effects = Map.groupBy(
-    input.effects.filter((effect) => effect.kind !== "notice"),
-    ({ site }) => site,
-  );
-  const sites = input.alsoCheck === undefined ? input.fleet.keys() : [...effects.keys(), ...input.alsoCheck];
-  return [...new Set(sites)].flatMap((site) => changedSet(site, effects.get(site), input) ?? []);
+  const { steps, alsoCheck, fleet } = input;
+  const sites = new Set(alsoCheck ?? fleet.keys());
+  for (const { desired } of steps) for (const site of desired.keys()) sites.add(site);
+  return [...sites].flatMap((site) => changedSet(site, input) ?? []);
 }
 
-function changedSet(site: string, effects: readonly Effect[] | undefined, input: AssignmentInput): ChangedSet | null {
+function changedSet(site: string, input: AssignmentInput): ChangedSet | null {
   const member = input.fleet.get(site);
   const stored = input.current.get(site);
-  if (member === undefined || (stored === undefined && effects === undefined)) return null;
-  const { term, now, runs, archive } = input;
+  if (member === undefined) return null;
+  const { term, now } = input;
   const number = (stored?.set.number ?? 0) + 1;
-  const context = { runs, archive, introduced: [term, number] as const, now };
   const before: SetContent = { items: stored?.set.items ?? [], assigned: stored?.assigned ?? {} };
-  const changed = applyEffects(before, effects ?? [], member, context);
-  const after = stored !== undefined && stored.set.term < term ? endAll(changed, context) : changed;
+  let after = before;
+  for (const { desired, facts } of input.steps) {
+    const ofSite = desired.get(site);
+    if (ofSite !== undefined) after = withDesired(after, ofSite, member, facts, [term, number]);
+  }
   const boot = bootToEcho(member);
   if (after === before && (stored === undefined || !isOutdated(stored.set, boot, input))) return null;
   const set: AssignmentSet = {

@@ -1,7 +1,8 @@
 import { assertNever } from "../../shared/errors.ts";
 import type { Run } from "../rollout/run.ts";
 import { describePause } from "../rollout/run-status.ts";
-import type { CommitStatus, SeenRollout } from "../store/store.ts";
+import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import type { CommitStatus } from "../store/store.ts";
 
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 

@@ -1,9 +1,9 @@
 import type { ArchivedRun } from "../rollout/archived-run.ts";
-import { availableVerbs } from "../rollout/available-verbs.ts";
-import { finalStatus } from "../rollout/pass-gates.ts";
+import { finalStatus } from "../rollout/phase.ts";
 import { runFromStore } from "../rollout/stored-run.ts";
 import type { Store } from "../store/store.ts";
 import type { RunSnapshot } from "../views/snapshot.ts";
+import { withSummary } from "./earlier-releases.ts";
 
 /** A page ends with the run that reaches one of these. */
 const PAGE = { runs: 100, sites: 30_000 };
@@ -33,11 +33,11 @@ export class ArchiveReader {
     return page;
   }
 
-  async #read({ id, phase }: ArchivedRun): Promise<RunSnapshot | null> {
-    const stored = await this.#store.run(id);
+  async #read(archived: ArchivedRun): Promise<RunSnapshot | null> {
+    const stored = await this.#store.run(archived.id);
     if (stored === null) return null;
-    const run = runFromStore(stored);
-    return { run, status: finalStatus(phase), ...availableVerbs(run) };
+    const run = runFromStore(withSummary(stored, archived));
+    return { run, status: finalStatus(archived), openWave: null, verbs: [] };
   }
 
   #remember(found: RunSnapshot): void {

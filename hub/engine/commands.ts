@@ -1,12 +1,13 @@
 import { AppError } from "../../shared/errors.ts";
-import { isVerbAllowed, type RunVerb, type Verb } from "../../shared/run-verbs.ts";
-import type { PauseReason } from "../common/contract/run-status.ts";
-import type { Run } from "../rollout/run.ts";
-import { hasStarted, updatingSameSites } from "../rollout/run-order.ts";
-import { isAlreadyDone, refusalReason, runAction } from "../rollout/verb-rules.ts";
+import { isVerbAllowed, type RunVerb, VERBS } from "../../shared/run-verbs.ts";
+import { versionKey } from "../fleet/commits.ts";
+import { isRepeated, withRequest } from "../fleet/requests.ts";
+import { applyAction } from "../rollout/apply-action.ts";
+import { factsOfBundle } from "../rollout/bundle-facts.ts";
+import { hasPause, type Run } from "../rollout/run.ts";
+import { refusalReason, whyNotNow } from "../rollout/verb-rules.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
-import { stoppedBy } from "../views/fleet-pause.ts";
 import type { RunCommand } from "../views/snapshot.ts";
 import type { AuditedCommand } from "./audit-entries.ts";
 import type { DecisionInput } from "./decide.ts";
@@ -34,53 +35,60 @@ export function planCommand(command: RunCommand, state: EngineState, now: number
   const run = state.runs.get(command.run);
   if (run === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
   const { verb } = command;
-  if (verb === "pause" && stoppedBy(run, state.meta.paused) !== undefined) return planOwnPause(run, command, now);
-  return verb === "start" ? planStart(run, command, state) : planVerb(run, { ...command, verb }, state);
+  if (verb === "start") return planStart(run, command, state, now);
+  return planVerb(verb === "revert" ? lastWithItsVersion(run, state) : run, { ...command, verb }, state, now);
 }
 
-function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: EngineState): PlannedCommand {
-  const action = runAction(command);
-  if (isAlreadyDone(run, action)) return { input: null, result: () => run };
-  const refusal = refusalReason(run, action) ?? conflictingRun(run, action.kind, state.runs);
+/**
+ * A revert is about the version, so an edit of the file that came just before does not hinder it.
+ */
+export function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run {
+  const isSame = ({ rollout, target }: Run) => rollout === run.rollout && versionKey(target) === versionKey(run.target);
+  return [...runs.values()].findLast(isSame) ?? run;
+}
+
+function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: EngineState, now: number): PlannedCommand {
+  const { verb, who, reason, wave, site } = command;
+  const result = () => state.runs.get(run.id) ?? run;
+  // A restored hub may have the same request from before its backup, so the term is part of it.
+  const request = { who, what: JSON.stringify([verb, reason, wave, site, state.meta.term]), at: now };
+  // A pause that is asked for again after its end must hold again.
+  if (verb !== "pause" && isRepeated(run.requests, request)) return { input: null, result };
+  const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);
+  const refusal = refusalReason(run, command, facts.runs.get(run.id)?.blockers ?? []);
   if (refusal !== null) throw new AppError("usage", refusal, { where: run.id });
+  const applied = applyAction(run, command, facts, state.members);
+  if (verb === "pause" && applied.run === run) return { input: null, result };
+  const notices = applied.news === null ? [] : [notice(now, "run", `${applied.news} by ${who}: ${reason}`, { who })];
+  const runs = [{ ...applied.run, requests: withRequest(run.requests, request) }];
+  const endsRestore = hasPause(run, "restore") && !hasPause(applied.run, "restore");
   return {
-    input: { inputs: new Map([[run.id, [action]]]), command: auditedCommand(command) },
-    more: endRestoredPause(action.kind, state),
-    result: () => state.runs.get(run.id) ?? run,
+    input: { runs, notices, command: auditedCommand({ ...command, run: run.id }) },
+    more: endsRestore ? endRestore(state) : {},
+    result,
   };
-}
-
-/** The fleet's pause has stopped the run. With a reason of its own, it stays paused after that. */
-function planOwnPause(run: Run, command: RunCommand, now: number): PlannedCommand {
-  const { who, reason } = command;
-  const paused = withPauseReason(run, { kind: "person", who, reason }, now);
-  return {
-    input: { repaused: [paused], command: auditedCommand(command) },
-    more: { notices: [notice(now, "run", `${run.id} paused: by ${who}: ${reason}`, { who })] },
-    result: () => paused,
-  };
-}
-
-export function withPauseReason(run: Run, because: PauseReason, since: number): Run {
-  return run.phase.kind === "paused" ? { ...run, phase: { ...run.phase, because, since } } : run;
 }
 
 /** Runs the version of the rollout's file again, in a new run. */
-function planStart(run: Run, command: RunCommand, state: EngineState): PlannedCommand {
+function planStart(run: Run, command: RunCommand, state: EngineState, now: number): PlannedCommand {
   const { who, reason } = command;
   const { rollout } = run;
   const lastRun = () => [...state.runs.values()].findLast((other) => other.rollout === rollout) ?? run;
   const last = lastRun();
-  const isOwn = (started: Run) => started.startedBy === who && started.reason === reason;
-  if (isOwn(last) && (last.id !== run.id || !isVerbAllowed("start", last.phase.kind))) {
-    return { input: null, result: () => last };
-  }
+  const blockers = factsOfBundle(last.target.bundle, state.hubFacts(), now).runs.get(last.id)?.blockers ?? [];
+  const mayStart = isVerbAllowed("start", last.phase.kind) && whyNotNow("start", last, blockers) === null;
+  const isOwn = last.startedBy === who && last.reason === reason;
+  if (isOwn && (last.id !== run.id || !mayStart)) return { input: null, result: () => last };
   if (last.id !== run.id) {
     throw new AppError("usage", `rollout ${rollout} has a newer run: ${last.id}`, { where: run.id });
   }
+  if (!mayStart) {
+    const phases = VERBS.start.filter((phase) => phase !== "paused").join(" or ");
+    throw new AppError("usage", `start is for runs that are ${phases}`, { where: last.id });
+  }
   return {
-    input: { changes: [restartRollout(last, { who, reason }, state)], command: auditedCommand(command) },
-    more: endRestoredPause("start", state),
+    input: { changes: [restartRollout(rollout, { who, reason }, state)], command: auditedCommand(command) },
+    more: endRestore(state),
     result: () => {
       const started = lastRun();
       if (started.id !== last.id) return started;
@@ -95,29 +103,20 @@ function auditedCommand({ verb, run, site, who, reason, origin }: RunCommand): A
   return { action: verb, target: `run ${run}`, who, reason, origin, ...result };
 }
 
-const ENDS_RESTORED_PAUSE: ReadonlySet<Verb> = new Set<Verb>(["resume", "promote", "retry", "revert", "start"]);
-
 /**
- * After a restore, the first verb that lets a run continue ends the pause for everything but the
- * paused runs. Throws `unreachable` before the whole fleet repository was read: rollouts that were
- * stopped since the copy was made would start from it.
+ * After a restore, the first run that a person lets go on ends the pause for all new runs. Throws
+ * `unreachable` before the whole fleet repository was read: rollouts that were stopped since the
+ * copy was made would start from it.
  */
-export function endRestoredPause(
-  verb: Verb,
-  { meta, rolloutFiles, rollouts }: Pick<EngineState, "meta" | "rolloutFiles" | "rollouts">,
-): Batch {
-  if (meta.restored === null || !ENDS_RESTORED_PAUSE.has(verb)) return {};
+export function endRestore({
+  meta,
+  rolloutFiles,
+  rollouts,
+}: Pick<EngineState, "meta" | "rolloutFiles" | "rollouts">): Batch {
+  if (meta.restored === null) return {};
   const isUnread = [...rollouts.values()].some(({ refused }) => refused?.startsWith("unreachable: ") === true);
   if (rolloutFiles !== null && !isUnread) return { meta: { ...meta, restored: null } };
   throw new AppError("unreachable", "this hub was restored, and has not read the whole fleet repository since", {
     fix: "try again in a moment",
   });
-}
-
-/** A run that updates nothing now may only do so again while no other rollout updates its sites. */
-function conflictingRun(run: Run, verb: Verb, runs: ReadonlyMap<string, Run>): string | null {
-  if (hasStarted(run) || (verb !== "revert" && verb !== "retry")) return null;
-  const other = updatingSameSites(run, runs);
-  if (other === null) return null;
-  return `run ${other.run} of rollout ${other.rollout} is updating ${other.site}: wait until it ends, or abort it`;
 }

@@ -5,7 +5,7 @@ import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { preparationsOf } from "../assignments/set-items.ts";
 import { currentStatuses } from "../commit-status/commit-status.ts";
-import type { RunStatus } from "../common/contract/run-status.ts";
+import type { Target } from "../common/waves/plan.ts";
 import { newSite } from "../fleet/apply-message.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
 import { UsedPasswords } from "../fleet/used-passwords.ts";
@@ -14,14 +14,19 @@ import { previewOf } from "../preview/preview.ts";
 import { SiteGroups } from "../preview/site-groups.ts";
 import type { AcceptedHead, AcceptedRecord, RepositoryState } from "../repository/repository-state.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
-import { availableVerbs, type RollbackPreview, rollbackPreview } from "../rollout/available-verbs.ts";
+import { factsOfBundle, type HubFacts } from "../rollout/bundle-facts.ts";
+import { type RollbackPreview, rollbackPreview } from "../rollout/revert.ts";
 import type { Run } from "../rollout/run.ts";
+import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import type { RunState } from "../rollout/step.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../rollout/stored-run.ts";
-import type { Batch, CommitStatus, Meta, SeenRollout, SiteAssignment, StoredState } from "../store/store.ts";
-import { stoppedBy } from "../views/fleet-pause.ts";
+import { availableVerbs } from "../rollout/verb-rules.ts";
+import type { Batch, CommitStatus, Meta, SiteAssignment, StoredState } from "../store/store.ts";
 import type { Snapshot } from "../views/snapshot.ts";
-import type { Decision, DecisionCache, FleetState, SinceLastDecision } from "./decide.ts";
+import type { Decision, DecisionCache, SinceLastDecision } from "./decide.ts";
+import { convertState } from "./earlier-releases.ts";
 import type { TimedState } from "./rewind.ts";
+import { publishedTargets } from "./rollout-changes.ts";
 
 /** The live state of the store in memory. It changes only after the same change was stored. */
 export class EngineState {
@@ -42,7 +47,10 @@ export class EngineState {
   readonly assignments = new Map<string, SiteAssignment>();
   readonly rollouts = new Map<string, SeenRollout>();
   /** Why each run is where it is, as of its last step. */
-  private readonly runStatuses = new Map<string, RunStatus>();
+  private readonly runStatuses = new Map<string, Omit<RunState, "run">>();
+  private published: ReadonlyMap<string, Target> = new Map();
+  /** What an earlier release has stored, in today's form. It is stored before anything else. */
+  converted: Batch | null;
   private readonly sentStatuses = new Map<string, CommitStatus>();
   /** Sites grouped by what a prepared revision would change there. */
   readonly previewGroups = new SiteGroups();
@@ -60,7 +68,9 @@ export class EngineState {
   /** Sites whose member changed since the last decision. */
   private changedSites = new Set<string>();
 
-  constructor(state: StoredState, roots: readonly AcceptedRoot[], records: ReadonlyMap<string, AcceptedRecord>) {
+  constructor(stored: StoredState, roots: readonly AcceptedRoot[], records: ReadonlyMap<string, AcceptedRecord>) {
+    const { state, converted } = convertState(stored);
+    this.converted = converted;
     this.meta = state.meta;
     this.roots = roots;
     const { diffs, ...rest } = state;
@@ -128,13 +138,10 @@ export class EngineState {
   /** Without the runs that no decision has seen since the start: their status is not known yet. */
   snapshot(fleet: string, now: number): Snapshot {
     const runs = [...this.runs.values()].flatMap((run) => {
-      const status = this.runStatuses.get(run.id);
-      if (status === undefined) return [];
+      const state = this.runStatuses.get(run.id);
+      if (state === undefined) return [];
       const preview = previewOf(this.previewGroups.groupsFor(run.target), (site) => run.sites.has(site));
-      const { openWave, verbs } = availableVerbs(run);
-      const ownPause =
-        stoppedBy(run, this.meta.paused) === undefined ? [] : [{ verb: "pause" as const, blocker: null }];
-      return [{ run, status, openWave, verbs: [...ownPause, ...verbs], ...(preview && { preview }) }];
+      return [{ run, ...state, ...availableVerbs(run, state.blockers), ...(preview && { preview }) }];
     });
     return {
       fleet,
@@ -153,9 +160,15 @@ export class EngineState {
     };
   }
 
-  previewRollback(id: string): RollbackPreview | null {
+  previewRollback(
+    id: string,
+    sites: Pick<ReadonlySet<string>, "has"> | undefined,
+    now: number,
+  ): RollbackPreview | null {
     const run = this.runs.get(id);
-    return run === undefined ? null : rollbackPreview(run, this.members);
+    if (run === undefined) return null;
+    const members = [...this.members.values()].filter((member) => sites?.has(member.id) ?? true);
+    return rollbackPreview(run, factsOfBundle(run.target.bundle, this.hubFacts(), now), members);
   }
 
   applyCommitted(batch: Omit<Batch, "records" | "root" | "runs">): void {
@@ -198,9 +211,9 @@ export class EngineState {
   }
 
   /** `meta` is what the decision will be stored with. */
-  decisionState({ term, restored, paused } = this.meta): Omit<FleetState, "fleetName" | "lifetimeMs" | "returning"> {
-    const { root: rootNumber, runs, archive, members, assignments, runStatuses } = this;
-    return { term, restored, paused, rootNumber, runs, archive, members, assignments, runStatuses };
+  hubFacts({ term, restored, paused } = this.meta): HubFacts {
+    const { runs, archive, rollouts: files, published } = this;
+    return { term, restored, fleetPauses: paused?.by ?? [], files, published, runs, archive };
   }
 
   /**
@@ -218,16 +231,16 @@ export class EngineState {
    * Takes those statuses of a decision that are true also if it cannot be stored. Else a hub that
    * starts with a full disk would show no runs.
    */
-  setStatusesOfStoredRuns({ runs, runStatuses }: Pick<Decision, "runs" | "runStatuses">): void {
-    const decided = new Map(runs.map((run) => [run.id, run.phase]));
-    const isStored = (id: string) => !decided.has(id) || decided.get(id) === this.runs.get(id)?.phase;
-    for (const [id, status] of runStatuses)
-      if (!this.runStatuses.has(id) && isStored(id)) this.runStatuses.set(id, status);
+  setStatusesOfStoredRuns({ states }: Pick<Decision, "states">): void {
+    for (const { run, ...state } of states) {
+      if (!this.runStatuses.has(run.id) && run.phase === this.runs.get(run.id)?.phase)
+        this.runStatuses.set(run.id, state);
+    }
   }
 
-  applyDecision({ runs, runStatuses, cache }: Pick<Decision, "runs" | "runStatuses" | "cache">): void {
+  applyDecision({ runs, states, cache }: Pick<Decision, "runs" | "states" | "cache">): void {
     this.setRuns(runs);
-    for (const [id, status] of runStatuses) this.runStatuses.set(id, status);
+    for (const { run, ...state } of states) this.runStatuses.set(run.id, state);
     this.decisionCache = cache;
   }
 
@@ -239,6 +252,11 @@ export class EngineState {
     this.earlierRoots = earlierRoots;
     this.head = head;
     this.bundles = bundles;
+    // With other versions, the next decision evaluates all sites again.
+    const published = publishedTargets(bundles);
+    const isSame =
+      published.size === this.published.size && [...published.keys()].every((key) => this.published.has(key));
+    if (!isSame) this.published = published;
     this.rolloutFiles = rollouts ?? this.rolloutFiles;
   }
 
@@ -263,7 +281,7 @@ export class EngineState {
     if (accepted === undefined) return;
     const { labels, number, bundles, floors, values, retired } = accepted.record;
     const assignment = this.assignments.get(id);
-    const prepares = preparationsOf(assignment?.set.items ?? []);
+    const prepares = assignment && preparationsOf(assignment.set);
     const barred = whyBarred(accepted);
     const sets = variableNames(values);
     this.members.set(id, {

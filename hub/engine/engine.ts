@@ -6,6 +6,7 @@ import { TurnQueue } from "../../shared/process/turn-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import type { Site } from "../fleet/site.ts";
+import { withChangedValues } from "../fleet/values-since.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
@@ -13,7 +14,7 @@ import { whyNotDuringPause } from "../people/limit-pause.ts";
 import { type PolledRepository, RepositoryPoller } from "../repository/repository-poller.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
-import type { RollbackPreview } from "../rollout/available-verbs.ts";
+import type { RollbackPreview } from "../rollout/revert.ts";
 import type { Run } from "../rollout/run.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, Notice, SiteAssignment, Store, Writer } from "../store/store.ts";
@@ -176,8 +177,8 @@ export class Engine implements HubPort, BusEvents {
     return isOffline ? { ...site, presence: "offline" } : site;
   }
 
-  previewRollback(run: string): RollbackPreview | null {
-    return this.state.previewRollback(run);
+  previewRollback(run: string, sites?: Pick<ReadonlySet<string>, "has">): RollbackPreview | null {
+    return this.state.previewRollback(run, sites, this.options.clock.now());
   }
 
   pollRepository(): void {
@@ -205,11 +206,10 @@ export class Engine implements HubPort, BusEvents {
   actOnSite(command: SiteCommand): Promise<string> {
     return this.command(async () => {
       this.checkLimits(command);
-      const { batch, input, words } = planSiteCommand(command, this.state, this.options.clock.now());
+      const { batch, words } = planSiteCommand(command, this.state, this.options.clock.now());
       await this.commit("hold", batch);
-      const decided = this.decide(input);
-      // A stored hold is in effect, also if the decision after it must be repeated.
-      await (batch.sites === undefined ? decided : decided.catch((error) => this.errors.add(error)));
+      // A stored request is in effect, also if the decision after it must be repeated.
+      await this.decide({}).catch((error) => this.errors.add(error));
       if (command.verb === "sync") {
         const id = `sync-${this.options.clock.now().toString(36)}`;
         this.publisher.ask({ site: command.site, id, timeoutMs: SYNC_TIMEOUT_MS, what: "sync" });
@@ -220,9 +220,9 @@ export class Engine implements HubPort, BusEvents {
 
   actOnFleet(command: FleetCommand): Promise<FleetCommandResult> {
     return this.command(async () => {
-      const { input, more, result } = planFleetCommand(command, this.state, this.options.clock.now());
-      await this.decide(input, more);
-      return result;
+      const { change, result } = planFleetCommand(command, this.state, this.options.clock.now());
+      if (change !== null) await this.decide(change.input, change.more);
+      return result();
     });
   }
 
@@ -313,7 +313,16 @@ export class Engine implements HubPort, BusEvents {
     let nextDecisionMs = FOLLOW_UP_MS;
     try {
       const returning = this.reconnectWait.status(clock.monotonic());
-      const fleetState = { ...state.decisionState(more.meta), fleetName, lifetimeMs, returning };
+      const { members, root: rootNumber } = state;
+      const fleetState = {
+        ...state.hubFacts(more.meta),
+        members,
+        assignments: state.assignments,
+        rootNumber,
+        fleetName,
+        lifetimeMs,
+        returning,
+      };
       const [now, since] = [clock.now(), state.takeChanges()];
       const decision = decide(fleetState, input, now, since);
       const { runs, archive, rollouts, audit } = decision;
@@ -342,9 +351,7 @@ export class Engine implements HubPort, BusEvents {
       throw error;
     }
     const change = followFreezes(this.state, this.options.clock.now());
-    if (change === null) return;
-    await this.decide(change.input, change.more).finally(this.publisher.holdAssignments());
-    for (const { event } of change.more.notices ?? []) this.options.log.info({}, event.words ?? event.kind);
+    if (change !== null) await this.decide(change.input, change.more).finally(this.publisher.holdAssignments());
   }
 
   /** Where the clock went back, the stored times follow it, unless it is certainly wrong. */
@@ -398,7 +405,7 @@ export class Engine implements HubPort, BusEvents {
     await this.storeDocuments(read, notices);
     const people = await this.options.store.listPeople();
     await this.followTime();
-    const past = { seen: state.rollouts, runs: state.runs.values(), archive: state.archive.values(), people };
+    const past = { seen: state.rollouts, runs: state.runs.values(), people };
     await this.decide({ changes: rolloutChanges(read, past) });
     if (read.rollouts !== null) state.mainCommits = read.mainCommits;
     this.repositoryState = null;
@@ -424,8 +431,13 @@ export class Engine implements HubPort, BusEvents {
     }
     const records = [...read.records].filter(([site, accepted]) => state.record(site) !== accepted);
     notices.push(...refusals.newFileRefusals(read.refusals));
+    const sites = records.flatMap(([site, { record }]) => {
+      const before = state.record(site)?.record;
+      return (before && withChangedValues(state.site(site), before, record)) ?? [];
+    });
     await this.commit("follow", {
       notices,
+      sites,
       records: records.map(([site, { document, root }]) => ({ site, root, document })),
       audit: isFirst
         ? []
@@ -440,6 +452,8 @@ export class Engine implements HubPort, BusEvents {
   private async commit(effect: string, batch: Batch, onStored = (): void => {}): Promise<void> {
     const parts: unknown[] = Object.values(batch);
     if (parts.every((part) => Array.isArray(part) && part.length === 0)) return onStored();
+    if (this.state.converted !== null) await this.options.writer.commit("decide", this.state.converted);
+    this.state.converted = null;
     await this.options.writer.commit(effect, batch);
     onStored();
     this.state.applyCommitted(batch);

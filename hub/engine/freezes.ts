@@ -4,7 +4,8 @@
  */
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { Freeze, Meta, PauseEntry } from "../store/store.ts";
+import type { PauseEntry } from "../fleet/pause-entry.ts";
+import type { Freeze, Meta } from "../store/store.ts";
 import { entryOf, isInEffect, isSameEntry } from "../views/fleet-pause.ts";
 import type { FleetCommand } from "../views/snapshot.ts";
 

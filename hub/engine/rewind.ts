@@ -5,7 +5,7 @@
  */
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Site } from "../fleet/site.ts";
-import type { Phase, Run } from "../rollout/run.ts";
+import type { Run } from "../rollout/run.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 import type { Meta, SiteAssignment } from "../store/store.ts";
 
@@ -16,6 +16,7 @@ export interface TimedState {
   assignments: readonly SiteAssignment[];
 }
 
+type Timed = { since?: number; at?: number; finishedAt?: number };
 type Move = (time: number) => number;
 
 /** The parts that change; null where no time is after `now`. */
@@ -70,23 +71,17 @@ function moveAll({ meta, runs, sites, assignments }: TimedState, move: Move, now
 function moveRun(before: Run, move: Move, now: number): Run {
   const latestDeadline = now + durationMs(before.spec.site.deadline);
   const sites = [...before.sites].flatMap(([site, progress]): [string, SiteProgress][] => {
-    const past = moveKeys(progress, ["since", "assignedAt", "retriedAt", "askedAgain"], move);
+    const past = moveKeys(progress, ["since", "assignedAt"], move);
     const next = update(past, "dueAt", (dueAt) => Math.min(dueAt, latestDeadline));
     return next === progress ? [] : [[site, next]];
   });
   let run = moveKeys(before, ["startedAt", "begunAt", "place"], move);
-  run = update(run, "phase", (phase) => movePhase(phase, move));
+  for (const key of ["phase", "stage", "revert", "abort", "superseded"] as const) {
+    run = update(run, key, (fact) => moveKeys(fact as typeof fact & Timed, ["since", "at", "finishedAt"], move));
+  }
   run = update(run, "milestones", (milestones) => moveKeys(milestones, ["failed", "completed", "reverted"], move));
-  run = update(run, "promoted", (promoted) => moveKeys(promoted, Object.keys(promoted), move));
   run = update(run, "given", (given) => (changed(given, move).length === 0 ? given : given.map(move)));
   return sites.length === 0 ? run : { ...run, sites: run.sites.with(sites) };
-}
-
-function movePhase<P extends Phase & { since?: number; at?: number }>(before: P, move: Move): P {
-  const phase = moveKeys(before, ["since", "at"], move);
-  if (phase.kind !== "paused") return phase;
-  const resume = update(phase.resume, "to", (to) => movePhase(to, move));
-  return resume === phase.resume ? phase : { ...phase, resume };
 }
 
 function moveKeys<T extends Partial<Record<K, number | null>>, K extends keyof T>(

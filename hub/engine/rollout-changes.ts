@@ -1,37 +1,27 @@
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
+import { compareVersionOrder, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
-import { isVerbAllowed, VERBS } from "../../shared/run-verbs.ts";
 import { type AuthorizedContent, refuseOlderAuthorization } from "../../shared/verify/rollout-authorization.ts";
 import { withLocation } from "../common/repository/open-rollout-file.ts";
 import { checkHubValues } from "../common/waves/hub-values.ts";
 import type { Target } from "../common/waves/plan.ts";
-import { versionKey } from "../fleet/commits.ts";
 import type { BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
-import { suspendedRun } from "../rollout/after-restore.ts";
-import type { AnyRun } from "../rollout/archived-run.ts";
-import { isLowerThan, type RunOrder } from "../rollout/next-run.ts";
 import type { Run } from "../rollout/run.ts";
-import { describePause } from "../rollout/run-status.ts";
-import { completionOf, type VersionHistory, versionHistory } from "../rollout/version-history.ts";
-import type { Person, SeenRollout } from "../store/store.ts";
+import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import type { Person } from "../store/store.ts";
 
 /** What a rollout file that changed means for its runs. `seen` is what to remember of the file. */
 export type RolloutChange =
   | {
       kind: "start";
       seen: SeenRollout;
-      spec: Rollout;
       target: Target;
-      isLower: RunOrder["isLower"];
-      published: RunOrder["published"];
-      startedBy: string | null;
-      author?: string;
-      /** Of the commit that starts it, as far as it is known. */
-      commitTime?: Pick<Run, "committedAt">;
-      /** Given by a person who starts a file that did not change. */
-      reason?: string;
+      /** `reason` is given by a person who starts a file that did not change. */
+      order: Pick<Run, "spec" | "startedBy" | "author" | "committedAt" | "reason">;
+      /** The file named a lower version before, whether or not that has started a run. */
+      wentUp: boolean;
       /** File and line of a JSON pointer. */
       where(pointer: string): string;
     }
@@ -43,7 +33,6 @@ export type RolloutChange =
 export interface ProcessedRollouts {
   seen: ReadonlyMap<string, SeenRollout>;
   runs: Iterable<Run>;
-  archive: Iterable<AnyRun>;
   /** People with a token: a commit of theirs counts as started by them. */
   people: readonly Person[];
 }
@@ -58,8 +47,7 @@ export function rolloutChanges(
   past: ProcessedRollouts,
 ): RolloutChange[] {
   if (rollouts === null) return [];
-  const runs = [...past.runs];
-  const [latest, all] = [latestRuns(runs), [...past.archive, ...runs]];
+  const latest = new Map([...past.runs].map((run) => [run.rollout, run]));
   const deleted = [...past.seen.values()].filter(({ name, sha256 }) => sha256 !== null && !rollouts.has(name));
   const changes = deleted.map((seen): RolloutChange => {
     const words = `rollouts/${seen.name}.yaml was deleted`;
@@ -68,35 +56,20 @@ export function rolloutChanges(
   for (const [name, file] of rollouts) {
     const seen = past.seen.get(name);
     if (isProcessed(file, seen) && (file.move === null || file.move.number === seen?.move?.number)) continue;
-    const change = changeOf(name, file, {
-      bundles,
-      mainCommits,
-      seen,
-      last: latest.get(name),
-      all,
-      people: past.people,
-    });
-    const isRepeated =
-      change.kind === "stopped" && seen?.sha256 === file.sha256 && seen.refused === change.seen.refused;
-    if (!isRepeated) changes.push(change);
+    changes.push(changeOf(name, file, { bundles, mainCommits, seen, last: latest.get(name), people: past.people }));
   }
   return changes;
 }
 
 /**
  * Starts the version of the rollout's file again because a person asks for it. Throws `usage` where
- * the last run has not ended or the file is refused, and what is wrong with the version.
+ * the file is refused, and what is wrong with the version.
  */
 export function restartRollout(
-  last: Run,
+  name: string,
   { who, reason }: { who: string; reason: string },
   { rollouts, rolloutFiles, bundles }: RestartState,
 ): RolloutChange {
-  const name = last.rollout;
-  if (!isVerbAllowed("start", last.phase.kind)) {
-    const phases = VERBS.start.join(" or ");
-    throw new AppError("usage", `start is for runs that are ${phases}`, { where: last.id });
-  }
   if (rolloutFiles === null) {
     throw new AppError("unreachable", "the hub has not read the fleet repository since it started", {
       fix: "try again in a moment",
@@ -110,9 +83,8 @@ export function restartRollout(
   }
   const { commit, sha256, spec, where } = file;
   const target = resolveTarget(spec, bundles, where);
-  const order = { isLower: isLowerThan(last, target), published: publishedTargets(spec.bundle, bundles) };
   const next = { ...seen, commit, sha256, refused: null, version: spec.version };
-  return { kind: "start", seen: next, spec, target, ...order, startedBy: who, reason, where };
+  return { kind: "start", seen: next, target, order: { spec, startedBy: who, reason }, wentUp: false, where };
 }
 
 interface RestartState {
@@ -132,8 +104,6 @@ interface FileContext {
   mainCommits: RepositoryState["mainCommits"];
   seen: SeenRollout | undefined;
   last: Run | undefined;
-  /** The runs of all rollouts. */
-  all: readonly AnyRun[];
   people: readonly Person[];
 }
 
@@ -154,63 +124,30 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
   // The same content was signed again with a higher number.
   if (isProcessed(file, seen)) return { kind: "restored", seen: next };
   const wasInterrupted = seen !== undefined && (seen.sha256 === null || seen.refused !== null);
-  if (wasInterrupted && last !== undefined && stringifySorted(last.spec) === stringifySorted(spec)) {
+  const isSame = last !== undefined && stringifySorted(last.spec) === stringifySorted(spec);
+  if (wasInterrupted && isSame && last.revert?.because.kind !== "file") {
     return { kind: "restored", seen: next };
   }
   try {
     const target = resolveTarget(spec, bundles, where);
-    const history = versionHistory(context.all, name, target.bundle);
-    const words = last && (whyNotRestarted(target, last, history) ?? whyNoReturn(target, last, history));
-    if (words != null) return { kind: "stopped", seen: { ...next, refused: words }, words, code: null };
     const startedBy = authorName(file.author, people);
     const committedAt = file.author?.at;
-    const isLower = isLowerThan(last, target);
-    const isNew = !isLower && last?.target.digest !== target.digest;
+    const isNew = last?.target.bundle !== target.bundle || compareVersionOrder(target.pair, last.target.pair) > 0;
     // An author without a token may be a pipeline.
     const author = isNew && !people.some((person) => person.name === startedBy) ? sourceAuthor(target, context) : null;
-    const start = {
-      kind: "start",
-      seen: next,
+    const order = {
       spec,
-      target,
-      isLower,
-      published: publishedTargets(spec.bundle, bundles),
-      startedBy,
+      ...(startedBy !== null && { startedBy }),
       ...(author !== null && { author }),
-      where,
-    } as const;
-    return { ...start, ...(committedAt !== undefined && { commitTime: { committedAt } }) };
+      ...(committedAt !== undefined && { committedAt }),
+    };
+    const before = bundles.get(target.bundle)?.get(seen?.version ?? "");
+    const wentUp = before?.kind === "accepted" && compareVersionOrder(target.pair, before.pair) > 0;
+    return { kind: "start", seen: next, target, order, wentUp, where };
   } catch (error) {
     if (error instanceof AppError) return refusedChange(next, error);
     throw error;
   }
-}
-
-/** An edit of another line must not restart a version that was aborted or reverted. */
-function whyNotRestarted(next: Target, last: Run, { completed }: VersionHistory): string | null {
-  const { bundle, version } = next;
-  // A restored hub pauses runs that had ended: what counts is how they ended.
-  const { id, rollout, target, phase } = suspendedRun(last)?.original ?? last;
-  if (target.bundle !== bundle || target.version !== version) return null;
-  // The file has the values again that it had before the stopped change.
-  if (next.values !== target.values && completed.has(versionKey(next))) return null;
-  if (phase.kind !== "aborted" && phase.kind !== "reverting" && phase.kind !== "reverted") return null;
-  const end =
-    phase.kind === "aborted"
-      ? `was aborted by ${phase.who}: ${phase.reason}`
-      : `was reverted: ${describePause(phase.because)}`;
-  const fix = `name another version, or start it again: \`skerry rollout start ${rollout}\``;
-  return `${id} of ${bundle} ${version} ${end}; an edit of another line does not start it again; ${fix}`;
-}
-
-/** `git revert` of a fix names the version that the fix replaced. That is no request to run it. */
-function whyNoReturn(next: Target, last: Run, history: VersionHistory): string | null {
-  if (!isLowerThan(last, next) || completionOf(history, next.digest) !== undefined) return null;
-  const stopped = [...history.stopped.values()].find(({ target }) => target.digest === next.digest);
-  if (stopped === undefined) return null;
-  const how = stopped.phase.kind === "aborted" ? "aborted" : "reverted";
-  const fix = `name another version, or end ${last.id} and run \`skerry rollout start ${last.rollout}\``;
-  return `${stopped.id} of ${next.bundle} ${next.version} was ${how}, so a rollback does not start that version; ${fix}`;
 }
 
 /** Null where the commit that the version was built from is not among the known ones of `main`. */
@@ -283,23 +220,23 @@ function resolveTarget(spec: Rollout, bundles: RepositoryState["bundles"], where
   return { ...targetOf(bundle, version, published), given: spec.values, values: hashValues(spec.values) };
 }
 
-function publishedTargets(bundle: string, bundles: RepositoryState["bundles"]): Target[] {
-  return [...(bundles.get(bundle) ?? [])].flatMap(([version, published]) =>
-    published.kind === "accepted" ? [targetOf(bundle, version, published)] : [],
+/** All versions in the fleet repository, without values, by short digest. */
+export function publishedTargets(bundles: RepositoryState["bundles"]): Map<string, Target> {
+  const targets = [...bundles].flatMap(([bundle, versions]) =>
+    [...versions].flatMap(([version, each]) => (each.kind === "accepted" ? [targetOf(bundle, version, each)] : [])),
   );
+  return new Map(targets.map((target) => [shortenDigest(target.digest), target]));
 }
 
 /** Without values. */
 function targetOf(bundle: string, version: string, published: Extract<BundleVersion, { kind: "accepted" }>): Target {
-  const { digest, pair, floor, noReturn, scope } = published;
+  const { digest, pair, floor, noReturn, scope, requires, removes, publication } = published;
   const limits = {
     ...(noReturn && { noReturn }),
+    ...(removes && { removes }),
+    ...(requires && { requires }),
     ...(scope?.every(({ sites }) => Object.keys(sites).length > 0) && { scope }),
+    ...(scope?.some(({ after }) => after !== undefined) && { delays: { scope, createdAt: publication.createdAt } }),
   };
   return { bundle, version, digest, pair, floor, given: {}, values: "", ...limits };
-}
-
-/** `runs`: oldest first. */
-function latestRuns(runs: Iterable<Run>): ReadonlyMap<string, Run> {
-  return new Map([...runs].map((run) => [run.rollout, run]));
 }

@@ -1,83 +1,98 @@
 import { AppError } from "../../shared/errors.ts";
-import type { FleetMember } from "../fleet/site.ts";
-import { runLookup } from "../rollout/archived-run.ts";
-import type { Effect } from "../rollout/run.ts";
-import { type Reassignment, reassignOnRequest } from "../rollout/sites/reassign.ts";
-import { revertSite } from "../rollout/sites/site-revert.ts";
+import { describeSuspensions } from "../../shared/messages/suspension.ts";
+import { isRepeated, withRequest } from "../fleet/requests.ts";
+import type { FleetMember, Site } from "../fleet/site.ts";
+import { factsOfBundle } from "../rollout/bundle-facts.ts";
+import { rolloutOf } from "../rollout/run-id.ts";
+import { siteState } from "../rollout/sites/evidence.ts";
+import { askAgain, revertSite } from "../rollout/sites/site-requests.ts";
+import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
 import type { SiteCommand } from "../views/snapshot.ts";
-import type { DecisionInput } from "./decide.ts";
+import { auditEntries } from "./audit-entries.ts";
 import type { EngineState } from "./engine-state.ts";
-import { planHold } from "./site-holds.ts";
 
-type State = Pick<EngineState, "members" | "runs" | "archive" | "meta">;
-
-interface PlannedSiteCommand {
-  /** To be stored before the decision. */
-  batch: Batch;
-  input: DecisionInput;
+interface Changed {
+  site: Site;
   words: string;
 }
 
-/** Throws `not-found`, and `usage` with the reason why the command cannot be done now. */
-export function planSiteCommand(command: SiteCommand, state: State, now: number): PlannedSiteCommand {
-  const { site, verb, who, reason, origin, bundles } = command;
-  const known = state.members.get(site);
-  if (known === undefined) throw new AppError("not-found", `there is no site ${site}`);
-  if (verb === "hold" || verb === "release") return { input: {}, ...planHold(command, known.site, now) };
-  // A restored hub assigns nothing, and does not know what the site should run.
-  if (verb === "revert" && state.meta.restored !== null) {
-    throw new AppError("usage", "the hub was restored, and starts nothing yet", { fix: "resume the rollout first" });
-  }
-  const member = bundles === undefined ? known : withBundles(known, bundles);
-  const { effects, words } =
-    verb === "revert" ? planRevert(member, bundles ?? [], state) : planReassignment(member, verb, state);
-  // The reason comes last, because long events are cut at the end.
-  const notice = {
-    kind: "notice",
-    site,
-    code: null,
-    who,
-    words: `${verb} by ${who}: ${words}; reason: ${reason}`,
-  } as const;
-  const audited = { action: verb, target: `site ${site}`, who, reason, origin, result: words };
-  return { batch: {}, input: { effects: [...effects, notice], command: audited }, words: `${site}: ${words}` };
-}
-
-interface SiteEffects {
-  effects: readonly Effect[];
-  words: string;
-}
-
-function planRevert(member: FleetMember, [bundle = ""]: readonly string[], { runs }: State): SiteEffects {
-  const { effect, words } = revertSite(member, bundle, [...runs.values()]);
-  return { effects: [effect], words };
-}
-
-function planReassignment(member: FleetMember, verb: "sync" | "retry" | "redeploy", state: State): SiteEffects {
-  const { runs, archive, meta } = state;
-  const paused = [...runs.values()].filter(({ phase }) => phase.kind === "paused");
-  const pauses = { isFleetPaused: meta.paused !== undefined, runs: paused };
-  const { effects, refused } =
-    verb === "sync" ? checkConnected(member) : reassignOnRequest(member, verb, runLookup(runs, archive), pauses);
-  if (effects.length === 0 && refused.length > 0) throw new AppError("usage", refused.join("; "));
-  const done = effects.map(({ kind, bundle }) =>
-    kind === "allow"
-      ? `${bundle} follows its rollout again`
-      : `${bundle} is assigned again with site record ${member.record}`,
+/**
+ * The facts of a site after a command. They are stored before the next decision, which then goes by
+ * them. Throws `not-found`, and `usage` with the reason why the command cannot be done now.
+ */
+export function planSiteCommand(
+  command: SiteCommand,
+  state: EngineState,
+  now: number,
+): { batch: Batch; words: string } {
+  const { site: id, verb, who, reason, origin, bundles } = command;
+  const member = state.members.get(id);
+  if (member === undefined) throw new AppError("not-found", `there is no site ${id}`);
+  // With a newer record or after a newer run, the same words ask for something else.
+  const runs = Object.values(member.assigned).map(
+    ({ run }) => [...state.runs.values()].findLast((each) => each.rollout === rolloutOf(run))?.id,
   );
-  return { effects, words: verb === "sync" ? "checks its sources now" : [...done, ...refused].join("; ") };
-}
-
-function withBundles(member: FleetMember, bundles: readonly string[]): FleetMember {
-  const assigned = Object.entries(member.assigned).filter(([bundle]) => bundles.includes(bundle));
-  return { ...member, assigned: Object.fromEntries(assigned) };
-}
-
-function checkConnected({ id, site }: FleetMember): Reassignment {
-  const isConnected = site.presence !== "offline" && site.heardAt !== 0;
+  const request = { who, what: JSON.stringify([verb, reason, bundles, member.record, runs, state.meta.term]), at: now };
+  const isHoldVerb = verb === "hold" || verb === "release";
+  const isRepeatable = verb === "sync" || verb === "hold" || member.site.cloned !== undefined;
+  if (!isRepeatable && isRepeated(member.site.requests, request)) {
+    return { batch: {}, words: `${id}: this ${verb} was done before; to do it once more, give another reason` };
+  }
+  const { site, words } = isHoldVerb
+    ? changeHold(command, member.site, now)
+    : changeBundles(command, member, state, now);
+  // The reason comes last, because long events are cut at the end.
+  const news = `${id}: ${verb} by ${who}: ${isHoldVerb ? reason : `${words}; reason: ${reason}`}`;
+  const audited = { action: verb, target: `site ${id}`, who, reason, origin, result: words };
   return {
-    effects: [],
-    refused: isConnected ? [] : [`${id} is not connected: it checks its sources when it connects`],
+    batch: {
+      ...(verb !== "sync" && { sites: [{ ...site, requests: withRequest(site.requests, request) }] }),
+      notices: [notice(now, "run", news, { who })],
+      audit: auditEntries({ command: audited, changes: [], decided: [], known: new Map(), now }),
+    },
+    words: `${id}: ${words}`,
   };
+}
+
+function changeHold({ verb, who, reason }: SiteCommand, site: Site, now: number): Changed {
+  const { hold, cloned, ...released } = site;
+  if (verb === "hold") {
+    const words = "begins no update until it is released; an update that has begun goes on";
+    return { site: { ...site, hold: { who, reason, at: hold?.at ?? now } }, words };
+  }
+  if (hold !== undefined || cloned !== undefined) return { site: released, words: "may begin updates again" };
+  const held = site.report?.body.held;
+  const suspension = describeSuspensions(site.report?.body.suspended);
+  const resume = suspension === null ? "" : `; ${suspension}; see \`skerry site resume\``;
+  const cause = held === undefined ? resume : `; people at the site hold it: ${held}`;
+  throw new AppError("usage", `${site.id} is not held from the hub${cause}`);
+}
+
+function changeBundles({ verb, bundles }: SiteCommand, member: FleetMember, state: EngineState, now: number): Changed {
+  const { id, site, record } = member;
+  if (verb === "sync") {
+    if (site.presence !== "offline" && site.heardAt !== 0) return { site, words: "checks its sources now" };
+    throw new AppError("usage", `${id} is not connected: it checks its sources when it connects`);
+  }
+  const assigned = Object.keys(member.assigned).filter((bundle) => bundles?.includes(bundle) ?? true);
+  const concerned = verb === "revert" ? [bundles?.[0] ?? ""] : assigned;
+  if (concerned.length === 0) throw new AppError("usage", `nothing is assigned to ${id}`);
+  const asked = { ...site.asked };
+  const [done, refused] = [[] as string[], new Set<string>()];
+  for (const bundle of concerned) {
+    const [ofBundle, facts] = [siteState(member, bundle), factsOfBundle(bundle, state.hubFacts(), now)];
+    const answer =
+      verb === "revert" ? revertSite(ofBundle, facts) : askAgain(verb === "retry" ? verb : "redeploy", ofBundle, facts);
+    if (answer === null) continue;
+    if ("refusal" in answer) refused.add(answer.refusal);
+    else {
+      asked[bundle] = answer.asked;
+      done.push(answer.words);
+    }
+  }
+  if (done.length > 0) return { site: { ...site, asked }, words: [...done, ...refused].join("; ") };
+  const why =
+    verb === "retry" ? "no assigned version failed" : `all bundles run as assigned, with site record ${record}`;
+  throw new AppError("usage", refused.size > 0 ? [...refused].join("; ") : `nothing to ${verb} at ${id}: ${why}`);
 }

@@ -6,6 +6,8 @@ import type { Commit, Site } from "./site.ts";
 /** What a site has committed. A report names only the last two commits, so the hub keeps a list. */
 
 const MAX_COMMITS = 8;
+/** A site can report any name, so the number of bundles needs a limit, too. */
+const MAX_BUNDLES = 128;
 
 /** The same for a version with its values in a report, in an assignment and in a run. */
 export function versionKey({ digest, values }: { digest: string; values: string }): string {
@@ -39,9 +41,10 @@ export function rememberCommits(site: Site, next: Report): Site {
     return runsCommit(item) && !(after !== undefined && runsCommit(after) && isSameCommit(item, after));
   });
   if (replaced.length === 0) return site;
-  // A site can report any name, so only the bundles of these two reports stay.
-  const bundles = new Set([...next.items, ...replaced].map(({ bundle }) => bundle));
-  return { ...site, commits: Object.fromEntries([...bundles].map((bundle) => [bundle, commitsOf(site, bundle)])) };
+  // A machine that has lost its disk reports none of its bundles, and still needs their commits.
+  const bundles = new Set([...replaced.map(({ bundle }) => bundle), ...Object.keys(site.commits ?? {})]);
+  const kept = [...bundles].slice(0, MAX_BUNDLES).map((bundle) => [bundle, commitsOf(site, bundle)]);
+  return { ...site, commits: Object.fromEntries(kept) };
 }
 
 function withCommit(commits: readonly Commit[], item: ReportItem): readonly Commit[] {
@@ -49,7 +52,17 @@ function withCommit(commits: readonly Commit[], item: ReportItem): readonly Comm
   const { digest, values, record } = item;
   const previous = previousOf(item);
   const missed = previous === undefined || isSameVersion(commits.at(-1), previous) ? [] : [previous];
-  return [...commits, ...missed, { digest, values, record }].slice(-MAX_COMMITS);
+  return [...missed, { digest, values, record }].reduce(append, commits);
+}
+
+/** A new record never pushes out an older version: an older record of some version goes first. */
+function append(commits: readonly Commit[], commit: Commit): readonly Commit[] {
+  const all = [...commits, commit];
+  if (all.length <= MAX_COMMITS) return all;
+  const repeated = all
+    .slice(0, -2)
+    .findIndex((each, index) => all.slice(index + 1).some((later) => isSameVersion(later, each)));
+  return all.toSpliced(Math.max(0, repeated), 1);
 }
 
 /** In a rollback of its own, a site runs what it had committed. */

@@ -1,6 +1,7 @@
 import type { SiteDescription } from "../../shared/documents/site-details.ts";
 import type { Report } from "../../shared/messages/report.ts";
-import { type PlanSite } from "../common/waves/plan.ts";
+import type { PlanSite, Target } from "../common/waves/plan.ts";
+import type { PastRequest } from "./requests.ts";
 
 /**
  * What a site has reported in signed messages, and whether people hold it. Times are in ms of the
@@ -33,6 +34,29 @@ export interface Site {
   cloned?: { since: number; connectedAt: number };
   /** People hold it from the hub: it is assigned nothing new until they release it. */
   hold?: { who: string; reason: string; at: number };
+  /** By bundle, what people have asked for this site alone. */
+  asked?: Readonly<Record<string, Asked>>;
+  requests?: readonly PastRequest[];
+  /** By bundle, the number of the record in which the values for it have last changed. */
+  valuesSince?: Readonly<Record<string, number>>;
+}
+
+export interface Asked {
+  pin?: Pin;
+  /** `site retry` or `site redeploy`, for the version (as `versionKey`) that this run assigned. */
+  again?: { run: string; version: string; record: number; retry?: number };
+}
+
+/** `site revert` has sent the site back to this target and record. */
+export interface Pin {
+  /** The last run of the site's rollout at that time. */
+  run: string;
+  /** The version that the site left, as `versionKey`. */
+  from: string;
+  target: Target;
+  record: number;
+  /** The term of the hub. After a restore, a pin of an earlier term waits for a person. */
+  term: number;
 }
 
 /** A version that was healthy at a site for long enough. */
@@ -78,14 +102,15 @@ export interface FleetMember extends PlanSite {
   prepares?: Readonly<Record<string, Prepares>>;
 }
 
-/** The target of this run, to be rendered with the site record of this number. */
 export interface Prepares {
+  /** The name under which the site was asked. Each retry has a name of its own. */
   run: string;
-  record: number;
-  /** Also if it failed there before. */
-  retry?: true;
+  digest: string;
+  /** The site's newest assignment set. */
+  set: readonly [term: number, number: number];
 }
 
+/** What the hub has last sent to a site for one bundle. */
 export interface Assigned {
   run: string;
   digest: string;
@@ -97,18 +122,15 @@ export interface Assigned {
   introduced: readonly [term: number, number: number];
   /** When that set was stored, ms. */
   at: number;
-  /** Assigned again to this site alone, by a person. Its run may have ended before. */
-  alone?: true;
-  /** A rollback sends the site to its own previous version, which no pause stops. */
-  isReturn?: true;
-  /** Of such a return: the site takes it also if it has committed a higher version meanwhile. */
-  back?: true;
   /**
-   * A person has sent this site alone back from this version, as `versionKey`. No run assigns it.
+   * `return` sends the site back to an earlier version, and `repeat` only names what the site has.
+   * Left out: the run gives the site its target.
    */
-  keptFrom?: string;
-  /** It replaces a withdrawn assignment, and only names what the site had settled on. */
-  repeatsReport?: true;
+  kind?: "return" | "repeat";
+  /** Identifies the request of a person to try the version again. */
+  retry?: number;
+  /** Kept where no run has this version, so that the hub knows it without the fleet repository. */
+  target?: Target;
   /** The assignment set since which the site may not start it any more. */
   ended?: readonly [term: number, number: number];
 }

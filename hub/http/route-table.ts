@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import { diff } from "../../shared/messages/diff.ts";
-import { FLEET_VERBS, SITE_VERBS, type SiteVerb, VERBS, type Verb } from "../../shared/run-verbs.ts";
+import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Action } from "../../shared/user-roles.ts";
 import { fleetView, returnView, runView } from "../common/contract/fleet.ts";
 import { fleetExport } from "../common/contract/fleet-export.ts";
@@ -184,7 +184,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
     summary: "Act on a single site",
     body: siteVerbRequest,
     answer: siteVerbAnswer,
-    verbs: Object.keys(SITE_VERBS) as SiteVerb[],
+    verbs: SITE_VERBS,
   },
   {
     name: "revertSite",

@@ -4,7 +4,6 @@ import { etag } from "hono/etag";
 import { stream } from "hono/streaming";
 import { formatError } from "../../shared/errors.ts";
 import type { ReturnView } from "../common/contract/fleet.ts";
-import { rollbackPreview } from "../rollout/available-verbs.ts";
 import { exportFleet } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";
 import { json } from "./api-route.ts";
@@ -112,8 +111,11 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     const { name, id } = context.req.param();
     const found = await findRun(seenBy(context).hub, name, id);
     if (found === undefined) return problemResponse("not-found", `rollout ${name} has no run ${id}`);
-    const members = new Map(found.snapshot.members.map((member) => [member.id, member]));
-    const { left, jobs, ...counts } = seenBy(context).hub.previewRollback(id) ?? rollbackPreview(found.run, members);
+    const { left, jobs, ...counts } = seenBy(context).hub.previewRollback(id) ?? {
+      sites: 0,
+      left: [],
+      jobs: found.run.ran ?? [],
+    };
     const view: ReturnView = { ...counts, left: left.map(({ site, why }) => ({ site, why })), jobs: [...jobs] };
     return json(context, view);
   });

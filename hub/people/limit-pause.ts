@@ -12,7 +12,6 @@ export interface FleetStop {
 /** Why a role with limits may not use this verb now; null where it may. */
 export function whyNotDuringPause(verb: Verb | SiteVerb, { paused, restored }: FleetStop): string | null {
   if (paused !== undefined && HANDS_OUT.has(verb)) return `the fleet is paused: ${verb} needs a role without limits`;
-  // After a restore, the first revert also ends the pause of all new runs.
-  if (restored == null || (!HANDS_OUT.has(verb) && verb !== "revert")) return null;
+  if (restored == null || !HANDS_OUT.has(verb)) return null;
   return `the hub was restored, and starts nothing yet: ${verb} needs a role without limits`;
 }

@@ -4,9 +4,9 @@ import { covers, coversLabels, type Grant, grantsFor, isLimited } from "../commo
 import type { FleetMember } from "../fleet/site.ts";
 import { type Preview, previewOf } from "../preview/preview.ts";
 import { SiteGroups } from "../preview/site-groups.ts";
-import type { AvailableVerbs } from "../rollout/available-verbs.ts";
 import type { Run } from "../rollout/run.ts";
 import { ProgressMap } from "../rollout/sites/progress-map.ts";
+import type { AvailableVerbs } from "../rollout/verb-rules.ts";
 import { type FleetStop, whyNotDuringPause } from "./limit-pause.ts";
 import { limitStatus } from "./limit-status.ts";
 

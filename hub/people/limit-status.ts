@@ -2,8 +2,7 @@ import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import type { Failure, NotCounted, PauseReason, RunStatus, SiteSample } from "../common/contract/run-status.ts";
 import { NEVER_COUNTED, UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
 import type { Run } from "../rollout/run.ts";
-import { FAILURES } from "../rollout/sites/outcome.ts";
-import type { SiteProgress } from "../rollout/sites/site-progress.ts";
+import { FAILURES, type SiteProgress } from "../rollout/sites/site-progress.ts";
 
 const SAMPLE_SIZE = 10;
 /** Stands for the name of a rollout, run or site that the person may not know. */
@@ -27,8 +26,9 @@ type Status<Kind extends RunStatus["kind"]> = Extract<RunStatus, { kind: Kind }>
  * The status of a run for a role with limits. One that counts only visible sites stays as it is.
  * Any other becomes `partial`, with the numbers of the visible sites.
  */
-export function limitStatus(status: RunStatus, limits: StatusLimits): RunStatus {
+export function limitStatus(whole: RunStatus, limits: StatusLimits): RunStatus {
   const { run, isVisibleRollout } = limits;
+  const status = withoutOtherRollouts(whole, limits);
   if (status.kind === "after") return isVisibleRollout(status.rollout) ? status : { ...status, rollout: ANOTHER };
   if (status.kind === "queued") return limitQueued(status, limits);
   if (status.kind === "quorum" && status.returning) return limitReturning(status, limits);
@@ -68,32 +68,62 @@ export function limitStatus(status: RunStatus, limits: StatusLimits): RunStatus 
     }
     case "paused": {
       const why = limitReason(status.why, limits);
-      const finishing = countSites(run, null).of("applying", "verifying", "deferred");
+      const finishing = countSites(run, null).of("applying", "verifying");
       const isFinishing = status.finishing !== undefined && finishing.count > 0;
-      return { kind: "paused", why, ...(isFinishing && { finishing }), ...(why !== status.why && PARTIAL) };
+      const also = status.also?.map((reason) => limitReason(reason, limits));
+      const isPartial = why !== status.why || also?.some((reason) => !status.also?.includes(reason)) === true;
+      const more = { ...(also && { also }), ...(isFinishing && { finishing }), ...keepingOf(status, run) };
+      return { kind: "paused", why, ...more, ...(isPartial && PARTIAL) };
     }
     case "completed": {
       const sites = countSites(run, null);
       const healthy = sites.of("succeeded").count;
       const behind = sites.where(({ outcome }) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
-      return { ...status, healthy, of: healthy + behind.count, behind, ...PARTIAL };
+      return { ...status, healthy, of: healthy + behind.count, behind, ...keepingOf(status, run), ...PARTIAL };
     }
     case "reverting":
     case "reverted": {
       const sites = countSites(run, null);
-      const isSentBack = ({ returnTo }: SiteProgress) => typeof returnTo === "number";
+      const isSentBack = ({ returnTo }: SiteProgress) => returnTo != null;
       const back = sites.where((progress) => isSentBack(progress) && progress.outcome === "reverted").count;
       const behind = sites.where((progress) => isSentBack(progress) && progress.outcome !== "reverted");
       const left = status.left.filter((site) => run.sites.has(site));
       const of = back + behind.count + left.length;
       // Jobs are counted over all sites.
-      return { kind: status.kind, why: limitReason(status.why, limits), back, of, behind, left, jobs: [], ...PARTIAL };
+      return {
+        kind: status.kind,
+        why: limitReason(status.why, limits),
+        back,
+        of,
+        behind,
+        left,
+        jobs: [],
+        ...keepingOf(status, run),
+        ...PARTIAL,
+      };
     }
     case "approval":
     case "aborted":
     case "superseded":
       return status;
   }
+}
+
+/** The stop of another rollout names that rollout, and may name its failed sites. */
+function withoutOtherRollouts(status: RunStatus, { isVisibleRollout, isVisibleSite }: StatusLimits): RunStatus {
+  const limit = (why: PauseReason): PauseReason => {
+    const [, rollout] = (why.kind === "person" && /^rollout (.+)$/.exec(why.who)) || [];
+    if (rollout === undefined || (isVisibleRollout(rollout) && isVisibleSite(""))) return why;
+    return { kind: "person", who: "another run", reason: "it has stopped this version" };
+  };
+  if (status.kind === "completed" && status.stopped) return { ...status, stopped: limit(status.stopped) };
+  return status.kind === "paused"
+    ? { ...status, why: limit(status.why), ...(status.also && { also: status.also.map(limit) }) }
+    : status;
+}
+
+function keepingOf({ keeping }: { keeping?: SiteSample }, run: Run): { keeping?: SiteSample } {
+  return keeping === undefined ? {} : { keeping: countSites(run, null).of("succeeded") };
 }
 
 /** Of one wave; `null`: of the run. */

@@ -109,13 +109,12 @@ async function readVersion(
       floor,
       variables,
       scope: manifest.scope,
+      requires: manifest.requires,
       images: manifest.images.map((image) => `${image.ref}@${image.digest}`),
       removes: manifest.remove === true,
       noReturn: (manifest.phases ?? []).some(({ noReturn }) => noReturn === true),
       readsLabels:
-        manifest.secretVariables !== undefined ||
-        (manifest.overlays ?? []).length > 0 ||
-        Object.values(variables).some(({ label }) => label !== undefined),
+        (manifest.overlays ?? []).length > 0 || Object.values(variables).some(({ label }) => label !== undefined),
       logSites: manifest.logs?.sites ?? null,
       filesChecked: false,
       publication: { createdAt, signedBy, source: { repo, commit, path } },

@@ -81,6 +81,7 @@ export type BundleVersion =
       floor: VersionOrder;
       variables: Readonly<Record<string, VariableDeclaration>>;
       scope?: BundleManifest["scope"];
+      requires?: BundleManifest["requires"];
       /** As `name:tag@digest`. */
       images?: readonly string[];
       /** It deletes the bundle. */

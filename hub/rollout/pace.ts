@@ -1,7 +1,6 @@
-import { isRollback } from "./phase.ts";
 import type { Run } from "./run.ts";
-import { UPDATING } from "./sites/outcome.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
+import { UPDATING } from "./sites/site-progress.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -13,10 +12,11 @@ export function freeSlots(run: Run, counts: SiteCounts, now: number): number {
   const { pace } = run.spec;
   if (pace === undefined) return Number.POSITIVE_INFINITY;
   const { concurrent = Number.POSITIVE_INFINITY, perMinute = Number.POSITIVE_INFINITY, ramp } = pace;
-  const updating = counts.count(null, [...UPDATING, "preparing"]);
-  const done = counts.count(null, [isRollback(run) ? "reverted" : "succeeded"]);
+  // The sites that a reverted run still brings forward take no place from those that go back.
+  const updating = counts.count(null, [...UPDATING, "preparing"], [run.revert === undefined ? "out" : "back"]);
+  const done = counts.count(null, [run.revert === undefined ? "succeeded" : "reverted"]);
   // A preparation changes nothing at a site, so it does not need others that succeeded before.
-  const isRamped = ramp !== undefined && run.phase.kind !== "preparing";
+  const isRamped = ramp !== undefined && run.stage.kind !== "preparing";
   const rampLimit = isRamped ? Math.max(1, Math.ceil(ramp * done)) : Number.POSITIVE_INFINITY;
   const thisMinute = perMinute - recentAssignments(run, now).length;
   return Math.max(0, Math.min(Math.min(concurrent, rampLimit) - updating, thisMinute));

@@ -1,10 +1,11 @@
 import { SITE_OUTCOMES } from "../../shared/documents/rollout.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
 import { exceeds } from "../common/waves/percent.ts";
+import { versionKey } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
-import { isPausedWithFleet } from "./fleet-pause.ts";
+import { missingApproval } from "./approvals.ts";
+import { type BundleFacts, isFromBackup, type RunFacts } from "./bundle-facts.ts";
 import { readyGate } from "./gates/ready-gate.ts";
-import { missingApproval, startBlocker } from "./gates/start-gate.ts";
 import {
   type GateVerdict,
   NEVER_COUNTED,
@@ -13,93 +14,71 @@ import {
   tooManyOffline,
   waveGate,
 } from "./gates/wave-gate.ts";
-import { enterWave, pauseRun } from "./phase.ts";
-import { mostCommonTarget, startRollback } from "./rollback.ts";
-import type { Phase, Run } from "./run.ts";
-import type { SiteEvaluator } from "./site-evaluator.ts";
-import { UPDATING } from "./sites/outcome.ts";
+import { stopsOf } from "./history.ts";
+import { isFailure } from "./phase.ts";
+import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
+import { mostCommonVersion, withRevert } from "./revert.ts";
+import { enterWave, hasPause, type Revert, type Run, withPause } from "./run.ts";
 import { preparesFirst } from "./sites/readiness.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
+import { UPDATING } from "./sites/site-progress.ts";
 
-/** The run in its next phase, or the status in which it waits. */
-type Transition = { run: Run; status?: never } | { run?: Run; status: RunStatus };
+/** The run with one more fact, such as the next open wave, or else the status in which it waits. */
+export type Transition = { run: Run } | { status: RunStatus };
 
-/**
- * Moves the run on through as many gates as the reports allow, and returns what it waits for then.
- */
-export function passGates(evaluator: SiteEvaluator): RunStatus {
-  for (;;) {
-    evaluator.addNewSites();
-    const { run, status } = nextTransition(evaluator);
-    if (run !== undefined) evaluator.update(run);
-    if (status !== undefined) return status;
-  }
+export interface GateContext {
+  facts: BundleFacts;
+  fleet: Fleet;
+  /** The sites for which a hub waits after its start. Until they are back, no gate is judged. */
+  reconnecting: ReconnectStatus | null;
 }
 
-function nextTransition({ run, counts, fleet, now }: SiteEvaluator): Transition {
-  const { phase } = run;
-  switch (phase.kind) {
-    case "planned":
-      return leavePlanned(run, now);
-    case "preparing":
-      return leavePreparing(run, counts, now);
-    case "rolling":
-      return leaveWave(run, phase, counts, fleet, now);
-    case "paused":
-      return { status: pausedStatus(phase.because, counts) };
-    case "reverting": {
-      if (counts.count(null, ["pending", ...UPDATING], ["back"]) > 0) return { status: rollbackStatus(phase, counts) };
-      const { since: _, ...rollback } = phase;
-      return { run: { ...run, phase: { ...rollback, kind: "reverted", at: now } } };
-    }
-    case "reverted":
-      if (phase.forNewSites !== undefined) return { status: rollbackStatus(phase, counts) };
-      return { run: { ...run, phase: { ...phase, forNewSites: mostCommonTarget(run, fleet) } } };
-    case "completed":
-      return { status: completedStatus(run, counts) };
-    case "aborted":
-    case "superseded":
-      return { status: finalStatus(phase) };
-  }
+/** The run once it has begun; null while it may not. This needs no report of a site. */
+export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: GateContext): Run | null {
+  const mayBegin = run.stage.kind === "planned" && run.superseded === undefined && blockers.length === 0;
+  if (!mayBegin || reconnecting !== null || missingApproval(run, 0) !== null) return null;
+  const { now } = facts;
+  return preparesFirst(run) ? { ...run, begunAt: now, stage: { kind: "preparing" } } : enterWave(run, 0, now);
 }
 
-function leavePlanned(run: Run, now: number): Transition {
-  const blocker = startBlocker(run, now);
-  if (blocker !== null) return { status: blocker };
-  const begun: Run = { ...run, begunAt: now };
-  return {
-    run: preparesFirst(run) ? { ...begun, phase: { kind: "preparing", since: now } } : enterWave(begun, 0, now),
-  };
+/** For a run that is neither aborted nor superseded, and that has begun if it may. */
+export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContext): Transition {
+  const { run, blockers } = seen;
+  const { stage, revert } = run;
+  const { facts, reconnecting } = context;
+  if (revert !== undefined) {
+    const [restore] = run.pauses?.filter(({ kind }) => kind === "restore") ?? [];
+    const isWaiting = restore !== undefined && isFromBackup(revert.term, run.rollout, facts);
+    return isWaiting
+      ? { status: { kind: "paused", why: restore.because } }
+      : followRevert(run, revert, counts, context);
+  }
+  if (stage.kind === "completed" && !hasPause(run, "restore")) return { status: completedStatus(seen, counts, facts) };
+  // Failures count during a pause, too. The reports that a restored hub has may be out of date.
+  const isJudged = stage.kind === "rolling" && reconnecting === null && !hasPause(run, "restore");
+  const verdict = isJudged ? judgeWaves(run, stage.wave, counts, blockers.length > 0) : null;
+  const stopped = verdict?.kind === "pause" ? afterFailures(run, verdict.because, context) : run;
+  if (stopped !== run) return { run: stopped };
+  if (blockers.length > 0) return { status: blockedStatus(seen, counts, facts) };
+  if (reconnecting !== null) return { status: waitingForSites(reconnecting, run) };
+  if (stage.kind === "preparing") return leavePreparing(run, counts, facts.now);
+  const next = stage.kind === "rolling" ? stage.wave + 1 : 0;
+  const status = verdict?.kind === "wait" ? verdict.because : missingApproval(run, next);
+  return status === null ? { run: enterWave(run, next, facts.now) } : { status };
 }
 
 function leavePreparing(run: Run, counts: SiteCounts, now: number): Transition {
   const offline = tooManyOffline(run, counts);
   const verdict = offline === null ? readyGate(run, counts) : { kind: "pause" as const, because: offline };
   if (verdict.kind === "wait") return { status: verdict.because };
-  if (verdict.kind === "pass") return { run: enterWave(run, 0, now) };
-  return { run: pauseRun(run, verdict.because, { wave: 0, before: "preparing" }, now) };
+  return {
+    run: verdict.kind === "pass" ? enterWave(run, 0, now) : withPause(run, { kind: "gate", because: verdict.because }),
+  };
 }
 
-function leaveWave(
-  run: Run,
-  phase: Extract<Phase, { kind: "rolling" }>,
-  counts: SiteCounts,
-  fleet: Fleet,
-  now: number,
-): Transition {
-  const verdict = judgeWaves(run, phase.wave, counts);
-  if (verdict.kind === "pause") return { run: stop(run, phase.wave, verdict.because, fleet, now) };
-  const status = verdict.kind === "wait" ? verdict.because : missingApproval(run, phase.wave + 1);
-  if (status === null) return { run: enterWave(run, phase.wave + 1, now) };
-  const step = STEP[status.kind];
-  return step === phase.step ? { status } : { status, run: { ...run, phase: { ...phase, step, since: now } } };
-}
-
-const STEP = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
-
-/** Failures in earlier waves stop the run too. */
-function judgeWaves(run: Run, current: number, counts: SiteCounts): GateVerdict {
-  const offline = tooManyOffline(run, counts);
+/** Failures in earlier waves stop the run too. For a blocked run, only failures matter. */
+function judgeWaves(run: Run, current: number, counts: SiteCounts, isBlocked: boolean): GateVerdict | null {
+  const offline = isBlocked ? null : tooManyOffline(run, counts);
   if (offline !== null) return { kind: "pause", because: offline };
   for (const [index, { name }] of run.plan.waves.slice(0, current).entries()) {
     const failures = tooManyFailures({ index, name }, counts, run.spec);
@@ -107,52 +86,72 @@ function judgeWaves(run: Run, current: number, counts: SiteCounts): GateVerdict 
   }
   const wave = run.plan.waves[current];
   if (wave === undefined) return { kind: "pass" };
-  return waveGate({ ...wave, index: current, soakSeconds: soakOf(run, wave) }, counts, run.spec);
+  const verdict = waveGate({ ...wave, index: current, soakSeconds: soakOf(run, wave) }, counts, run.spec);
+  return isBlocked && !(verdict.kind === "pause" && isFailure(verdict.because)) ? null : verdict;
 }
 
 /**
- * Starts a rollback if the file asks for one after failures; else pauses. A return to an older
- * version only pauses.
+ * Reverts the run if its file asks for that after failures, and else pauses it. A return pauses.
  */
-function stop(run: Run, wave: number, because: PauseReason, fleet: Fleet, now: number): Run {
+function afterFailures(run: Run, because: PauseReason, { facts, fleet }: GateContext): Run {
   const { then, over } = run.spec.failure;
   // The other sites of a wave that cannot pass need not end first: the share cannot get lower.
   const hasFailed =
     because.kind === "failures" ||
     (because.kind === "cannotPass" && exceeds(because.failed.length, over, because.counted));
-  if (!hasFailed || then === "pause" || run.back) return pauseRun(run, because, { wave }, now);
-  const failedWave = run.plan.waves.findIndex(({ name }) => name === because.wave);
-  return startRollback(run, fleet, { wave: then === "revertWave" ? failedWave : null, because }, now);
+  if (!hasFailed || then === "pause" || run.back) {
+    return hasPause(run, "gate") ? run : withPause(run, { kind: "gate", because });
+  }
+  const covers = then === "revertWave" ? run.plan.waves.findIndex(({ name }) => name === because.wave) : "changed";
+  return withRevert(run, { because, covers }, facts, fleet);
 }
 
-/** A pause takes back what sites have not accepted. The others may finish. */
-function pausedStatus(why: PauseReason, counts: SiteCounts): RunStatus {
-  const finishing = counts.sample(null, ["applying", "verifying", "deferred"]);
-  return { kind: "paused", why, ...(finishing.count > 0 && { finishing }) };
+function blockedStatus(seen: RunFacts, counts: SiteCounts, facts: BundleFacts): RunStatus {
+  const waiting = seen.blockers.find((blocker) => "status" in blocker);
+  // A run that waits for `after` can go on by itself, also if that rollout has stopped the version.
+  const isSelfEnding = (kind: string) => kind === "stopped" && waiting?.kind === "after";
+  const [why, ...also] = seen.blockers.flatMap((each) =>
+    "because" in each && !isSelfEnding(each.kind) ? [each.because] : [],
+  );
+  if (why === undefined) return waiting?.status as RunStatus;
+  const finishing = counts.sample(null, ["applying", "verifying"]);
+  const more = { ...(also.length > 0 && { also }), ...(finishing.count > 0 && { finishing }) };
+  return { kind: "paused", why, ...more, ...sitesKeeping(seen.run, counts, facts) };
 }
 
-function rollbackStatus(
-  { kind, because, jobs }: Extract<Phase, { kind: "reverting" | "reverted" }>,
-  counts: SiteCounts,
-): RunStatus {
-  const left = counts.list(null, ["ineligible"], ["stays"]);
+/** The sites that stay on a reverted version, because the revert does not cover them. */
+function sitesKeeping({ target, rollout }: Run, counts: SiteCounts, { history }: BundleFacts) {
+  const isReverted = stopsOf(history, versionKey(target), rollout).some(({ run }) => run.revert !== undefined);
+  const keeping = isReverted ? counts.sample(null, ["succeeded"], ["out"]) : undefined;
+  return keeping !== undefined && keeping.count > 0 ? { keeping } : {};
+}
+
+function followRevert(run: Run, revert: Revert, counts: SiteCounts, { facts, fleet }: GateContext): Transition {
+  if (revert.finishedAt === undefined && counts.count(null, ["pending", ...UPDATING], ["back"]) === 0) {
+    const forNewSites = mostCommonVersion(run, facts, fleet);
+    return { run: { ...run, revert: { ...revert, finishedAt: facts.now, ...(forNewSites && { forNewSites }) } } };
+  }
+  const left = counts.list(null, ["ineligible"], ["stays"]).map(({ site }) => site);
   const back = counts.count(null, ["reverted"], ["back"]);
   const notBack = SITE_OUTCOMES.filter((outcome) => outcome !== "reverted");
   const behind = counts.sample(null, notBack, ["back"]);
-  const of = back + behind.count + left.length;
-  return { kind, why: because, back, of, behind, left: left.map(({ site }) => site), jobs };
+  const kind = revert.finishedAt === undefined ? "reverting" : "reverted";
+  const figures = { back, of: back + behind.count + left.length, behind, left, jobs: revert.jobs };
+  return { status: { kind, why: revert.because, ...figures, ...sitesKeeping(run, counts, facts) } };
 }
 
-function completedStatus(run: Run, counts: SiteCounts): RunStatus {
+function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts: BundleFacts): RunStatus {
   const healthy = counts.count(null, ["succeeded"]);
   const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
   const behind = counts.sample(null, unfinished);
-  const isHeldBack = behind.count > 0 && isPausedWithFleet(run);
-  return { kind: "completed", healthy, of: healthy + behind.count, behind, ...(isHeldBack && { fleetPaused: true }) };
-}
-
-export function finalStatus(phase: Extract<Phase, { kind: "aborted" | "superseded" }>): RunStatus {
-  return phase.kind === "superseded"
-    ? { kind: "superseded", by: phase.by }
-    : { kind: "aborted", who: phase.who, reason: phase.reason };
+  const isHeldBack = behind.count > 0 && blockers.some(({ kind }) => kind === "fleet" || kind === "freeze");
+  const stop = blockers.find(({ kind }) => kind === "stopped" || kind === "staging");
+  return {
+    kind: "completed",
+    healthy,
+    of: healthy + behind.count,
+    behind,
+    ...(isHeldBack && { fleetPaused: true }),
+    ...(stop !== undefined && "because" in stop && { stopped: stop.because, ...sitesKeeping(run, counts, facts) }),
+  };
 }

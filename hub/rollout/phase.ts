@@ -1,66 +1,56 @@
-import { assertNever } from "../../shared/errors.ts";
-import type { PauseReason } from "../common/contract/run-status.ts";
-import type { ResumePoint, Rollback, Run } from "./run.ts";
-import { type Phase } from "./run.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
+import { type Milestones, openWave, type Phase, type Run } from "./run.ts";
 
-/** Index of the wave that is open, also while the run is paused; null if no wave is. */
-export function openWave({ phase }: Pick<Run, "phase">): number | null {
-  if (phase.kind === "rolling") return phase.wave;
-  if (phase.kind !== "paused" || phase.resume.before !== undefined || phase.resume.to !== undefined) return null;
-  return phase.resume.wave;
+const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
+
+/** The run with the phase that shows this status. It is the same object if the phase stays. */
+export function withPhase(run: Run, status: RunStatus, now: number): Run {
+  const [before, phase] = [run.phase, phaseOf(run, status, now)];
+  const isSame =
+    "since" in before && "since" in phase
+      ? equalJson(before, { ...phase, since: before.since })
+      : equalJson(before, phase);
+  if (isSame) return run;
+  const reached = milestoneOf(phase);
+  const isFirst = reached !== null && run.milestones?.[reached] === undefined;
+  return { ...run, phase, ...(isFirst && { milestones: { ...run.milestones, [reached]: now } }) };
 }
 
-/** Null unless the run sends sites back to what they ran before, or has done so. */
-export function rollbackOf({ phase }: Pick<Run, "phase">): Rollback | null {
-  if (phase.kind === "superseded") return phase.rollback ?? null;
-  return phase.kind === "reverting" || phase.kind === "reverted" ? phase : null;
+function phaseOf(run: Run, status: RunStatus, now: number): Phase {
+  const { stage, phase } = run;
+  if (run.abort !== undefined) return { kind: "aborted", ...run.abort };
+  if (run.superseded !== undefined) return { kind: "superseded", ...run.superseded };
+  if (status.kind === "paused" || status.kind === "reverting")
+    return { kind: status.kind, because: status.why, since: now };
+  if (status.kind === "reverted") return { kind: "reverted", because: status.why, at: run.revert?.finishedAt ?? now };
+  if (stage.kind === "planned" || stage.kind === "completed") return stage;
+  const wave = openWave(run);
+  if (wave === null) return { kind: "preparing", since: now };
+  // While a hub waits for its sites after a start, no gate is judged.
+  const isJudged = status.kind in STEPS && !("returning" in status);
+  const lastStep = phase.kind === "rolling" && phase.wave === wave ? phase.step : "opening";
+  return { kind: "rolling", wave, step: isJudged ? STEPS[status.kind as keyof typeof STEPS] : lastStep, since: now };
 }
 
-export function isRollback(run: Pick<Run, "phase">): boolean {
-  return rollbackOf(run) !== null;
+/** These show that the version does not work. Others say that too few sites can be seen. */
+export function isFailure({ kind }: PauseReason): boolean {
+  return kind === "failures" || kind === "cannotPass";
 }
 
-/** `revertAll` or `revertWave` started it. */
-export function isAutomatic({ because }: Pick<Rollback, "because">): boolean {
-  return because.kind === "failures" || because.kind === "cannotPass";
-}
-
-/** The run takes no more steps. */
-export function isOver(run: Pick<Run, "phase">): boolean {
-  return run.phase.kind === "aborted" || (run.phase.kind === "superseded" && !isRollback(run));
-}
-
-/** Opens the wave with this index, or completes the run if there is none. */
-export function enterWave(run: Run, wave: number, now: number): Run {
-  if (wave >= run.plan.waves.length) return { ...run, phase: { kind: "completed", at: now } };
-  return { ...run, phase: { kind: "rolling", wave, step: "opening", since: now } };
-}
-
-export function pauseRun(run: Run, because: PauseReason, resume: ResumePoint, now: number): Run {
-  return { ...run, phase: { kind: "paused", because, resume, since: now } };
+function milestoneOf(phase: Phase): keyof Milestones | null {
+  if (phase.kind === "completed" || phase.kind === "reverted") return phase.kind;
+  if (phase.kind === "paused") return isFailure(phase.because) ? "failed" : null;
+  return phase.kind === "reverting" || phase.kind === "aborted" ? "failed" : null;
 }
 
 /** Start of the phase, or of its step. */
 export function phaseSince({ phase, startedAt }: Pick<Run, "phase" | "startedAt">): number {
-  switch (phase.kind) {
-    case "planned":
-      return startedAt;
-    case "preparing":
-    case "rolling":
-    case "paused":
-    case "reverting":
-      return phase.since;
-    case "completed":
-    case "reverted":
-    case "aborted":
-    case "superseded":
-      return phase.at;
-    default:
-      return assertNever(phase);
-  }
+  return "since" in phase ? phase.since : "at" in phase ? phase.at : startedAt;
 }
 
-/** A restored hub pauses also the runs that had ended. They keep their place and their result. */
-export function phaseBeforeRestore({ phase }: Pick<Run, "phase">): Phase {
-  return phase.kind === "paused" ? (phase.resume.to ?? phase) : phase;
+/** Of a run that was aborted or superseded. */
+export function finalStatus({ abort, superseded }: Pick<Run, "abort" | "superseded">): RunStatus {
+  if (abort !== undefined) return { kind: "aborted", who: abort.who, reason: abort.reason };
+  return { kind: "superseded", by: superseded?.by ?? "" };
 }

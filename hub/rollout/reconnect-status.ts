@@ -11,10 +11,10 @@ export interface ReconnectStatus {
   missing: readonly string[];
 }
 
-export function waitingForSites({ reconnected, of, missing }: ReconnectStatus, { phase, plan }: Run): RunStatus {
+export function waitingForSites({ reconnected, of, missing }: ReconnectStatus, { stage, plan }: Run): RunStatus {
   const none = { count: 0, first: [] };
   const first = missing.map((site) => ({ site, outcome: "offline" as const, code: null }));
   const absent = { offline: { count: of - reconnected, first }, held: none, deferred: none };
-  const wave = phase.kind === "rolling" ? (plan.waves[phase.wave]?.name ?? null) : null;
+  const wave = stage.kind === "rolling" ? (plan.waves[stage.wave]?.name ?? null) : null;
   return { kind: "quorum", wave, counted: reconnected, of, needed: of, ...absent, returning: true };
 }

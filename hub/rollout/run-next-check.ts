@@ -1,5 +1,5 @@
 import { durationMs } from "../../shared/documents/schema-types.ts";
-import { ownValue } from "../../shared/own-value.ts";
+import { completedAt, type History } from "./history.ts";
 import { nextFreeSlot } from "./pace.ts";
 import type { Run } from "./run.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
@@ -12,15 +12,15 @@ const MINUTE_MS = 60_000;
  * When the run needs its next step if nothing happens before; infinity: never. Each use of `now` in
  * a step needs its moment here, or the step comes too late.
  */
-export function nextRunCheck(run: Run, counts: SiteCounts, now: number): number {
-  return Math.min(counts.deadlines.next(), nextFreeSlot(run, now), endOfSoaks(run, now), nextWindow(run, now));
+export function nextRunCheck(run: Run, counts: SiteCounts, history: History, now: number): number {
+  return Math.min(counts.deadlines.next(), nextFreeSlot(run, now), endOfSoaks(run, history, now), nextWindow(run, now));
 }
 
 /** When a rollout of `after` has been completed for long enough. */
-function endOfSoaks({ phase, spec, promoted = {} }: Run, now: number): number {
-  if (phase.kind !== "planned") return Number.POSITIVE_INFINITY;
+function endOfSoaks({ stage, spec, target }: Run, history: History, now: number): number {
+  if (stage.kind !== "planned") return Number.POSITIVE_INFINITY;
   const ends = (spec.after ?? []).map(
-    ({ rollout, soak = "0" }) => (ownValue(promoted, rollout) ?? Number.POSITIVE_INFINITY) + durationMs(soak),
+    ({ rollout, soak = "0" }) => (completedAt(history, rollout, target) ?? Number.POSITIVE_INFINITY) + durationMs(soak),
   );
   return Math.min(Number.POSITIVE_INFINITY, ...ends.filter((end) => end > now));
 }

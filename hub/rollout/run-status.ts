@@ -3,7 +3,7 @@ import { assertNever, type ErrorCode } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { Failure, FinishedJob, PauseReason } from "../common/contract/run-status.ts";
 import { type NotCounted, type RunStatus, type SiteSample, type WaveProgress } from "../common/contract/run-status.ts";
-import type { Rollback, Run } from "./run.ts";
+import type { Revert, Run } from "./run.ts";
 
 /** One line: `canary: 3 of 4 healthy for 6 of 10 s; waiting for s-2 (applying)`. */
 export function describeStatus(status: RunStatus): string {
@@ -91,19 +91,21 @@ function describeWhole(status: RunStatus, describeReason = describePause): strin
     }
     case "reverting":
     case "reverted": {
-      const { kind, why, back, of, behind, left, jobs } = status;
+      const { kind, why, back, of, behind, left, jobs, keeping } = status;
       const notBack = left.length === 0 ? "" : `; cannot go back: ${firstOf(left)}`;
-      const sites = list("waiting for", behind, withOutcome) + notBack;
+      const sites = list("waiting for", behind, withOutcome) + notBack + describeKeeping(keeping);
       const stopped = kind === "reverted" && back === 0 && of > 0 ? "the run is stopped, but " : "";
       return `${kind}: ${stopped}${back} of ${of} back on their previous version${sites}${describeJobs(jobs)}; ${describeReason(why)}`;
     }
     case "paused": {
-      const { why, finishing } = status;
-      return `paused: ${describeReason(why)}${finishing === undefined ? "" : list("may still finish:", finishing, withOutcome)}`;
+      const { why, also = [], finishing, keeping } = status;
+      const reasons = [why, ...also].map(describeReason).join("; also paused: ");
+      return `paused: ${reasons}${describeKeeping(keeping)}${list("may still finish:", finishing, withOutcome)}`;
     }
     case "completed": {
-      const { healthy, of, behind, fleetPaused } = status;
-      const pause = fleetPaused ? "; the fleet is paused" : "";
+      const { healthy, of, behind, fleetPaused, stopped, keeping } = status;
+      const stop = stopped === undefined ? "" : `; stopped ${describeReason(stopped)}${describeKeeping(keeping)}`;
+      const pause = (fleetPaused ? "; the fleet is paused" : "") + stop;
       const passed = healthy === 0 && of > 0 ? "all waves passed, but now " : "";
       return `completed: ${passed}${healthy} of ${of} healthy${list("waiting for", behind, withOutcome)}${pause}`;
     }
@@ -143,9 +145,15 @@ export function describePause(why: PauseReason): string {
   }
 }
 
-export function describeRollback({ wave, because, jobs }: Rollback, run: Pick<Run, "plan" | "sites">): string {
-  const sites = wave === null ? "all sites" : `wave ${run.plan.waves[wave]?.name}`;
-  const left = [...run.sites].flatMap(([site, { why }]) => (why === undefined ? [] : [`${site} (${why})`]));
+/** `pos-3 of pos 1.2.0 was reverted: by ada: wrong prices`. */
+export function describeStop({ id, target, revert, abort }: Pick<Run, "id" | "target" | "revert" | "abort">): string {
+  const how = revert ? `reverted: ${describePause(revert.because)}` : `aborted by ${abort?.who}: ${abort?.reason}`;
+  return `${id} of ${target.bundle} ${target.version} was ${how}`;
+}
+
+export function describeRollback({ covers, because, jobs }: Revert, run: Pick<Run, "plan" | "sites">): string {
+  const sites = typeof covers === "number" ? `wave ${run.plan.waves[covers]?.name}` : "all sites";
+  const left = [...run.sites].flatMap(([site, { why, returnTo }]) => (returnTo === null ? [`${site} (${why})`] : []));
   const reasons = firstOf(left);
   const notBack = left.length === 0 ? "" : `; cannot go back: ${reasons}`;
   return `sends ${sites} back to the previous version: ${describePause(because)}${notBack}${describeJobs(jobs)}`;
@@ -189,8 +197,14 @@ const withCode = ({ site, code }: Failure) => `${site} (${code})`;
 const withOutcomeAndCode = ({ site, outcome, code }: Failure) =>
   `${site} (${code === null ? outcome : `${outcome}, ${code}`})`;
 
-function list(label: string, { count, first }: SiteSample, describe: (site: Failure) => string): string {
-  return count === 0 ? "" : `; ${label} ${firstOf(first.map(describe), count)}`;
+function describeKeeping(sites: SiteSample | undefined): string {
+  return list("still on the reverted version:", sites, siteOnly);
+}
+
+function list(label: string, sites: SiteSample | undefined, describe: (site: Failure) => string): string {
+  return sites === undefined || sites.count === 0
+    ? ""
+    : `; ${label} ${firstOf(sites.first.map(describe), sites.count)}`;
 }
 
 function firstOf(items: readonly string[], count: number = items.length): string {

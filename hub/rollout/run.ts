@@ -1,15 +1,13 @@
 import type { Rollout } from "../../shared/documents/rollout.ts";
-import type { VersionOrder } from "../../shared/documents/schema-types.ts";
-import type { ErrorCode } from "../../shared/errors.ts";
-import type { RunVerb } from "../../shared/run-verbs.ts";
-import { type BlockingRun, type FinishedJob, type PauseReason } from "../common/contract/run-status.ts";
-import { type Plan, type Target } from "../common/waves/plan.ts";
-import type { Assigned } from "../fleet/site.ts";
+import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
+import type { Plan, Target } from "../common/waves/plan.ts";
+import type { PastRequest } from "../fleet/requests.ts";
 import type { ProgressMap } from "./sites/progress-map.ts";
 
 /**
- * One execution of a rollout. Stored as JSON, with its sites in rows of their own. Times are ms of
- * the hub's clock.
+ * The facts about one execution of a rollout. A command or a commit only adds or removes a fact;
+ * `blockers` and `desiredVersion` compute what follows from them. A run is stored as JSON, with its
+ * sites in rows of their own. Times are ms of the hub's clock.
  */
 export interface Run {
   /** The rollout's name and a number: `pos-3`. */
@@ -23,55 +21,82 @@ export interface Run {
   target: Target;
   plan: Plan;
   startedAt: number;
-  /** When its sites began to prepare, or its first wave opened. */
-  begunAt?: number;
-  phase: Phase;
-  milestones?: Milestones;
-  /** The sites of the plan, and those that joined later. */
-  sites: ProgressMap;
-  /** A return to an older version: it needs no soak, window, preparation or `after`. */
-  back: boolean;
-  /** Of the earlier runs of this rollout. The run takes sites down from versions up to this one. */
-  highest?: VersionOrder;
-  /**
-   * Versions that the rollout took back before this run, as `versionKey`. No site returns to them.
-   */
-  takenBack?: readonly string[];
-  /** The same of aborted ones. Sites may return to them, but a new site gets none of them. */
-  aborted?: readonly string[];
-  /**
-   * Set by its rollback. False: the version stays at some sites by intent, as with `revertWave`.
-   */
-  takesBack?: boolean;
-  /**
-   * The rollout has completed with this target before. `records`: a person started the run to bring
-   * newer site records, and a revert takes back only these. `sites`: any other run.
-   */
-  repeats?: "records" | "sites";
-  /** While the fleet is paused. `isLifted`: a person has let this run go on. */
-  fleetPause?: { who: string; reason: string; isLifted?: true };
   startedBy?: string;
   /** Who wrote the version, where a pipeline may have started the run for them. */
   author?: string;
-  /** In a return: the sites of this wave and all later ones ran the target when it was planned. */
-  unchangedFrom?: number;
-  /** Why a person started it. A commit gives no reason. */
+  /** Why a person started the run with `start`. A commit gives no reason. */
   reason?: string;
-  approvals?: readonly Approval[];
-  /** In a return: Jobs that ran at its sites and are not undone. */
-  ran?: readonly FinishedJob[];
-  /** Targets of earlier runs of the bundle, which a rollback can go back to. */
-  known?: readonly Target[];
-  /**
-   * When sites were assigned the target in the last minute. Kept only for `perMinute` of the pace.
-   */
-  given?: readonly number[];
   /** Its place among rollouts that update the same sites, as a time. Left out: `startedAt`. */
   place?: number;
-  /** The run that it waits for before it starts. */
-  behind?: BlockingRun | null;
-  /** By rollout in `after`: when it completed with the same version. */
-  promoted?: Readonly<Record<string, number>>;
+  /** The run is a return: the file went back to a version that has proved itself. */
+  back: boolean;
+  /** In a return, the version has proved itself for all sites of this wave and the later ones. */
+  provenFrom?: number;
+  /** In a return, the Jobs that ran at its sites and are not undone. */
+  ran?: readonly FinishedJob[];
+  /**
+   * The rollout has completed with this target before. With `records`, a person started the run
+   * only to bring newer site records.
+   */
+  repeats?: "records" | "sites";
+  /** The ids of the stops of its version that a person has lifted by asking for it again. */
+  lifts?: readonly string[];
+
+  /** When its sites began to prepare, or its first wave opened. */
+  begunAt?: number;
+  stage: Stage;
+  approvals?: readonly Approval[];
+  pauses?: readonly Pause[];
+  /** The ids of the blockers, such as a freeze, that a person has allowed this run to pass. */
+  passes?: readonly string[];
+  revert?: Revert;
+  abort?: { who: string; reason: string; at: number };
+  /** In a return, the term in which a person's `revert` let the sites go on with it. */
+  confirmedIn?: number;
+  superseded?: { by: string; at: number };
+  requests?: readonly PastRequest[];
+  /** When sites took a place in the last minute. It is kept only for `perMinute` of the pace. */
+  given?: readonly number[];
+
+  /** The sites of the plan, and those that joined later. */
+  sites: ProgressMap;
+  /** What people see of all these facts. It is stored because it says since when it is so. */
+  phase: Phase;
+  milestones?: Milestones;
+}
+
+/** How far a run has come. A pause, a revert or a newer run leaves this as it is. */
+export type Stage =
+  | { kind: "planned" }
+  | { kind: "preparing" }
+  | { kind: "rolling"; wave: number }
+  | { kind: "completed"; at: number };
+
+/** A pause of one run, which a person, a gate or a restore has set. It holds until `resume`. */
+export interface Pause {
+  kind: "person" | "gate" | "restore";
+  because: PauseReason;
+}
+
+export interface Revert {
+  /** A person, the file that went back, or the failures of an automatic rollback. */
+  because: PauseReason;
+  /**
+   * The sites that go back: all that have the version from this rollout, only those that the run
+   * has changed, or only those that it has changed in the wave with this index.
+   */
+  covers: "rollout" | "changed" | number;
+  /** Jobs that ran and are not undone. */
+  jobs: readonly FinishedJob[];
+  at: number;
+  /** The term of the hub. After a restore, a revert of an earlier term waits for a person. */
+  term: number;
+  /** A person has aborted the rollback, so no further site goes back. */
+  isAborted?: true;
+  /** When no site was on its way back any more. Offline and held sites go back later. */
+  finishedAt?: number;
+  /** The version that most sites ran then, which sites get that join later. */
+  forNewSites?: Pick<Target, "digest" | "values">;
 }
 
 /** When a run first got there, ms. Its phase does not tell, because a newer run supersedes it. */
@@ -96,89 +121,49 @@ export type Phase =
   | { kind: "planned" }
   | { kind: "preparing"; since: number }
   | { kind: "rolling"; wave: number; step: "opening" | "soaking" | "gating"; since: number }
-  | { kind: "paused"; because: PauseReason; resume: ResumePoint; since: number }
-  | ({ kind: "reverting"; since: number } & Rollback)
-  /**
-   * `forNewSites`: index into `returnTargets` of what most sites run since; null if there is none.
-   */
-  | ({ kind: "reverted"; at: number; forNewSites?: number | null } & Rollback)
+  | { kind: "paused"; because: PauseReason; since: number }
+  | { kind: "reverting"; because: PauseReason; since: number }
+  | { kind: "reverted"; because: PauseReason; at: number }
   | { kind: "completed"; at: number }
   | { kind: "aborted"; who: string; reason: string; at: number }
-  /** `rollback`: it still sends sites back, until the newer runs reach them. */
-  | { kind: "superseded"; by: string; at: number; rollback?: Rollback };
+  | { kind: "superseded"; by: string; at: number };
 
-/** Where a paused run continues. */
-export interface ResumePoint {
-  wave: number;
-  /** No wave had opened yet. */
-  before?: "planned" | "preparing";
-  /** A restored hub suspended the run in this phase. */
-  to?: SettledPhase;
+/** Whether the run will never give its version to a site again, and no command changes that. */
+export function isFinal({ abort, superseded }: Pick<Run, "abort" | "superseded">): boolean {
+  return abort !== undefined || superseded !== undefined;
 }
 
-/** In these phases a run opens no more waves. */
-export type SettledPhase = Extract<Phase, { kind: "completed" | "reverting" | "reverted" }>;
-
-export interface Rollback {
-  /** Index of the wave whose sites go back; null: all. */
-  wave: number | null;
-  because: PauseReason;
-  /** Jobs that ran and are not undone. */
-  jobs: readonly FinishedJob[];
+/** Index of the wave that is open, also while the run is paused; null if no wave is. */
+export function openWave(run: Pick<Run, "stage" | "revert" | "abort" | "superseded">): number | null {
+  return run.stage.kind === "rolling" && run.revert === undefined && !isFinal(run) ? run.stage.wave : null;
 }
 
-/** What happened since the last step. */
-export type RunInput =
-  | RunAction
-  | { kind: "file"; words: string }
-  | { kind: "superseded"; by: Pick<Run, "id" | "target" | "back"> }
-  /** The run before was paused for this reason. */
-  | { kind: "inheritedPause"; because: PauseReason }
-  | { kind: "fleetPause"; pause: Run["fleetPause"] }
-  /** The run waits for another run than before, or for none. */
-  | { kind: "queue"; behind: BlockingRun | null }
-  /** A rollout in `after` completed with the same version. Null: it has taken that back. */
-  | { kind: "promoted"; rollout: string; at: number | null };
+/** Whether sites prepare, update or go back in this run, or will do so after a pause. */
+export function isUnderWay(run: Run): boolean {
+  if (isFinal(run)) return false;
+  if (run.revert !== undefined) return run.revert.finishedAt === undefined;
+  return run.stage.kind === "preparing" || run.stage.kind === "rolling";
+}
 
-/**
- * What a person asks of a run. `wave` is the one that the person saw open; if it is not open now,
- * the hub refuses.
- */
-export type RunAction = Pick<Approval, "who" | "aliases" | "reason"> & { wave?: string } & (
-    | { kind: Exclude<RunVerb, "skip"> }
-    | { kind: "skip"; site: string }
-  );
+/** Whether `revertAll` or `revertWave` has made the revert. */
+export function isAutomatic({ because }: Pick<Revert, "because">): boolean {
+  return because.kind === "failures" || because.kind === "cannotPass";
+}
 
-/**
- * What the hub must do after it has stored the run. Steps repeat an effect until the site's stored
- * assignments show that it is done. Only notices come once.
- */
-export type Effect =
-  | {
-      kind: "assign";
-      run: string;
-      site: string;
-      bundle: string;
-      target: Target;
-      back: boolean;
-      /** When a person asked for one more try of a version that failed at the site. */
-      retry?: number;
-      /** In a rollback: the site record with which the site returns. */
-      returnsWith?: number;
-      keptFrom?: Assigned["keptFrom"];
-    }
-  /** Let runs assign the version again from which a person has sent the site back. */
-  | { kind: "allow"; run: string; site: string; bundle: string }
-  /** Remove an assignment that the site has not acknowledged. */
-  | { kind: "withdraw"; run: string; site: string; bundle: string }
-  /** The site acknowledged the assignment: an update in progress continues, and no other begins. */
-  | { kind: "end"; run: string; site: string; bundle: string }
-  /** Ask the site to prepare the target. */
-  | { kind: "prepare"; run: string; site: string; bundle: string; target: Target; retry?: true }
-  | { kind: "unprepare"; run: string; site: string; bundle: string }
-  /**
-   * Assign the same version again, with the site's current record. `retry`: also if it failed there
-   * before.
-   */
-  | { kind: "again"; run: string; site: string; bundle: string; retry?: true }
-  | { kind: "notice"; words: string; site: string | null; code: ErrorCode | null; who?: string };
+export function hasPause({ pauses }: Pick<Run, "pauses">, kind: Pause["kind"]): boolean {
+  return pauses?.some((pause) => pause.kind === kind) === true;
+}
+
+export function withPause(run: Run, pause: Pause): Run {
+  return { ...run, pauses: [...(run.pauses ?? []), pause] };
+}
+
+export function withoutPauses(run: Run, kind: Pause["kind"]): Run {
+  return { ...run, pauses: (run.pauses ?? []).filter((pause) => pause.kind !== kind) };
+}
+
+/** Opens the wave with this index, or completes the run if there is none. */
+export function enterWave(run: Run, wave: number, now: number): Run {
+  const stage: Stage = wave < run.plan.waves.length ? { kind: "rolling", wave } : { kind: "completed", at: now };
+  return { ...run, stage, begunAt: run.begunAt ?? now };
+}

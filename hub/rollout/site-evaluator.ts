@@ -1,255 +1,178 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
-import { ownValue } from "../../shared/own-value.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
-import type { Fleet, FleetMember } from "../fleet/site.ts";
-import { isPausedWithFleet } from "./fleet-pause.ts";
+import type { Fleet } from "../fleet/site.ts";
+import type { TakePlace } from "./admission.ts";
+import type { BundleFacts, RunFacts } from "./bundle-facts.ts";
+import { type Desired, desiredVersion } from "./desired-version.ts";
 import { soakOf } from "./gates/wave-gate.ts";
 import { freeSlots, recordAssignments } from "./pace.ts";
-import { isOver, isRollback, openWave, rollbackOf } from "./phase.ts";
-import { isUnselected } from "./rollback.ts";
-import type { Phase, Run } from "./run.ts";
-import { itemOf } from "./sites/evidence.ts";
-import { isAssigning, nextProgress, takenOverSinceStart } from "./sites/outcome.ts";
-import { canPrepare, preparesFirst } from "./sites/readiness.ts";
-import type { SiteContext, SiteTimeouts, WaveState } from "./sites/site-context.ts";
+import { isFinal, type Run } from "./run.ts";
+import { rolloutOf } from "./run-id.ts";
+import { type SiteState, siteState } from "./sites/evidence.ts";
+import { lastOpenedWave, nextProgress, type SiteContext } from "./sites/outcome.ts";
+import { preparesFirst } from "./sites/readiness.ts";
 import { SiteCounts } from "./sites/site-counts.ts";
 import { nextSiteCheck } from "./sites/site-next-check.ts";
-import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
-import { returnTargets, withReturn } from "./sites/site-return.ts";
-import { type WindowStates, windowsAt } from "./windows.ts";
+import { FAILURES, pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 
-/** Lets a step evaluate only the sites that changed. */
-export interface PreviousStep {
+/** A run whose sites can still change their outcome, and what has changed in the present batch. */
+interface Tracked {
+  seen: RunFacts;
   counts: SiteCounts;
-  /** Sites that changed since that step, and those that joined or left the fleet. */
-  changed: Iterable<string>;
+  context: SiteContext;
+  changes: [site: string, progress: SiteProgress][];
 }
 
 /**
- * Keeps the progress of a run's sites up to date during one step, and lets sites begin as the pace
- * allows. It evaluates the sites that changed or are due; all of them if there is no previous step,
- * or if the phase or a window changed.
+ * During one step, computes the desired version of sites for one bundle, and from that their
+ * progress in its runs. It writes the progress into the runs of `facts`.
  */
 export class SiteEvaluator {
-  readonly fleet: Fleet;
-  readonly now: number;
-  readonly counts: SiteCounts;
-  /** Indexes of the sites that were evaluated; null: all. */
-  evaluated: Set<number> | null = new Set();
-  #run: Run;
-  readonly #timeouts: SiteTimeouts;
-  readonly #windows: WindowStates;
-  /** False while a hub that has just started waits for its sites. */
-  readonly #mayAssign: boolean;
-  /** Sites that may have joined; null: any of the fleet. */
-  #changedMembers: readonly string[] | null;
+  /** Of the sites that were evaluated, and that have something to do with the bundle. */
+  readonly desired = new Map<string, Desired>();
+  /** By run. */
+  readonly counts = new Map<string, SiteCounts>();
+  readonly #fleet: Fleet;
+  readonly #mayStart: boolean;
 
-  constructor(run: Run, fleet: Fleet, now: number, previous: PreviousStep | undefined, mayAssign: boolean) {
-    this.#run = run;
-    this.fleet = fleet;
-    this.now = now;
-    this.#mayAssign = mayAssign;
-    const { deadline, offlineAfter, reportEvery } = run.spec.site;
-    this.#timeouts = {
-      deadline: durationMs(deadline),
-      offlineAfter: durationMs(offlineAfter),
-      reportEvery: durationMs(reportEvery),
-    };
-    const usable = previous?.counts.sites === run.sites ? previous : undefined;
-    this.#windows = windowsAt(run.spec.windows, now, usable?.counts.windows ?? null);
-    this.counts = usable?.counts ?? new SiteCounts(run, (wave) => soakOf(run, wave));
-    this.#changedMembers = usable === undefined ? null : [...usable.changed];
-    if (this.#changedMembers === null || this.#windows.changedSince(this.counts.windows)) {
-      this.#evaluateAll();
-      return;
+  /** `mayStart` is false while a hub that has just started waits for its sites. */
+  constructor(fleet: Fleet, mayStart: boolean, counts: ReadonlyMap<string, SiteCounts> = new Map()) {
+    this.#fleet = fleet;
+    this.#mayStart = mayStart;
+    for (const [run, ofRun] of counts) this.counts.set(run, ofRun);
+  }
+
+  /** Evaluates these sites, and those whose time has come; with null, the whole fleet. */
+  evaluate(facts: BundleFacts, changed: Iterable<string> | null): void {
+    const runs = [...facts.runs.values()].filter(({ run }) => run.revert !== undefined || !isFinal(run));
+    const isCounted = changed !== null && runs.every(({ run }) => this.counts.get(run.id)?.sites === run.sites);
+    if (!isCounted) {
+      this.counts.clear();
+      for (const { run } of runs) this.counts.set(run.id, new SiteCounts(run, (wave) => soakOf(run, wave)));
     }
-    const changed = this.#changedMembers.flatMap((site) => run.sites.indexOf(site) ?? []);
-    this.#evaluate([...changed, ...this.counts.deadlines.takeDue(now)]);
-  }
-
-  get run(): Run {
-    return this.#run;
-  }
-
-  /** Continues with a changed run, and evaluates the sites that the change concerns. */
-  update(run: Run): void {
-    const before = this.#run;
-    const changed = run.sites.changedSince(before.sites);
-    this.#run = run;
-    this.counts.sites = run.sites;
-    if (waveKey(before) !== waveKey(run)) this.#evaluateAll();
-    else if (changed.length > 0) this.#evaluate(changed);
-  }
-
-  /**
-   * Adds sites that joined the fleet, or became eligible, after the run was planned. They go to a
-   * wave that has not opened, or wait until the run is completed, and so never decide an open gate.
-   */
-  addNewSites(): void {
-    const run = this.#run;
-    const [wave, rollback] = [waveForNewSites(run), rollbackOf(run)];
-    if (wave === null && rollback === null) return;
-    const members = this.#changedMembers?.map((id) => this.fleet.get(id)) ?? this.fleet.values();
-    const joined: [string, SiteProgress][] = [];
-    for (const member of members) {
-      if (member === undefined) continue;
-      const progress =
-        rollback !== null && isUnselected(run, rollback, member)
-          ? pendingProgress(run.plan.waves.length - 1, this.now)
-          : progressOfNewSite(run, member, wave, this.now);
-      if (progress !== null) joined.push([member.id, progress]);
+    const sites = isCounted ? new Set(changed) : new Set(this.#fleet.keys());
+    for (const { run } of runs) {
+      const due = isCounted
+        ? this.#countsOf(run).deadlines.takeDue(facts.now)
+        : Array.from({ length: run.sites.size }).keys();
+      for (const index of due) sites.add(run.sites.idAt(index));
     }
-    if (joined.length > 0) this.update({ ...run, sites: run.sites.with(joined) });
-  }
-
-  #evaluateAll(): void {
-    this.counts.deadlines.takeDue(this.now);
-    this.evaluated = null;
-    this.#changedMembers = null;
-    this.#evaluate(Array.from({ length: this.#run.sites.size }, (_, index) => index));
-  }
-
-  #evaluate(indexes: readonly number[]): void {
-    if (isOver(this.#run)) this.#releaseUnacknowledged();
-    else if (!this.#mayAssign) this.#evaluateSites(indexes, () => false);
-    else if (this.#run.spec.pace === undefined) this.#evaluateSites(indexes, () => true);
-    else {
-      // Sites that have ended or are offline make room for others, so they are evaluated first.
-      this.#evaluateSites(indexes, () => false);
-      this.#startWaitingSites();
+    // Sites that have ended or are offline make room for others, so they are evaluated first.
+    this.#evaluateSites(facts, runs, sites, (run) => run.spec.pace === undefined);
+    for (const seen of this.#mayStart ? runs : []) {
+      if (seen.run.spec.pace !== undefined) this.#startWaitingSites(facts, runs, seen);
     }
-    this.counts.windows = this.#windows;
   }
 
-  #startWaitingSites(): void {
-    const free = freeSlots(this.#run, this.counts, this.now);
+  #startWaitingSites(facts: BundleFacts, runs: readonly RunFacts[], seen: RunFacts): void {
+    const counts = this.#countsOf(seen.run);
+    const free = freeSlots(seen.run, counts, facts.now);
     let started = 0;
-    const reserveSlot = () => {
-      if (started === free) return false;
+    function* sites(): Generator<string> {
+      for (const index of waitingSites(seen, counts)) {
+        if (started === free) return;
+        yield seen.run.sites.idAt(index);
+      }
+    }
+    this.#evaluateSites(facts, runs, sites(), ({ id, spec }) => {
+      if (id !== seen.run.id || started === free) return spec.pace === undefined;
       started += 1;
       return true;
-    };
-    const waiting = waitingSites(this.#run, this.counts);
-    this.#evaluateSites(
-      takeWhile(waiting, () => started < free),
-      reserveSlot,
-    );
-    this.#run = recordAssignments(this.#run, started, this.now);
+    });
+    seen.run = recordAssignments(seen.run, started, facts.now);
+  }
+
+  #evaluateSites(
+    facts: BundleFacts,
+    runs: readonly RunFacts[],
+    sites: Iterable<string>,
+    hasRoom: (run: Run) => boolean,
+  ): void {
+    const takePlace: TakePlace = this.#mayStart ? hasRoom : null;
+    const tracked = runs.map((seen): Tracked => {
+      const { run, blockers } = seen;
+      const { deadline, offlineAfter, reportEvery } = run.spec.site;
+      const timeouts = {
+        deadline: durationMs(deadline),
+        offlineAfter: durationMs(offlineAfter),
+        reportEvery: durationMs(reportEvery),
+      };
+      const context = { run, facts, isBlocked: blockers.length > 0, timeouts, now: facts.now, takePlace };
+      return { seen, counts: this.#countsOf(run), context, changes: [] };
+    });
+    const again: string[] = [];
+    for (const id of sites) if (this.#evaluateSite(id, facts, tracked, takePlace)) again.push(id);
+    for (const { seen, counts, changes } of tracked) {
+      if (changes.length > 0) seen.run = { ...seen.run, sites: seen.run.sites.with(changes) };
+      counts.sites = seen.run.sites;
+    }
+    if (again.length > 0) this.#evaluateSites(facts, runs, again, hasRoom);
   }
 
   /**
-   * A run that ends keeps its outcomes, except of sites that did not acknowledge their assignment:
-   * it is withdrawn.
+   * True if the site has joined a run or has failed in one, which its desired version depends on.
    */
-  #releaseUnacknowledged(): void {
-    const { sites } = this.#run;
-    const released = [...this.counts.indexes(null, ["notified", "offline"])];
-    this.#save(released.map((index) => [sites.idAt(index), pendingProgress(sites.at(index).wave, this.now)]));
-  }
-
-  #evaluateSites(indexes: Iterable<number>, reserveSlot: SiteContext["reserveSlot"]): void {
-    const { counts, fleet, now } = this;
-    const run = this.#run;
-    const rollback = rollbackOf(run);
-    const ignoresWindows = run.back || run.spec.lane === "emergency" || rollback !== null;
-    const isWindowOpen: SiteContext["isWindowOpen"] = ignoresWindows ? () => true : this.#windows.isOpen;
-    const common = { run, timeouts: this.#timeouts, now, isWindowOpen, reserveSlot };
-    const changes: [string, SiteProgress][] = [];
-    for (const index of indexes) {
-      this.evaluated?.add(index);
-      const stored = run.sites.at(index);
-      const site = run.sites.idAt(index);
-      const member = fleet.get(site);
-      const before = rollback && member ? withReturn(run, rollback, stored, member, now) : stored;
-      const context = { ...common, waveState: waveStateOf(run, before), isAssigning: isAssigning(run, before) };
-      const after = nextProgress(before, member, context);
-      counts.update(index, after, member, run.target.bundle);
-      counts.deadlines.add(index, nextSiteCheck(after, member, context));
-      if (after !== stored) changes.push([site, after]);
+  #evaluateSite(id: string, facts: BundleFacts, tracked: readonly Tracked[], takePlace: TakePlace): boolean {
+    const member = this.#fleet.get(id);
+    const site = member && siteState(member, facts.bundle);
+    const desired = site && desiredVersion(site, facts, takePlace);
+    if (desired && (desired.owner ?? desired.revision ?? site.sent ?? member.prepares)) this.desired.set(id, desired);
+    let hasNewFact = false;
+    for (const { counts, context, changes } of tracked) {
+      const { run, now } = context;
+      const index = run.sites.indexOf(id);
+      if (index === undefined) {
+        const wave = desired ? waveToJoin(run, site, desired) : null;
+        if (wave !== null) changes.push([id, pendingProgress(wave, now)]);
+        hasNewFact ||= wave !== null;
+        continue;
+      }
+      const before = run.sites.at(index);
+      const after = desired ? nextProgress(before, site, desired, context) : withoutRecord(before, now);
+      counts.update(index, after, member, facts.bundle);
+      if (desired) counts.deadlines.add(index, nextSiteCheck(after, member, desired, context));
+      if (after === before) continue;
+      changes.push([id, after]);
+      hasNewFact ||= after.outcome !== before.outcome && FAILURES.has(after.outcome);
     }
-    this.#save(changes);
+    return hasNewFact;
   }
 
-  #save(changes: readonly [site: string, progress: SiteProgress][]): void {
-    if (changes.length === 0) return;
-    this.#run = { ...this.#run, sites: this.#run.sites.with(changes) };
-    this.counts.sites = this.#run.sites;
+  #countsOf({ id }: Run): SiteCounts {
+    return this.counts.get(id) as SiteCounts;
   }
 }
 
-/** Null where the run has the site already, or must leave it alone. */
-function progressOfNewSite(run: Run, member: FleetMember, wave: number | null, now: number): SiteProgress | null {
-  if (run.spec.late === "ignore" || !matchesLabels(run.spec.sites, member.labels)) return null;
-  if (wave === null) return progressAfterRollback(run, member, now);
-  if (run.sites.has(member.id) || ineligibleReason(member, run.target) !== null) return null;
-  return takenOverSinceStart(run, member) ? null : pendingProgress(wave, now);
+/** A skipped site that leaves the fleet and comes back stays skipped. */
+function withoutRecord(before: SiteProgress, now: number): SiteProgress {
+  if (before.outcome === "skipped" || (before.outcome === "ineligible" && before.code === "record")) return before;
+  return { ...pendingProgress(before.wave, now), outcome: "ineligible", code: "record" };
 }
 
 /**
- * After a rollback, a site that joined since the plan and has nothing of the bundle gets what the
- * fleet went back to. Sites of the plan do not: a rollback must not bring them a new application.
+ * The wave of a site that is not in the plan; null if it does not join the run now. It goes to a
+ * wave that has not opened, or waits until the run is completed, and so never decides an open gate.
  */
-function progressAfterRollback(run: Run, member: FleetMember, now: number): SiteProgress | null {
-  const { phase, plan, sites, target } = run;
-  const returnTo = phase.kind === "reverted" ? (phase.forNewSites ?? -1) : -1;
-  const wanted = isPausedWithFleet(run) ? undefined : returnTargets(run)[returnTo];
-  const planned = plan.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
-  if (wanted === undefined || (sites.indexOf(member.id) ?? planned) < planned) return null;
-  const before = sites.get(member.id);
-  if (before?.returnTo !== undefined || before?.outcome === "skipped") return null;
-  const hasBundle = (ownValue(member.assigned, target.bundle) ?? itemOf(member.site, target.bundle)) !== undefined;
-  if (hasBundle || ineligibleReason(member, wanted) !== null) return null;
-  return { ...pendingProgress(before?.wave ?? plan.waves.length - 1, now), returnTo };
-}
-
-function* takeWhile(indexes: Iterable<number>, condition: () => boolean): Generator<number> {
-  for (const index of indexes) {
-    if (!condition()) return;
-    yield index;
-  }
+function waveToJoin(run: Run, { member, sent }: SiteState, { wayBack }: Desired): number | null {
+  const { spec, stage, plan } = run;
+  const last = plan.waves.length - 1;
+  if (run.revert !== undefined) return wayBack?.run.id === run.id ? last : null;
+  if (stage.kind === "planned" || spec.late === "ignore" || !matchesLabels(spec.sites, member.labels)) return null;
+  const isTaken = sent !== undefined && rolloutOf(sent.run) !== run.rollout && sent.at > (run.begunAt ?? 0);
+  if (isTaken || ineligibleReason(member, run.target) !== null) return null;
+  if (stage.kind === "completed") return last;
+  const opened = lastOpenedWave(run);
+  return opened >= last ? null : spec.late === "last" ? last : opened + 1;
 }
 
 /** Sites that would begin if the pace let them, wave by wave. */
-function* waitingSites(run: Run, counts: SiteCounts): Generator<number> {
-  const { phase, plan } = run;
-  if (isRollback(run)) yield* counts.indexes(null, ["pending"], ["back"]);
-  const last = phase.kind === "rolling" ? phase.wave : phase.kind === "completed" ? plan.waves.length - 1 : -1;
-  for (let wave = 0; wave <= last; wave += 1) yield* counts.indexes(wave, ["pending", "ready"], ["out"]);
-  if (!preparesFirst(run) || !canPrepare(phase)) return;
-  for (let wave = last + 1; wave < plan.waves.length; wave += 1) yield* counts.indexes(wave, ["pending"], ["out"]);
-}
-
-/** Changes whenever all sites must be evaluated again. */
-function waveKey(run: Run): string {
-  const { phase } = run;
-  const wave = phase.kind === "rolling" ? phase.wave : phase.kind === "paused" ? phase.resume.wave : "";
-  return `${phase.kind} ${wave} ${rollbackOf(run)?.because.kind} ${isPausedWithFleet(run)}`;
-}
-
-function waveStateOf(run: Run, { wave, returnTo, outcome }: SiteProgress): WaveState {
-  const { kind } = run.phase;
-  if (kind === "planned" || kind === "preparing") return "closed";
-  // A site that is back on its old version may be silent while others are on their way.
-  if (kind === "reverting") return returnTo === undefined || outcome === "reverted" ? "passed" : "gate";
-  if (kind !== "rolling" && kind !== "paused") return "passed";
-  const open = openWave(run);
-  if (open === null || wave > open) return "closed";
-  return wave === open ? "gate" : "passed";
-}
-
-/** -1 while sites prepare for the first wave; null where the run opens no waves. */
-function lastOpenedWave(phase: Phase): number | null {
-  if (phase.kind === "preparing") return -1;
-  if (phase.kind === "rolling") return phase.wave;
-  if (phase.kind !== "paused") return null;
-  return phase.resume.before === "preparing" ? -1 : phase.resume.wave;
-}
-
-function waveForNewSites({ phase, plan, spec }: Run): number | null {
-  const last = plan.waves.length - 1;
-  if (phase.kind === "completed") return last;
-  const opened = lastOpenedWave(phase) ?? last;
-  if (opened >= last) return null;
-  return spec.late === "last" ? last : opened + 1;
+function* waitingSites({ run, blockers }: RunFacts, counts: SiteCounts): Generator<number> {
+  if (run.revert !== undefined) yield* counts.indexes(null, ["pending"], ["back"]);
+  if (blockers.length > 0 || isFinal(run) || run.stage.kind === "planned") return;
+  const opened = lastOpenedWave(run);
+  for (let wave = 0; wave < run.plan.waves.length; wave += 1) {
+    if (wave <= opened) yield* counts.indexes(wave, ["pending", "ready"], ["out"]);
+    else if (run.back || preparesFirst(run)) yield* counts.indexes(wave, ["pending"], ["out"]);
+  }
 }

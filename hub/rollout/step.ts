@@ -1,127 +1,123 @@
-import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
+import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
-import { type SuspendedRun, suspendedRun } from "./after-restore.ts";
-import { applyInput } from "./apply-input.ts";
-import { effectsAt, noticesOf } from "./effects.ts";
-import { finalStatus, passGates } from "./pass-gates.ts";
-import { isRollback } from "./phase.ts";
-import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
-import type { Effect, Milestones, Phase, Run, RunInput } from "./run.ts";
-import { type PreviousStep, SiteEvaluator } from "./site-evaluator.ts";
+import { type Blocker, withoutEndedPasses } from "./blockers.ts";
+import { type BundleFacts, bundleFacts, type HubFacts } from "./bundle-facts.ts";
+import type { Desired } from "./desired-version.ts";
+import { begin, passGate } from "./pass-gates.ts";
+import { finalStatus, withPhase } from "./phase.ts";
+import type { ReconnectStatus } from "./reconnect-status.ts";
+import { hasPause, isFinal, openWave, type Run, withPause } from "./run.ts";
+import { SiteEvaluator } from "./site-evaluator.ts";
+import { siteState, valuesSince } from "./sites/evidence.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
+import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
+
+export interface StepInput {
+  bundle: string;
+  /** Those of the bundle that are not archived, oldest first. */
+  runs: readonly Run[];
+  hub: HubFacts;
+  fleet: Fleet;
+  /** The sites for which a hub waits after its start; null once they are back. */
+  reconnecting: ReconnectStatus | null;
+  now: number;
+}
 
 export interface Step {
-  /** The same object if nothing changed. */
+  /** A run is the same object if nothing of it has changed. */
+  runs: readonly RunState[];
+  /** Of the sites that were evaluated. */
+  desired: ReadonlyMap<string, Desired>;
+  facts: BundleFacts;
+  /** By run. The next step changes them in place. */
+  counts: ReadonlyMap<string, SiteCounts>;
+  wasReconnecting: boolean;
+}
+
+export interface RunState {
   run: Run;
-  effects: Effect[];
   status: RunStatus;
-  /** For the next step; null if there is none. */
-  counts: SiteCounts | null;
+  blockers: readonly Blocker[];
+}
+
+/** Lets a step evaluate only the sites that have changed since the step before. */
+export interface PreviousStep {
+  step: Pick<Step, "facts" | "counts" | "wasReconnecting">;
+  changed: ReadonlySet<string>;
 }
 
 /**
- * One decision about a run, as a pure function. A second step at the same time changes nothing
- * more, whether the effects of the first are done or not. With `previous` a step costs what
- * changed, and without it the size of the run; the decision is the same.
- *
- * A completed run keeps taking steps: sites that were offline, or joined, still get its target
- * until a newer run supersedes it. The step that aborts or supersedes a run is its last, unless its
- * rollback goes on.
- *
- * While the hub waits for sites that are `reconnecting`, a step takes inputs, but it opens no wave
- * and assigns nothing. `previous` must then come from a step that waited too.
+ * One pass over a bundle, as a pure function: it computes the desired version of each site, and
+ * moves the runs through as many gates as the reports allow. A second step at the same time changes
+ * nothing more. With `previous` a step costs what has changed, and without it the size of the
+ * fleet; the decision is the same.
  */
-export function step(
-  run: Run,
-  fleet: Fleet,
-  inputs: readonly RunInput[],
-  now: number,
-  previous?: PreviousStep,
-  reconnecting: ReconnectStatus | null = null,
-): Step {
-  if (run.phase.kind === "aborted" || (run.phase.kind === "superseded" && !isRollback(run))) {
-    return { run, effects: [], status: finalStatus(run.phase), counts: null };
+export function step(input: StepInput, previous?: PreviousStep): Step {
+  const { bundle, hub, fleet, reconnecting, now } = input;
+  const evaluator = new SiteEvaluator(fleet, reconnecting === null, previous?.step.counts);
+  let runs = input.runs.map((run) =>
+    withNewValues(afterRestore(withoutEndedPasses(run, hub.fleetPauses), hub), fleet, previous?.changed, now),
+  );
+  let facts = previous?.step.facts;
+  let evaluated = previous?.step.wasReconnecting === (reconnecting !== null) ? facts : undefined;
+  let changed: Iterable<string> = previous?.changed ?? [];
+  for (;;) {
+    facts = bundleFacts(bundle, runs, hub, now, facts);
+    const context = { facts, fleet, reconnecting };
+    const states: RunState[] = [];
+    let next = facts.current.map((seen) => begin(seen, context)).find((run) => run !== null);
+    if (next === undefined) {
+      evaluator.evaluate(facts, evaluated !== undefined && isSameForSites(facts, evaluated) ? changed : null);
+      [evaluated, changed] = [facts, []];
+      for (const seen of facts.runs.values()) {
+        const found = isFinal(seen.run)
+          ? { status: finalStatus(seen.run) }
+          : passGate(seen, evaluator.counts.get(seen.run.id) as SiteCounts, context);
+        if ("run" in found) next ??= found.run;
+        else states.push({ run: withPhase(seen.run, found.status, now), ...found, blockers: seen.blockers });
+      }
+    }
+    const { desired, counts } = evaluator;
+    if (next === undefined) return { runs: states, desired, facts, counts, wasReconnecting: reconnecting !== null };
+    const moved = next;
+    runs = [...facts.runs.values()].map(({ run }) => (run.id === moved.id ? moved : run));
   }
-  const suspended = suspendedRun(run);
-  if (suspended !== null) return stepSuspended({ run, ...suspended }, fleet, inputs, now, reconnecting);
-  const evaluator = new SiteEvaluator(run, fleet, now, previous, reconnecting === null);
-  const notices: Effect[] = [];
-  for (const input of inputs) {
-    const applied = applyInput(evaluator.run, input, fleet, now);
-    evaluator.update(applied.run);
-    notices.push(...applied.notices);
-  }
-  const waits = reconnecting !== null && OPENS_WAVES.has(evaluator.run.phase.kind);
-  const status = waits ? waitingForSites(reconnecting, evaluator.run) : passGates(evaluator);
-  notices.push(...noticesOf(run, evaluator.run));
-  // A restored hub has withdrawn what it assigned before, and must not repeat it yet.
-  const effects = effectsOf(evaluator).filter(({ kind }) => reconnecting === null || kind !== "assign");
-  const after = withMilestones(run, evaluator.run, now);
-  return { run: after, effects: [...effects, ...notices], status, counts: evaluator.counts };
 }
 
-const OPENS_WAVES: ReadonlySet<Phase["kind"]> = new Set(["planned", "preparing", "rolling"]);
-
-/** A run that a restored hub suspended changes only by a person's action, or by a newer run. */
-function stepSuspended(
-  { run, original, reason }: SuspendedRun & { run: Run },
-  fleet: Fleet,
-  [input, ...rest]: readonly RunInput[],
-  now: number,
-  reconnecting: ReconnectStatus | null,
-): Step {
-  if (input === undefined) return { run, effects: [], status: { kind: "paused", why: reason }, counts: null };
-  const applied = applyInput(run, input, fleet, now);
-  const notices = [...noticesOf(run, applied.run), ...applied.notices];
-  const { phase } = applied.run;
-  if (phase.kind === "aborted" || phase.kind === "superseded") {
-    const evaluator = new SiteEvaluator(original, fleet, now, undefined, false);
-    evaluator.update({ ...evaluator.run, phase });
-    const effects = [...effectsOf(evaluator), ...notices];
-    return { run: evaluator.run, effects, status: finalStatus(phase), counts: null };
-  }
-  const next = step(applied.run, fleet, rest, now, undefined, reconnecting);
-  return { ...next, effects: [...next.effects, ...notices] };
+function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {
+  if (facts.fingerprint !== before.fingerprint || facts.hub.published !== before.hub.published) return false;
+  return !facts.current.some(({ run, windows }) => windows.changedSince(before.runs.get(run.id)?.windows ?? null));
 }
 
-/** Of the sites that were evaluated, and of those whose effects the hub has not carried out yet. */
-function effectsOf({ run, counts, fleet, evaluated }: SiteEvaluator): Effect[] {
-  const indexes =
-    evaluated === null
-      ? Array.from({ length: run.sites.size }, (_, index) => index)
-      : [...new Set([...evaluated, ...counts.unsettled])].toSorted((a, b) => a - b);
-  const unsettled = new Set<number>();
-  const effects: Effect[] = [];
-  for (const index of indexes) {
-    const ofSite = effectsAt(run, index, fleet);
-    if (ofSite.length > 0) unsettled.add(index);
-    effects.push(...ofSite);
-  }
-  counts.unsettled = unsettled;
-  return effects;
+/** A restored hub does not know what its runs did since the backup, so each waits for a person. */
+function afterRestore(run: Run, { restored }: HubFacts): Run {
+  if (restored === null || isFinal(run) || hasPause(run, "restore")) return run;
+  const reason = `${restored}; to continue, run \`skerry rollout resume ${run.rollout}\``;
+  return withPause(run, { kind: "restore", because: { kind: "person", who: "hub", reason } });
 }
 
-/** These show that the version does not work. Others say that too few sites can be seen. */
-const FAILURES: ReadonlySet<PauseReason["kind"]> = new Set(["failures", "cannotPass"]);
-
-/** The run after a step, with what it reached in this step. */
-function withMilestones(before: Run, after: Run, now: number): Run {
-  const reached = before.phase === after.phase ? null : milestoneOf(after.phase);
-  if (reached === null || after.milestones?.[reached] !== undefined) return after;
-  return { ...after, milestones: { ...after.milestones, [reached]: now } };
-}
-
-function milestoneOf(phase: Phase): keyof Milestones | null {
-  switch (phase.kind) {
-    case "completed":
-    case "reverted":
-      return phase.kind;
-    case "reverting":
-    case "aborted":
-      return "failed";
-    case "paused":
-      return FAILURES.has(phase.because.kind) ? "failed" : null;
-    default:
-      return null;
+/**
+ * Where newer site records have changed the values of sites that the run has reached, it goes back
+ * to the first wave with such a site. So new values pass the same gates as a new version.
+ */
+function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undefined, now: number): Run {
+  let wave = openWave(run);
+  if (wave === null) return run;
+  const outdated: [string, SiteProgress][] = [];
+  let { provenFrom } = run;
+  for (const id of changed ?? fleet.keys()) {
+    const member = fleet.get(id);
+    if (member === undefined || (member.site.valuesSince ?? member.recordFloors) === undefined) continue;
+    const [site, progress] = [siteState(member, run.target.bundle), run.sites.get(id)];
+    if (progress === undefined) continue;
+    const since = valuesSince(site);
+    // A return skips soaks, but no site has proved these values.
+    if ((site.item?.record ?? since) < since) provenFrom = undefined;
+    if (progress.assignedAt === null || site.sent?.run !== run.id || site.sent.record >= since) continue;
+    outdated.push([id, pendingProgress(progress.wave, now)]);
+    wave = Math.min(wave, progress.wave);
   }
+  if (outdated.length === 0 && provenFrom === run.provenFrom) return run;
+  const { provenFrom: _, ...unproven } = run;
+  return { ...unproven, stage: { kind: "rolling", wave }, sites: run.sites.with(outdated) };
 }

@@ -5,10 +5,10 @@ import { timeZoneOf, ZONE_LABEL } from "../common/waves/time-zone.ts";
 
 /** Which windows are open at one moment. */
 export interface WindowStates {
-  /** For a site with these labels. Without windows, always. */
-  isOpen(labels: Labels): boolean;
+  /** When the window of a site closes; null if it is closed, and infinity without windows. */
+  closesAt(labels: Labels): number | null;
   /** The answers so far, by the zone label. */
-  byZone: ReadonlyMap<string, boolean>;
+  byZone: ReadonlyMap<string, number | null>;
   /** Number of the minute in which the answers are valid; null: only at this moment. */
   minute: number | null;
   /** Whether an answer that `before` gave is another one now. */
@@ -32,24 +32,24 @@ export function windowsAt(windows: Rollout["windows"], now: number, last: Window
   const minute = changeOnWholeMinutes(windows ?? []) ? Math.floor(now / MINUTE_MS) : null;
   // Thousands of sites are in few zones.
   const byZone = new Map(minute !== null && last?.minute === minute ? last.byZone : []);
-  const isOpen = (labels: Labels) => {
-    if (parsed.length === 0) return true;
+  const closesAt = (labels: Labels) => {
+    if (parsed.length === 0) return Number.POSITIVE_INFINITY;
     const label = labels[ZONE_LABEL] ?? "";
     const known = byZone.get(label);
     if (known !== undefined) return known;
-    const open = parsed.some(({ cron, zone, lengthMs }) => {
+    const ends = parsed.flatMap(({ cron, zone, lengthMs }) => {
       const timeZone = zone === "site" ? timeZoneOf(labels) : zone;
-      if (timeZone === undefined) return false;
-      const opened = lastOccurrence(cron, timeZone, now, lengthMs);
-      return opened !== null && now - opened < lengthMs;
+      const opened = timeZone === undefined ? null : lastOccurrence(cron, timeZone, now, lengthMs);
+      return opened !== null && now - opened < lengthMs ? [opened + lengthMs] : [];
     });
-    byZone.set(label, open);
-    return open;
+    const end = ends.length === 0 ? null : Math.max(...ends);
+    byZone.set(label, end);
+    return end;
   };
   // `filter` asks for every zone, so that the next comparison knows them all.
   const changedSince = (before: WindowStates | null) =>
-    [...(before?.byZone ?? [])].filter(([zone, wasOpen]) => isOpen({ [ZONE_LABEL]: zone }) !== wasOpen).length > 0;
-  return { isOpen, byZone, minute, changedSince };
+    [...(before?.byZone ?? [])].filter(([zone, end]) => closesAt({ [ZONE_LABEL]: zone }) !== end).length > 0;
+  return { closesAt, byZone, minute, changedSince };
 }
 
 function validCron(text: string): Cron {

@@ -4,11 +4,13 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import type { AuditHead } from "../common/audit/chain.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
 import { withStoredBlockCodes } from "../fleet/blocked.ts";
+import type { PastRequest } from "../fleet/requests.ts";
 import type { Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
 import type { Run } from "../rollout/run.ts";
+import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 import type { StoredRun } from "../rollout/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
@@ -20,7 +22,6 @@ import {
   type HubEvent,
   type Meta,
   type Person,
-  type SeenRollout,
   type SiteAssignment,
   type Store,
   type StoredState,
@@ -96,15 +97,16 @@ export function readsOver(all: Query): Reads {
 }
 
 async function loadMeta(all: Query): Promise<Meta> {
-  type Row = { term: number; restored: string | null; paused: string | null };
-  const [row] = await all<Row>("SELECT term, restored, paused FROM meta");
+  type Row = { term: number; restored: string | null; paused: string | null; requests: string | null };
+  const [row] = await all<Row>("SELECT term, restored, paused, requests FROM meta");
   if (row === undefined) return { term: 1, restored: null };
-  const { paused, ...meta } = row;
+  const { paused, requests, ...meta } = row;
   const [list] = await all<{ body: string }>("SELECT body FROM freezes");
   const freezes = list === undefined ? [] : (parseRow(list.body) as Freeze[]);
   return {
     ...meta,
     ...(paused !== null && { paused: parseRow(paused) as FleetPause }),
+    ...(requests !== null && { requests: parseRow(requests) as PastRequest[] }),
     ...(freezes.length > 0 && { freezes }),
   };
 }

@@ -170,6 +170,12 @@ CREATE TABLE IF NOT EXISTS freezes (
 ) STRICT;
 `;
 
+/**
+ * A JSON list of `PastRequest`. From this schema on, runs are stored as facts, which earlier hubs
+ * cannot read: see `hub/engine/earlier-releases.ts`.
+ */
+const REQUESTS = "ALTER TABLE meta ADD COLUMN requests TEXT;";
+
 /** In order. `user_version` of a file says how many of them it has. */
 export const MIGRATIONS: readonly string[] = [
   SCHEMA,
@@ -182,4 +188,5 @@ export const MIGRATIONS: readonly string[] = [
   PROOFS,
   ARCHIVE,
   FREEZES,
+  REQUESTS,
 ];

@@ -5,12 +5,14 @@ import type { Diff } from "../../shared/messages/diff.ts";
 import type { SiteEvent } from "../../shared/messages/event.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { UserRole } from "../../shared/user-roles.ts";
-import type { AuthorizedContent } from "../../shared/verify/rollout-authorization.ts";
 import type { AuditEntry, AuditRow } from "../common/audit/entry.ts";
+import type { PauseEntry } from "../fleet/pause-entry.ts";
+import type { PastRequest } from "../fleet/requests.ts";
 import type { Assigned, Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
+import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import type { StoredRun } from "../rollout/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
 
@@ -186,6 +188,8 @@ export interface Meta {
   paused?: FleetPause;
   /** By their start; also those that have ended since the last one was set. Left out for none. */
   freezes?: readonly Freeze[];
+  /** The last `fleet pause` or `fleet resume` of each person. */
+  requests?: readonly PastRequest[];
 }
 
 /** A pause of the fleet between two times of the hub's clock, ms. */
@@ -203,12 +207,6 @@ export interface FleetPause {
   at: number;
   /** The freezes that have begun come first. */
   by: readonly PauseEntry[];
-}
-
-export interface PauseEntry {
-  who: string;
-  reason: string;
-  isFreeze?: true;
 }
 
 /** An event of a site, or of the hub itself. */
@@ -240,20 +238,6 @@ export interface SiteAssignment {
   assigned: Readonly<Record<string, Assigned>>;
   /** The broker has the frame as a retained message. */
   published: boolean;
-}
-
-/** The last content of a rollout file that was processed. The same content starts nothing twice. */
-export interface SeenRollout {
-  name: string;
-  commit: string;
-  /** Of the file; null after its deletion. */
-  sha256: string | null;
-  /** Null where the file could not be read. */
-  version: string | null;
-  /** Why it did not start a run; null where it did. */
-  refused: string | null;
-  /** The newest signed authorization of the file; left out where the root requires none. */
-  move?: AuthorizedContent;
 }
 
 /** The status of a rollout, shown by the Git server at the commit that last changed its file. */

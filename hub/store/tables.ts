@@ -9,11 +9,17 @@ import type { Changes, Table, Value } from "./table.ts";
  */
 export const TABLES = {
   meta: table({
-    columns: { only: "integer", term: "integer", restored: "text", paused: "text" },
+    columns: { only: "integer", term: "integer", restored: "text", paused: "text", requests: "text" },
     key: ["only"],
     changes: ({ meta }) => ({
       rows: meta && [
-        { only: 1, term: meta.term, restored: meta.restored, paused: meta.paused ? JSON.stringify(meta.paused) : null },
+        {
+          only: 1,
+          term: meta.term,
+          restored: meta.restored,
+          paused: meta.paused ? JSON.stringify(meta.paused) : null,
+          requests: meta.requests ? JSON.stringify(meta.requests) : null,
+        },
       ],
     }),
   }),

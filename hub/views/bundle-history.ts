@@ -47,10 +47,10 @@ function hasFailed({ phase, milestones = {} }: Run): boolean {
   return phase.kind !== "rolling" && Math.max(failed, reverted) > completed;
 }
 
-function changesOf({ sites, target, known = [] }: Run): Change[] {
+function changesOf({ sites, target }: Run): Change[] {
   return [...sites].flatMap(([site, { outcome, since, returnTo }]): Change[] => {
     const isBack = outcome === "reverted" && returnTo != null;
-    const reached = isBack ? (known[returnTo] ?? target) : outcome === "succeeded" ? target : undefined;
+    const reached = isBack ? returnTo : outcome === "succeeded" ? target : undefined;
     return reached === undefined ? [] : [{ at: since, site, digest: shortenDigest(reached.digest) }];
   });
 }

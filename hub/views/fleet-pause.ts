@@ -1,7 +1,7 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { FleetPauseView } from "../common/contract/fleet.ts";
-import type { Run } from "../rollout/run.ts";
-import type { FleetPause, Freeze, PauseEntry } from "../store/store.ts";
+import type { PauseEntry } from "../fleet/pause-entry.ts";
+import type { FleetPause, Freeze } from "../store/store.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** A freeze as a pause of the fleet. Paused runs show its reason, so that names the end. */
@@ -17,13 +17,6 @@ export function isSameEntry(one: PauseEntry, other: PauseEntry): boolean {
 export function isInEffect(freeze: Freeze, paused: FleetPause | undefined): boolean {
   const entry = entryOf(freeze);
   return paused?.by.some((each) => isSameEntry(each, entry)) === true;
-}
-
-/** The pause of the fleet that stopped this run; undefined where the run has its own reason. */
-export function stoppedBy({ phase }: Run, paused: FleetPause | undefined): PauseEntry | undefined {
-  if (paused === undefined || phase.kind !== "paused" || phase.since < paused.at) return undefined;
-  const { because } = phase;
-  return because.kind === "person" ? paused.by.find((entry) => isSameEntry(entry, because)) : undefined;
 }
 
 export function fleetPauseView({ paused, freezes = [], now }: Snapshot): FleetPauseView {

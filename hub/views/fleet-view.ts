@@ -2,7 +2,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteConnection } from "../broker/bus.ts";
 import type { EventView, FleetView, RolloutList, RolloutView, RunView } from "../common/contract/fleet.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
-import { isFinal } from "../rollout/run-order.ts";
+import { isFinal } from "../rollout/run.ts";
 import type { StoredEvent } from "../store/store.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
 import type { JoinPort } from "./join-port.ts";

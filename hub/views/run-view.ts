@@ -1,16 +1,16 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { suspensionsOf } from "../../shared/messages/suspension.ts";
 import type { PreviewView, RunView, WaveView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Preview } from "../preview/preview.ts";
+import { approvalsFor } from "../rollout/approvals.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../rollout/archived-run.ts";
-import { finalStatus } from "../rollout/pass-gates.ts";
-import { phaseSince } from "../rollout/phase.ts";
-import type { Run } from "../rollout/run.ts";
-import { isFinal } from "../rollout/run-order.ts";
+import { finalStatus, phaseSince } from "../rollout/phase.ts";
+import { isFinal, type Run } from "../rollout/run.ts";
 import { describeStatus } from "../rollout/run-status.ts";
-import { FAILURES } from "../rollout/sites/outcome.ts";
-import { approvalsFor } from "../rollout/verb-rules.ts";
+import { siteState, valuesSince } from "../rollout/sites/evidence.ts";
+import { FAILURES } from "../rollout/sites/site-progress.ts";
 import { failureReasons } from "./failure-reasons.ts";
 import { failureTraits } from "./failure-traits.ts";
 import { type NoteOf, siteNotes, withNotes } from "./site-notes.ts";
@@ -22,6 +22,7 @@ export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, Flee
   const status = withNotes(snapshot.status, noteOf);
   const waves = wavesOf(snapshot, noteOf);
   const suspended = isFinal(run) ? [] : suspendedSites(run, members);
+  const olderValues = sitesWithOlderValues(run, members);
   const inCommon = failureTraits(run, members);
   return {
     ...headOf(run),
@@ -30,9 +31,10 @@ export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, Flee
     waves,
     left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
     because: status,
-    words: describeStatus(status) + laterFailures(status, waves),
+    words: describeStatus(status) + laterFailures(status, waves) + describeOlderValues(run, olderValues),
     reasons: failureReasons(run, members),
     ...(inCommon.length > 0 && { inCommon }),
+    ...(olderValues.length > 0 && { olderValues }),
     ...(suspended.length > 0 && { suspended }),
     verbs: verbs.filter(({ blocker }) => blocker === null).map(({ verb }) => verb),
     notNow: verbs.flatMap(({ verb, blocker }) => (blocker === null ? [] : [{ verb, why: blocker }])),
@@ -42,7 +44,7 @@ export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, Flee
 
 /** With the counts of its waves, and without any list of sites. */
 export function archivedRunView(run: ArchivedRun): RunView {
-  const because = finalStatus(run.phase);
+  const because = finalStatus(run);
   return {
     ...headOf(run),
     wave: null,
@@ -95,6 +97,26 @@ function laterFailures(status: RunView["because"], waves: readonly WaveView[]): 
   return isSame ? "" : `; by now ${failed} of ${ended} failed`;
 }
 
+/** The sites of the run that have its bundle with values which a newer site record has replaced. */
+function sitesWithOlderValues(run: Run, members: ReadonlyMap<string, FleetMember>): string[] {
+  const found: string[] = [];
+  for (const member of run.superseded === undefined ? members.values() : []) {
+    if ((member.site.valuesSince ?? member.recordFloors) === undefined || !run.sites.has(member.id)) continue;
+    const site = siteState(member, run.target.bundle);
+    if (site.item !== undefined && site.item.record < valuesSince(site) && member.retired !== true)
+      found.push(member.id);
+  }
+  return found.toSorted();
+}
+
+/** A run that is under way brings the newest values itself. */
+function describeOlderValues({ phase, rollout }: Run, sites: readonly string[]): string {
+  if (sites.length === 0 || (phase.kind !== "completed" && phase.kind !== "reverted" && phase.kind !== "aborted"))
+    return "";
+  const fix = phase.kind === "completed" ? `; \`skerry rollout start ${rollout}\` brings them` : "";
+  return `; the newest values are not at ${listFirst(sites, 3)}${fix}`;
+}
+
 function suspendedSites({ sites, target }: Run, members: ReadonlyMap<string, FleetMember>) {
   const found: NonNullable<RunView["suspended"]> = [];
   for (const { id, site } of members.values()) {
@@ -127,7 +149,8 @@ function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf): WaveView[] {
 /** After the end of a run, only the outcomes of its sites show how far it came. */
 function stateOf(run: AnyRun, open: number | null, index: number, counts: WaveView["counts"]): WaveView["state"] {
   const { phase } = run;
-  if (phase.kind === "completed" || (phase.kind === "paused" && phase.resume.to?.kind === "completed")) return "passed";
+  if (phase.kind === "completed" || (phase.kind === "paused" && run.stage.kind === "completed" && !run.revert))
+    return "passed";
   if (phase.kind === "superseded" && run.milestones?.completed !== undefined) return "passed";
   if (open !== null) return index < open ? "passed" : index === open ? "open" : "waiting";
   if (phase.kind === "preparing") return "waiting";

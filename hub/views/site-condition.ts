@@ -8,9 +8,7 @@ import { SILENCE } from "../common/texts/site-reason.ts";
 import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
 import type { Assigned, FleetMember, Site } from "../fleet/site.ts";
-import { isRollback } from "../rollout/phase.ts";
-import type { Run } from "../rollout/run.ts";
-import { isFinal } from "../rollout/run-order.ts";
+import { isFinal, type Run } from "../rollout/run.ts";
 import { failureOf, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { type EstablishedRollout, establishedRollouts, missingBundle } from "./missing-bundles.ts";
@@ -45,7 +43,7 @@ export interface SiteCondition {
 
 export function conditionContext(snapshot: Snapshot): ConditionContext {
   const { now, runs, connected } = snapshot;
-  const rollbacks = runs.map(({ run }) => run).filter(isRollback);
+  const rollbacks = runs.map(({ run }) => run).filter(({ revert }) => revert !== undefined);
   return {
     now,
     runs: runs.filter(({ run }) => !isFinal(run)),
@@ -147,15 +145,15 @@ function agentProblem({ member, connection }: Facts): Finding {
 
 function noWayBack({ member, context }: Facts): Finding {
   for (const { id, sites } of context.rollbacks) {
-    const why = sites.get(member.id)?.why;
-    if (why !== undefined) return ["failed", "not-reverted", `cannot go back in the rollback of ${id}: ${why}`];
+    const { returnTo, why } = sites.get(member.id) ?? {};
+    if (returnTo === null) return ["failed", "not-reverted", `cannot go back in the rollback of ${id}: ${why}`];
   }
   return null;
 }
 
-function failedVersion({ member, items, context }: Facts): Finding {
+function failedVersion({ member, items }: Facts): Finding {
   const failed =
-    wantedRefusals(member, context.runs)[0] ??
+    wantedRefusals(member)[0] ??
     items.find(({ state }) => state === "failed" || state === "stuck") ??
     failedAssignment(member);
   if (failed === undefined) return null;

@@ -1,6 +1,6 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
-import { SITE_VERBS, type SiteVerb } from "../../shared/run-verbs.ts";
+import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import type { SiteDetails, SiteRow } from "../common/contract/site.ts";
 import type { FleetMember } from "../fleet/site.ts";
@@ -40,7 +40,7 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
       diff: preparedDiff(bundle.bundle, member, runs),
     })),
     connections: connectionSpans(changes, { connection: row.connection, heardAt: member.site.heardAt, now }),
-    actions: (Object.keys(SITE_VERBS) as SiteVerb[]).map((verb) => ({
+    actions: SITE_VERBS.map((verb) => ({
       verb,
       roles: USER_ROLES.filter((role) => isPermitted([role], verb)),
     })),

@@ -9,7 +9,7 @@ import { knownVersions } from "./known-versions.ts";
 import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";
 import { conditionContext, type SiteCondition, siteCondition } from "./site-condition.ts";
-import { siteReasons } from "./site-reasons.ts";
+import { revertedReasons, siteReasons } from "./site-reasons.ts";
 import { siteContext, siteView } from "./site-view.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { digestsWith, outdatedReason } from "./version-traits.ts";
@@ -72,6 +72,7 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
   const context = siteContext(snapshot, connections);
   const readsLabels = digestsWith("readsLabels", snapshot);
   const reasonOf = siteReasons(context.runs, context.rollbacks);
+  const reverted = revertedReasons(snapshot);
   const leftBehind = leftBehindReasons(snapshot);
   return (member) => {
     const view = siteView(member, context);
@@ -79,7 +80,8 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
       ...view,
       bundles: view.bundles.map((bundle) => {
         const reasons = [reasonOf(bundle, view), leftBehind(member, bundle)].filter((reason) => reason !== null);
-        return { ...bundle, why: reasons.join("; ") || outdatedReason(member, bundle, readsLabels) };
+        const why = reasons.join("; ") || reverted(member, bundle);
+        return { ...bundle, why: why ?? outdatedReason(member, bundle, readsLabels) };
       }),
     };
   };

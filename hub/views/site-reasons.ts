@@ -1,13 +1,24 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { describeBlocked } from "../../shared/messages/blocked.ts";
+import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import { CODE_TEXT } from "../common/texts/code-text.ts";
-import { REASON_IN_RUN, reasonByAssignment, reasonOnWayBack, sentBack } from "../common/texts/site-reason.ts";
+import {
+  keepsReverted,
+  REASON_IN_RUN,
+  reasonByAssignment,
+  reasonOnWayBack,
+  sentBack,
+  staysOnReverted,
+} from "../common/texts/site-reason.ts";
+import { versionKey } from "../fleet/commits.ts";
+import type { FleetMember } from "../fleet/site.ts";
+import { historyOf, stopsOf } from "../rollout/history.ts";
 import type { Run } from "../rollout/run.ts";
+import { rolloutOf } from "../rollout/run-id.ts";
 import { describeStatus } from "../rollout/run-status.ts";
-import { targetFor } from "../rollout/sites/outcome.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
-import type { RunSnapshot } from "./snapshot.ts";
+import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
 
 /** Why a bundle is not where it should be at a site; null where it is. */
 export type ReasonOf = (bundle: BundleView, site: SiteView) => string | null;
@@ -22,6 +33,7 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     openWave,
     status: describeStatus(status),
     excluded: new Map(run.plan.left.flatMap(({ site, why }) => (run.sites.has(site) ? [] : [[site, why]]))),
+    isKeeping: "keeping" in status,
     // In a rollback, a site should run what it ran before, which is assigned to it.
     isRollback: run.phase.kind === "reverting" || run.phase.kind === "reverted",
   }));
@@ -34,6 +46,9 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const found = newestFirst.find(
       ({ run, excluded }) => run.target.bundle === bundle.bundle && (run.sites.has(site.id) || excluded.has(site.id)),
     );
+    if (found?.isKeeping && found.run.sites.get(site.id)?.outcome === "succeeded") {
+      return reasonByAssignment(bundle, site) ?? staysOnReverted(found.run.target.version, found.run.rollout);
+    }
     if (found === undefined || found.isRollback) return reasonByAssignment(bundle, site);
     const { run, openWave, status, excluded } = found;
     if (wasSentBack(run.sites.get(site.id)))
@@ -44,11 +59,39 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const codeText = progress?.code == null ? null : CODE_TEXT[progress.code];
     // The words of the site say more than a code, if they are about this version.
     const ownWords = blocked !== undefined || bundle.digest === digest ? bundle.waitingOn : null;
-    const cause = refusal?.words ?? excluded.get(site.id) ?? site.barred ?? ownWords ?? codeText ?? bundle.waitingOn;
+    const cause =
+      progress?.why ??
+      refusal?.words ??
+      excluded.get(site.id) ??
+      site.barred ??
+      ownWords ??
+      codeText ??
+      bundle.waitingOn;
     const wave = run.plan.waves[progress?.wave ?? -1]?.name ?? "";
     const isOpen = progress !== undefined && progress.wave === openWave;
-    const facts = { bundle, site, version: run.target.version, run: run.id, wave, isOpen, status, cause };
+    const facts = {
+      bundle,
+      site,
+      version: run.target.version,
+      run: run.id,
+      wave,
+      isOpen,
+      status,
+      cause,
+      isSigned: progress?.why !== undefined,
+    };
     return REASON_IN_RUN[progress?.outcome ?? "ineligible"](facts);
+  };
+}
+
+/** For a site that no run is about to move, and that runs a version which any run has reverted. */
+export function revertedReasons(snapshot: Snapshot): (member: FleetMember, bundle: BundleView) => string | null {
+  const history = historyOf(allRuns(snapshot).filter(({ revert, lifts }) => (revert ?? lifts) !== undefined));
+  return ({ assigned, retired }, { bundle, digest, values }) => {
+    if (history.stops.size === 0 || retired === true || digest === null || values === null) return null;
+    const rollout = rolloutOf(ownValue(assigned, bundle)?.run ?? "");
+    const stop = stopsOf(history, versionKey({ digest, values }), rollout).find(({ run }) => run.revert);
+    return stop === undefined ? null : keepsReverted(stop.run.target.version, stop.run.id);
   };
 }
 
@@ -60,8 +103,5 @@ function wasSentBack(progress: SiteProgress | undefined): boolean {
 function reasonInRollback(run: Run, bundle: BundleView, site: SiteView): string | null {
   const progress = run.target.bundle === bundle.bundle ? run.sites.get(site.id) : undefined;
   if (progress?.returnTo == null || progress.outcome === "reverted" || progress.outcome === "ahead") return null;
-  return (
-    reasonOnWayBack(progress.outcome, targetFor(run, progress).version, bundle, site) ??
-    reasonByAssignment(bundle, site)
-  );
+  return reasonOnWayBack(progress.outcome, progress.returnTo.version, bundle, site) ?? reasonByAssignment(bundle, site);
 }

@@ -68,7 +68,7 @@ function bundlesOf(member: FleetMember, context: SiteContext): BundleView[] {
   const body = member.site.report?.body;
   const names = [
     ...(body?.items ?? []).map((item) => item.bundle),
-    ...wantedRefusals(member, context.runs).map((entry) => entry.bundle),
+    ...wantedRefusals(member).map((entry) => entry.bundle),
     ...(body?.images ?? []).map((entry) => entry.bundle),
     ...Object.keys(member.assigned),
   ];

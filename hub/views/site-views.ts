@@ -20,10 +20,11 @@ export class SiteViews {
 
   viewOf(member: FleetMember, context: SiteContext): SiteView {
     if (context !== this.context) this.setContext(context);
-    const { now, root, runs, established, connected, connections } = context;
+    const { now, root, runs, rollbacks, established, connected, connections } = context;
     const inputs: unknown[] = [root, this.versions, connections.get(member.id), connected?.has(member.id)];
     for (const { last, completed } of established) inputs.push(last.id, last.phase.kind, completed.id);
     for (const { run, openWave } of runs) inputs.push(run.id, openWave, run.sites.get(member.id));
+    for (const { sites } of rollbacks) inputs.push(sites.get(member.id));
     const known = this.entries.get(member);
     if (known !== undefined && Math.abs(now - known.at) < MAX_AGE_MS && areSame(known.inputs, inputs)) {
       return known.view;

@@ -10,9 +10,12 @@ import type { FleetMember } from "../fleet/site.ts";
 import type { Preview } from "../preview/preview.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
 import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/archived-run.ts";
-import type { AvailableVerbs, RollbackPreview } from "../rollout/available-verbs.ts";
+import type { Blocker } from "../rollout/blockers.ts";
+import type { RollbackPreview } from "../rollout/revert.ts";
 import type { Run } from "../rollout/run.ts";
-import type { ConnectionChange, FleetPause, Freeze, Person, SeenRollout, StoredEvent } from "../store/store.ts";
+import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import type { AvailableVerbs } from "../rollout/verb-rules.ts";
+import type { ConnectionChange, FleetPause, Freeze, Person, StoredEvent } from "../store/store.ts";
 import type { HubProblem } from "./hub-problems.ts";
 
 /** The hub's state as of the last commit. It is shared, so nothing in it may be changed. */
@@ -55,6 +58,8 @@ export interface RunSnapshot extends AvailableVerbs {
   run: Run;
   /** What it waits for, as of its last step. */
   status: RunStatus;
+  /** Left out for an archived run. */
+  blockers?: readonly Blocker[];
   /** Left out where no site prepares it. */
   preview?: Preview;
 }
@@ -140,8 +145,8 @@ export interface HubPort {
   subscribe(onChange: () => void): () => void;
   /** What a run would change at the sites that reported this hash; null where it is not stored. */
   diff(run: string, hash: string): Promise<Diff | null>;
-  /** What a rollback of the run would do; null for an unknown or archived run. */
-  previewRollback(run: string): RollbackPreview | null;
+  /** What a rollback of the run would do, at all or at these sites; null for an archived run. */
+  previewRollback(run: string, sites?: Pick<ReadonlySet<string>, "has">): RollbackPreview | null;
   /** Newest first. `before` is a row number for paging. */
   events(query: { site?: string; before?: number; limit: number }): Promise<StoredEvent[]>;
   /** The owner of the token with this SHA-256. */

@@ -38,16 +38,18 @@ export function removedBundles(snapshot: Pick<Snapshot, "bundles" | "runs" | "me
 }
 
 /**
- * A site keeps the objects that it rendered with an older record. The hub has only the newest
- * record, so it cannot tell whether they differ. Null where the version reads nothing of a record.
+ * A site keeps the objects that it rendered with an older record. Null where the version reads
+ * nothing of a record, or where the hub has seen that its values are still the same.
  */
 export function outdatedReason(
   member: FleetMember,
   { bundle, digest, record, wanted }: BundleView,
   readsLabels: ReadonlySet<string>,
 ): string | null {
-  const readsRecord = readsLabels.has(digest ?? "") || ownValue(member.sets ?? {}, bundle) !== undefined;
-  if (!readsRecord || member.retired === true || record === null || record >= member.record) return null;
+  const hasValues = [member.sets, member.recordFloors].some((byBundle) => Object.hasOwn(byBundle ?? {}, bundle));
+  const changedIn = ownValue(member.site.valuesSince, bundle) ?? (hasValues ? member.record : 0);
+  const since = readsLabels.has(digest ?? "") ? member.record : changedIn;
+  if (member.retired === true || record === null || record >= since) return null;
   const cure = wanted?.record === member.record ? "it is assigned again" : `run \`skerry site redeploy ${member.id}\``;
   return `may be out of date: rendered with site record ${record}, not ${member.record}; ${cure}`;
 }

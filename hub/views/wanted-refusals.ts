@@ -3,7 +3,6 @@ import type { Report } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
-import type { RunSnapshot } from "./snapshot.ts";
 
 type Refused = NonNullable<Report["refused"]>[number];
 
@@ -11,13 +10,12 @@ type Refused = NonNullable<Report["refused"]>[number];
  * A site checks all new versions of the bundles that its record allows, and reports those that it
  * refuses. Only these concern it: what it runs, is assigned, or is asked to prepare.
  */
-export function wantedRefusals(member: FleetMember, runs: readonly RunSnapshot[]): Refused[] {
+export function wantedRefusals(member: FleetMember): Refused[] {
   return (member.site.report?.body.refused ?? []).filter((refused) => {
     const { bundle, digest } = refused;
     if (isForOtherSites(member, refused)) return false;
     if (isAssigned(member, refused) || itemOf(member.site, bundle)?.digest === digest) return true;
-    const prepares = ownValue(member.prepares ?? {}, bundle)?.run;
-    return runs.some(({ run }) => run.id === prepares && shortenDigest(run.target.digest) === digest);
+    return shortenDigest(ownValue(member.prepares, bundle)?.digest ?? "") === digest;
   });
 }
 

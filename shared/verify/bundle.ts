@@ -140,7 +140,11 @@ function hasThreshold(document: SignedDocument, delegation: Delegation, root: Tr
 }
 
 /** The signed minimum wait after `createdAt`; null where it is over. */
-export function earliestStart(manifest: BundleManifest, record: SiteRecord, now: number): number | null {
+export function earliestStart(
+  manifest: Pick<BundleManifest, "scope" | "createdAt">,
+  record: Pick<SiteRecord, "labels">,
+  now: number,
+): number | null {
   const entry = manifest.scope.find((candidate) => matchesLabels(candidate.sites, record.labels));
   if (entry?.after === undefined) return null;
   const due = Date.parse(manifest.createdAt) + durationMs(entry.after);

@@ -2,11 +2,10 @@ import { parseArgs } from "node:util";
 import { type DecisionCache, decide } from "../../hub/engine/decide.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import type { Run } from "../../hub/rollout/run.ts";
-import { startRun } from "../../hub/rollout/start-run.ts";
 import { step } from "../../hub/rollout/step.ts";
 import { changesToStore } from "../../hub/rollout/stored-run.ts";
 import type { SiteAssignment } from "../../hub/store/store.ts";
-import { digestOf, memberOf, reportOf, specOf, targetOf, withReport } from "../hub/rollout/samples.ts";
+import { digestOf, memberOf, NO_FACTS, reportOf, runOf, specOf, withReport } from "../hub/rollout/samples.ts";
 import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";
 
 const BATCH = 1_000;
@@ -56,8 +55,7 @@ class Storm {
     }
     this.ids = [...this.fleet.keys()];
     const spec = specOf({ waves: [{ name: "all", sites: {}, soak: "1h" }], failure: { over: "2%" } });
-    const start = { id: "pos-1", rollout: "pos", commit: "c", spec, target: targetOf(2), back: false, seed: "x" };
-    this.run = startRun(start, [...this.fleet.values()], 0);
+    this.run = runOf([...this.fleet.values()], { spec });
     this.kept = this.decide().cache;
     const { cache } = this.decide({ cache: this.kept, changed: new Set(this.ids) });
     this.kept = cache;
@@ -67,21 +65,15 @@ class Storm {
     const { fleet: members, assignments, now } = this;
     const runs = new Map([[this.run.id, this.run]]);
     const world = {
-      archive: new Map(),
+      ...NO_FACTS,
       fleetName: "shops",
-      term: 1,
       rootNumber: 1,
       lifetimeMs: 2e9,
       runs,
       members,
       assignments,
     };
-    const decision = decide(
-      { ...world, restored: null, returning: null, runStatuses: new Map() },
-      { changes: [], inputs: new Map() },
-      now,
-      since,
-    );
+    const decision = decide({ ...world, returning: null }, {}, now, since);
     const stored = decision.runs.map((run) => changesToStore(run, runs.get(run.id)));
     if (stored.length !== decision.runs.length) throw new Error("not stored");
     this.run = decision.runs[0] ?? this.run;
@@ -129,11 +121,13 @@ function storm(sites: number, batches: number): Record<"step" | "lookUp" | "turn
   }
   for (let batch = batches; batch < 2 * batches; batch += 1) {
     const changed = world.report(batch);
-    const counts = world.kept.tallies.get("pos-1");
-    if (counts === undefined) throw new Error("no run");
+    const last = world.kept.steps.get("pos");
+    if (last === undefined) throw new Error("no run");
+    const { fleet, now, run } = world;
+    const input = { bundle: "pos", runs: [run], hub: last.facts.hub, fleet, reconnecting: null, now };
     took.step.push(
       cost(() => {
-        world.run = step(world.run, world.fleet, [], world.now, { counts, changed }).run;
+        world.run = step(input, { step: last, changed }).runs[0]?.run ?? run;
       }),
     );
   }

@@ -10,7 +10,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { Diff } from "../../shared/messages/diff.ts";
 import type { SiteEvent } from "../../shared/messages/event.ts";
 import { ALL_COUNTED, digestOf, memberOf, sampleOf, specOf, targetOf } from "../hub/rollout/samples.ts";
-import { seen, siteOf } from "../hub/views/sample.ts";
+import { inPhase, seen, siteOf } from "../hub/views/sample.ts";
 import { rootDocument } from "../support/fleet.ts";
 
 /** Snapshots of a fleet of shops in different states. */
@@ -119,7 +119,7 @@ export function runFor(outcomes: Readonly<Record<string, SiteOutcome>>, phase: R
     },
     startedAt: now - 1_260_000,
     startedBy: "ada",
-    phase,
+    ...inPhase(phase, 1),
     sites: ProgressMap.of(
       SHOPS.map((shop): [string, SiteProgress] => {
         const outcome = outcomes[shop.id] ?? "pending";
@@ -278,7 +278,7 @@ export function paused(now: number): Snapshot {
       "s-0006": "reverted",
       "s-0007": "offline",
     },
-    { kind: "paused", because: why, resume: { wave: 1 }, since: now - 8_000 },
+    { kind: "paused", because: why, since: now - 8_000 },
     now,
   );
   const doing = {

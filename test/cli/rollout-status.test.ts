@@ -261,7 +261,7 @@ test("a verb uses the name of the token, and prints the changed run", async () =
   expect(hub.acts).toMatchObject([
     { run: "pos-2", verb: "pause", who: "ann (by the hub's token)", reason: "stock-taking", wave: "lab" },
   ]);
-  const refused = await skerry("pause", "pos", "--reason", "more", "--token-file", "token", "--who", "bob");
+  const refused = await skerry("retry", "pos", "--reason", "more", "--token-file", "token", "--who", "bob");
   expect([refused.code, refused.err.join("\n")]).toEqual([1, expect.stringMatching(/^busy: .*phase paused since /)]);
 });
 

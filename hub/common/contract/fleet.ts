@@ -237,6 +237,8 @@ export const runView = z.object({
   because: runStatus,
   /** `because` as a sentence. */
   words: z.string(),
+  /** Sites that lack the newest values of their site records. Left out where there is none. */
+  olderValues: z.exactOptional(z.array(siteId)),
   /** The most sites first. Hubs of version 0.1.0 do not send it. */
   reasons: z._default(z.array(reasonView), []),
   /**

@@ -52,6 +52,8 @@ const away = { offline: some, held: some, deferred: some, partial };
 const waiting = { wave: dnsLabel, healthy: count, of: count, waitingFor: some, ...away };
 /** A Job that ran, as sites name it, and at how many sites. A rollback does not undo it. */
 export const ranJob = z.object({ job: z.string(), sites: count });
+/** Sites that stay on a reverted version, because its revert does not cover them. */
+const keeping = z.exactOptional(some);
 /** `back` of `of` sites run their previous version again. Those in `left` cannot go back. */
 const rollback = {
   why: pauseReason,
@@ -60,6 +62,7 @@ const rollback = {
   behind: some,
   left: ordered(siteId),
   jobs: ordered(ranJob),
+  keeping,
   partial,
 };
 
@@ -107,8 +110,16 @@ export const runStatus = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("queued"), ...blockingRun.shape, partial }),
   z.object({ kind: z.literal("reverting"), ...rollback }),
   z.object({ kind: z.literal("reverted"), ...rollback }),
-  // The sites in `finishing` had accepted the version, and go on.
-  z.object({ kind: z.literal("paused"), why: pauseReason, finishing: z.exactOptional(some), partial }),
+  // `resume` ends `why`, and then `also` still holds. The sites in `finishing` have begun, and go
+  // on.
+  z.object({
+    kind: z.literal("paused"),
+    why: pauseReason,
+    also: z.exactOptional(ordered(pauseReason)),
+    finishing: z.exactOptional(some),
+    keeping,
+    partial,
+  }),
   // The sites in `behind` still get the version when they can, but not while `fleetPaused`.
   z.object({
     kind: z.literal("completed"),
@@ -117,6 +128,9 @@ export const runStatus = z.discriminatedUnion("kind", [
     behind: some,
     partial,
     fleetPaused: z.exactOptional(z.literal(true)),
+    /** Another rollout has reverted or aborted the version, so no further site gets it. */
+    stopped: z.exactOptional(pauseReason),
+    keeping,
   }),
   z.object({ kind: z.literal("aborted"), who: z.string(), reason: z.string() }),
   z.object({ kind: z.literal("superseded"), by: z.string() }),

@@ -10,7 +10,7 @@ import {
   version,
 } from "../../../shared/documents/schema-types.ts";
 import { ERROR_CODES } from "../../../shared/errors.ts";
-import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
+import { SITE_VERBS } from "../../../shared/run-verbs.ts";
 import { USER_ROLES } from "../../../shared/user-roles.ts";
 import { bundleView, CONDITIONS, siteView } from "./fleet.ts";
 
@@ -97,7 +97,7 @@ export const siteDetails = z.extend(siteView, {
   /** The verbs for the site, and the roles that may use them. */
   actions: z.array(
     z.object({
-      verb: z.enum(Object.keys(SITE_VERBS) as [SiteVerb, ...SiteVerb[]]),
+      verb: z.enum(SITE_VERBS),
       roles: z.array(z.enum(USER_ROLES)),
     }),
   ),

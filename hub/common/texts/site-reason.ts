@@ -114,6 +114,8 @@ interface RunFacts {
   status: string;
   /** Why the site does not run the version. */
   cause: string | null;
+  /** The cause is a delay or a requirement that the owners have signed. */
+  isSigned: boolean;
 }
 
 const isHeld = ({ version, site, bundle }: Pick<RunFacts, "version" | "site" | "bundle">) => {
@@ -154,10 +156,10 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   timedOut: ({ version, cause }) => `was not healthy with ${version} in time${detail(cause)}`,
   offline: ({ version, site }) => isAway(version, site),
   held: isHeld,
-  deferred: ({ version, run, bundle: { blocked, waitingOn } }) =>
-    blocked === undefined
+  deferred: ({ version, run, cause, isSigned, bundle: { blocked } }) =>
+    blocked === undefined && !isSigned
       ? `waits for the next window of ${run}, which brings ${version}`
-      : `has not started ${version}${detail(waitingOn)}`,
+      : `has not started ${version}${detail(cause)}`,
   ahead: ({ version, run }) => `runs a newer version than ${version} of ${run}`,
   skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
@@ -165,6 +167,14 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
 
 export function sentBack(version: string, { id }: SiteView): string {
   return `was sent back from ${version} by a person; \`skerry site retry ${id}\` gives it that version again`;
+}
+
+export function staysOnReverted(version: string, rollout: string): string {
+  return `stays on ${version}, which was reverted at other sites; \`skerry rollout revert ${rollout}\` takes it back here`;
+}
+
+export function keepsReverted(version: string, run: string): string {
+  return `stays on ${version}, which was reverted in run ${run}; release a fix`;
 }
 
 /** Null where the rollback has assigned `version` to the site. */

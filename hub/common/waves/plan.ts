@@ -38,6 +38,11 @@ export interface Target {
   noReturn?: true;
   /** As it is signed. Left out where it includes all sites, and by hubs before 0.4.0. */
   scope?: BundleManifest["scope"];
+  /** Set where the scope lets some sites start only some time after the version was made. */
+  delays?: Pick<BundleManifest, "scope" | "createdAt">;
+  requires?: NonNullable<BundleManifest["requires"]>;
+  /** The version deletes the bundle. */
+  removes?: true;
 }
 
 /** Does not change during the run. Each site that the file selects is in one wave, or in `left`. */
@@ -68,8 +73,9 @@ export interface ExcludedSite {
   site: string;
   /**
    * `record`: its site record forbids it. `floor`: the target is too old. `not-found`: its old
-   * version is unknown. `scope`: the target is not signed for it.
+   * version is unknown. `scope`: the target is not signed for it. `requires`: another bundle needs
+   * the version that it runs.
    */
-  code: "record" | "floor" | "not-found" | "scope";
+  code: "record" | "floor" | "not-found" | "scope" | "requires";
   why: string;
 }

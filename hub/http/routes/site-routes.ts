@@ -13,7 +13,7 @@ import {
 } from "../../common/contract/site.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import { isFinal } from "../../rollout/run-order.ts";
+import { isFinal } from "../../rollout/run.ts";
 import { knownVersions } from "../../views/known-versions.ts";
 import { siteDetails } from "../../views/site-details.ts";
 import { siteList, siteRows } from "../../views/site-list.ts";

@@ -16,7 +16,7 @@ export async function handleSiteVerb(context: Context, { log }: Pick<ApiOptions,
   if (caller instanceof Response) return caller;
   const { id: site, verb } = context.req.param() as { id: string; verb: string };
   if (verb !== "revert" && !isSiteVerb(verb)) {
-    const verbs = Object.keys(SITE_VERBS).join(", ");
+    const verbs = SITE_VERBS.join(", ");
     return problemResponse("not-found", `there is no verb ${verb} for a site`, { fix: `use ${verbs}` });
   }
   const body = parseJsonBody(await context.req.text(), SEND_VERB);
@@ -44,5 +44,5 @@ export async function handleSiteVerb(context: Context, { log }: Pick<ApiOptions,
 }
 
 function isSiteVerb(word: string): word is SiteVerb {
-  return Object.hasOwn(SITE_VERBS, word);
+  return SITE_VERBS.some((verb) => verb === word);
 }

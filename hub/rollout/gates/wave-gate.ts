@@ -3,8 +3,8 @@ import type { NotCounted, PauseReason, RunStatus } from "../../common/contract/r
 import { exceeds, minCount } from "../../common/waves/percent.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
 import type { Run } from "../run.ts";
-import { FAILURES, UPDATING } from "../sites/outcome.ts";
 import type { SiteCounts } from "../sites/site-counts.ts";
+import { FAILURES, UPDATING } from "../sites/site-progress.ts";
 
 /** What the rollout file says for the gates of all waves. */
 export interface GateRules {
@@ -87,9 +87,12 @@ function pause(because: PauseReason): GateVerdict {
   return { kind: "pause", because };
 }
 
-/** A return goes to a version that has run at its sites before, and an emergency does not wait. */
-export function soakOf({ back, spec }: Run, wave: PlannedWave): number {
-  return back || spec.lane === "emergency" ? 0 : wave.soakSeconds;
+/**
+ * A version that has proved itself for the remaining sites needs no soak, nor does an emergency.
+ */
+export function soakOf({ provenFrom, spec, plan }: Run, wave: PlannedWave): number {
+  const isProven = provenFrom !== undefined && plan.waves.indexOf(wave) >= provenFrom;
+  return isProven || spec.lane === "emergency" ? 0 : wave.soakSeconds;
 }
 
 /**

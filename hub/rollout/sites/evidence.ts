@@ -1,18 +1,78 @@
-import { compareVersionOrder, shortenDigest, type VersionOrder } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
-import type { ReportItem } from "../../../shared/messages/report.ts";
+import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
 import { describeSuspensions, suspensionsOf } from "../../../shared/messages/suspension.ts";
+import { ownValue } from "../../../shared/own-value.ts";
 import { cloneProblem } from "../../fleet/clones.ts";
-import type { Assigned, Site } from "../../fleet/site.ts";
+import { versionKey } from "../../fleet/commits.ts";
+import type { Asked, Assigned, FleetMember, Site } from "../../fleet/site.ts";
+import type { Revision } from "../revision.ts";
+import type { Run } from "../run.ts";
 
-/** What the signed reports of a site prove. */
+/** The stored facts about one bundle at one site, and what they prove. */
+export interface SiteState {
+  member: FleetMember;
+  bundle: string;
+  /** What the last report of the site says. */
+  item: ReportItem | undefined;
+  /** What the hub has last sent to the site. */
+  sent: Assigned | undefined;
+  asked: Asked | undefined;
+}
+
+export function siteState(member: FleetMember, bundle: string): SiteState {
+  const { site, assigned } = member;
+  return {
+    member,
+    bundle,
+    item: itemOf(site, bundle),
+    sent: ownValue(assigned, bundle),
+    asked: ownValue(site.asked, bundle),
+  };
+}
 
 export function itemOf(site: Site, bundle: string): ReportItem | undefined {
   return site.report?.body.items.find((item) => item.bundle === bundle);
 }
 
-export function highestVersionOrder(site: Site, bundle: string): VersionOrder | undefined {
-  return itemOf(site, bundle)?.marks?.[0];
+export function isUpdating({ state }: ReportItem): boolean {
+  return state === "applying" || state === "verifying";
+}
+
+/** The site runs the assigned revision, is installing it, or has tried it. */
+export function hasBegun(item: ReportItem | undefined, assigned: Assigned): boolean {
+  return item !== undefined && (isReportOf(item, assigned) || failureOf(item, assigned) !== null);
+}
+
+/** The number of the oldest site record that has the newest values of the bundle. */
+export function valuesSince({ member, bundle }: Pick<SiteState, "member" | "bundle">): number {
+  return Math.max(ownValue(member.site.valuesSince, bundle) ?? 0, ownValue(member.recordFloors, bundle) ?? 0);
+}
+
+/**
+ * The assignment by which the run gave the site its target. In a wave, older values do not count.
+ */
+export function assignmentOfRun({ id, target, stage }: Run, site: SiteState): Assigned | undefined {
+  const { sent } = site;
+  if (sent?.run !== id || sent.kind !== undefined || sent.digest !== target.digest) return undefined;
+  return stage.kind === "rolling" && sent.record < valuesSince(site) ? undefined : sent;
+}
+
+/** Whether the site has been sent this revision for this purpose, and needs no new assignment. */
+export function isSent(revision: Revision, kind: Assigned["kind"], { sent, item }: SiteState): boolean {
+  const { target, record, run, retry = 0 } = revision;
+  if (sent === undefined || sent.run !== run || sent.kind !== kind || sent.record !== record) return false;
+  if (sent.digest !== target.digest || sent.values !== target.values || retry > (sent.retry ?? 0)) return false;
+  return sent.ended === undefined || hasBegun(item, sent);
+}
+
+/** The `site retry` or `site redeploy` that a person has asked for this version of this run. */
+export function requestFor(
+  { asked }: SiteState,
+  run: string,
+  version: { digest: string; values: string },
+): Asked["again"] {
+  return asked?.again?.run === run && asked.again.version === versionKey(version) ? asked.again : undefined;
 }
 
 /** Why the site is held: by people, from the hub or there, or as a clone. Null where it is not. */
@@ -70,4 +130,11 @@ export function failureOf(
   if (failed === undefined || failed.digest !== shortenDigest(digest)) return null;
   const isSame = (failed.values ?? "") === values && (failed.record ?? record) === record;
   return isSame ? failed.code : null;
+}
+
+/**
+ * Identifies a new retry by its time. It is higher than the last one, also if the clock went back.
+ */
+export function nextRetry({ sent, asked }: SiteState, now: number): number {
+  return Math.max(now, (sent?.retry ?? 0) + 1, (asked?.again?.retry ?? 0) + 1);
 }

@@ -1,280 +1,229 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { ErrorCode } from "../../../shared/errors.ts";
 import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/report.ts";
-import { ownValue } from "../../../shared/own-value.ts";
-import { isAllowedByRecord, isOutOfScope } from "../../common/waves/eligibility.ts";
+import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
-import type { Assigned, FleetMember } from "../../fleet/site.ts";
-import { isPausedWithFleet } from "../fleet-pause.ts";
-import { isAutomatic, isRollback, rollbackOf } from "../phase.ts";
-import type { Run } from "../run.ts";
-import { rolloutOf, runNumber } from "../run-id.ts";
-import { directionOf } from "./direction.ts";
-import { failureOf, hasAcknowledged, holdOfBundle, isDownloading, isFresh, itemOf, refusalCode } from "./evidence.ts";
-import { canPrepareOrPaused, preparesFirst, readiness } from "./readiness.ts";
-import type { SiteContext, SiteVerdict } from "./site-context.ts";
-import { pendingProgress, type SiteProgress } from "./site-progress.ts";
-import { revertedKeys, runsRevertedVersion } from "./site-return.ts";
-import { isKeptFrom } from "./site-revert.ts";
+import { versionKey } from "../../fleet/commits.ts";
+import type { Assigned } from "../../fleet/site.ts";
+import { exclusion, type TakePlace, type Wait } from "../admission.ts";
+import type { BundleFacts } from "../bundle-facts.ts";
+import type { Desired } from "../desired-version.ts";
+import type { Revision } from "../revision.ts";
+import { isFinal, isUnderWay, openWave, type Run } from "../run.ts";
+import {
+  assignmentOfRun,
+  failureOf,
+  hasAcknowledged,
+  hasBegun,
+  isDownloading,
+  isFresh,
+  isSent,
+  refusalCode,
+  type SiteState,
+} from "./evidence.ts";
+import { preparesFirst, readiness } from "./readiness.ts";
+import type { SiteVerdict } from "./site-progress.ts";
+import { pendingProgress, type SiteProgress, UPDATING } from "./site-progress.ts";
 
-export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
-export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying", "verifying"]);
-/** The site acknowledged its assignment. */
-const ACKNOWLEDGED: ReadonlySet<SiteOutcome> = new Set(["applying", "verifying", "succeeded", "failed", "reverted"]);
-const UNASSIGNED: ReadonlySet<SiteOutcome> = new Set([
-  "pending",
-  "preparing",
-  "ready",
-  "held",
-  "deferred",
-  "ahead",
-  "skipped",
-  "ineligible",
-]);
+/** The outcome of a site in a run follows from its desired version and its reports. */
 
-/**
- * Whether the run gives this site assignments. A rollback does so for the sites that it sends back.
- */
-export function isAssigning(run: Run, { returnTo }: Pick<SiteProgress, "returnTo">): boolean {
-  if (isRollback(run)) return typeof returnTo === "number";
-  return run.phase.kind === "rolling" || (run.phase.kind === "completed" && !isPausedWithFleet(run));
+export interface SiteContext {
+  run: Run;
+  facts: BundleFacts;
+  isBlocked: boolean;
+  /** `site` of the rollout file, in milliseconds. */
+  timeouts: { deadline: number; offlineAfter: number; reportEvery: number };
+  now: number;
+  takePlace: TakePlace;
 }
 
-/**
- * The version that the run wants at a site: its target, or in a rollback what the site ran before.
- */
-export function targetFor(run: Run, { returnTo }: Pick<SiteProgress, "returnTo">): Target {
-  return (typeof returnTo === "number" ? run.known?.[returnTo] : undefined) ?? run.target;
-}
-
-/** Evaluates a site by its reports. Returns `before` itself if nothing changed. */
+/** Returns `before` itself if nothing has changed. */
 export function nextProgress(
   before: SiteProgress,
-  member: FleetMember | undefined,
+  site: SiteState,
+  desired: Desired,
   context: SiteContext,
 ): SiteProgress {
   const { run, now } = context;
-  // A superseded run keeps its outcomes, except those of sites that it still sends back.
-  if (run.phase.kind === "superseded" && before.returnTo === undefined) {
-    const isWithdrawn = before.outcome === "notified" || before.outcome === "offline";
-    return isWithdrawn ? pendingProgress(before.wave, now) : before;
+  const way = desired.wayBack?.run.id === run.id ? desired.wayBack : null;
+  if (way?.kind === "stays") {
+    const { code, why } = way;
+    if (before.returnTo === null && before.why === why) return before;
+    return { ...pendingProgress(before.wave, now), outcome: "ineligible", code, why, returnTo: null };
   }
-  const verdict = evaluate(before, member, context);
-  const dueAt = deadlineOf(before, verdict, member, context);
-  const isOverdue = dueAt !== null && now >= dueAt;
-  const { outcome, code, notReady }: SiteVerdict = isOverdue ? timedOut(member, context) : verdict;
-  const isUnassigned = UNASSIGNED.has(outcome) || verdict.isUnassigned === true;
-  const assignedAt = isUnassigned ? null : (before.assignedAt ?? now);
-  const isSame = outcome === before.outcome && code === before.code && notReady === before.notReady;
-  if (isSame && dueAt === before.dueAt && assignedAt === before.assignedAt) return before;
-  const { notReady: _, ...rest } = before;
-  const since = outcome === before.outcome ? before.since : now;
-  return { ...rest, outcome, code, dueAt, assignedAt, since, ...(notReady && { notReady }) };
-}
-
-/**
- * This run's assignment of the site, if the hub has stored it as the run wants it now. One that
- * `ended` still counts where the site had begun it: a restored hub ends all that it had assigned.
- */
-export function currentAssignment(run: Run, member: FleetMember, progress: SiteProgress): Assigned | undefined {
-  const { bundle } = run.target;
-  const assigned = ownValue(member.assigned, bundle);
-  const { digest, values } = targetFor(run, progress);
-  if (assigned?.run !== run.id || assigned.digest !== digest || assigned.values !== values) return undefined;
-  // It may lack the newest site record, and the permission to go down.
-  const isFromBefore = assigned.repeatsReport === true && assigned.at <= (progress.assignedAt ?? assigned.at);
-  if (isFromBefore && isAssigning(run, progress)) return undefined;
-  if (progress.record !== undefined && !isCurrentReturn(run, assigned, progress.record)) return undefined;
-  if (assigned.ended !== undefined && isAssigning(run, progress) && !hasBegun(member, bundle, assigned)) {
-    return undefined;
+  if (way !== null) {
+    const { version, digest, values } = way.target;
+    const isSame = before.returnTo?.digest === digest && before.returnTo.values === values;
+    const progress = isSame ? before : { ...pendingProgress(before.wave, now), returnTo: { version, digest, values } };
+    const revision = way.waits === null ? desired.revision : null;
+    const verdict = revision ? onItsWay(progress, revision, "return", site, context) : verdictOfWait(way.waits as Wait);
+    return withVerdict(progress, verdict, site, context);
   }
-  return assigned.at >= (progress.retriedAt ?? assigned.at) ? assigned : undefined;
-}
-
-function isCurrentReturn(run: Run, { isReturn, back, record, alone }: Assigned, wanted: number): boolean {
-  return isReturn === true && (back === true) === returnsFromCommit(run) && (record === wanted || alone === true);
-}
-
-/**
- * False where a site must keep the version if it has committed it before its return arrives: it has
- * then migrated its data, and no person has decided that old programs may use that.
- */
-export function returnsFromCommit(run: Run): boolean {
-  const rollback = rollbackOf(run);
-  return !(rollback !== null && isAutomatic(rollback) && run.target.noReturn === true);
-}
-
-/** This run has ended, and another one has given the site something since. */
-export function isTakenOver(run: Run, member: FleetMember, progress: SiteProgress): boolean {
-  if (typeof progress.returnTo === "number") return isReturnReplaced(run, member);
-  if (run.phase.kind !== "completed" && !isRollback(run)) return false;
-  return progress.assignedAt !== null && assignmentOfOtherRollout(run, member) !== undefined;
-}
-
-/** If the newer run withdraws its assignment, the site goes back after all. */
-function isReturnReplaced(run: Run, member: FleetMember): boolean {
-  const assigned = ownValue(member.assigned, run.target.bundle);
-  // A person has sent the site further back.
-  if (assigned?.keptFrom !== undefined && !revertedKeys(run).includes(assigned.keptFrom)) return true;
-  if (assigned === undefined || assigned.repeatsReport === true) {
-    if (runsRevertedVersion(run, member)) return false;
-    if (run.phase.kind === "superseded") return true;
+  if (before.returnTo !== undefined) {
+    const { sent } = site;
+    const isReturning =
+      before.returnTo !== null &&
+      sent?.kind === "return" &&
+      desired.revision?.run === run.id &&
+      isSent(desired.revision, "return", site);
+    if (isReturning) return withVerdict(before, followAssignment(before, sent, site, context), site, context);
+    // Another run has the site now.
+    return before.outcome === "reverted"
+      ? before
+      : nextProgress(pendingProgress(before.wave, now), site, desired, context);
   }
-  return (
-    assigned !== undefined && (rolloutOf(assigned.run) !== run.rollout || runNumber(assigned.run) > runNumber(run.id))
-  );
-}
-
-export function takenOverSinceStart(run: Run, member: FleetMember): boolean {
-  const assigned = assignmentOfOtherRollout(run, member);
-  return assigned !== undefined && assigned.at > (run.begunAt ?? run.startedAt);
-}
-
-function assignmentOfOtherRollout({ rollout, target }: Run, member: FleetMember): Assigned | undefined {
-  const assigned = ownValue(member.assigned, target.bundle);
-  return assigned === undefined || rolloutOf(assigned.run) === rollout ? undefined : assigned;
+  if (isFinal(run) || before.outcome === "skipped") return before;
+  return withVerdict(before, evaluate(before, site, desired, context), site, context);
 }
 
 const PENDING: SiteVerdict = { outcome: "pending", code: null };
-const AHEAD: SiteVerdict = { outcome: "ahead", code: null };
+/** These sites will not get the version from this run, whatever it does. */
+const EXCLUDED: ReadonlySet<Wait["reason"]> = new Set(["pinned", "ineligible", "ahead"]);
 
-function evaluate(before: SiteProgress, member: FleetMember | undefined, context: SiteContext): SiteVerdict {
-  const { run, waveState } = context;
-  // A skipped site that leaves the fleet and comes back stays skipped.
-  if (before.outcome === "skipped" || before.returnTo === null) return before;
-  if (member === undefined || !isAllowedByRecord(member, run.target.bundle)) {
-    return { outcome: "ineligible", code: "record" };
+function evaluate(before: SiteProgress, site: SiteState, desired: Desired, context: SiteContext): SiteVerdict {
+  const { run } = context;
+  const { member, item } = site;
+  const isOwner = desired.owner?.run.id === run.id;
+  if (isOwner && desired.reason === "admitted")
+    return onItsWay(before, desired.revision as Revision, undefined, site, context);
+  const waits = isOwner ? (desired.waits as Wait) : (exclusion(run, site, context.facts) ?? takenBy(desired));
+  if (waits.reason === "pinned" || !isAllowedByRecord(member, site.bundle)) return verdictOfWait(waits);
+  // The reports may be those of a copy of the site's disk.
+  if (member.site.cloned !== undefined && before.outcome !== "pending") return { outcome: "held", code: null };
+  // After a retry, what became of the assignment before it no longer counts.
+  const sent = assignmentOfRun(run, site);
+  const own = (before.retriedAt ?? 0) > (sent?.retry ?? 0) ? undefined : sent;
+  const isReinstalling =
+    item === undefined && desired.revision?.mayStart && desired.revision.target.digest === own?.digest;
+  if (own !== undefined && (isReinstalling || (hasBegun(item, own) && hasAcknowledged(member.site, own)))) {
+    return followAssignment(before, own, site, context);
   }
-  if (before.returnTo === undefined && hasLeftScope(member, run.target))
-    return { outcome: "ineligible", code: "scope" };
-  if (!isRollback(run) && isKeptFrom(run, member)) return { outcome: "ineligible", code: "rollback" };
-  const isFirstTry = before.returnTo === undefined && before.retriedAt === undefined;
-  const prepares = isFirstTry && preparesFirst(run) && canPrepareOrPaused(run.phase);
-  if (waveState === "closed" && !prepares) return PENDING;
-  if (isTakenOver(run, member, before)) {
-    const isOnItsWayBack = before.returnTo !== undefined && before.outcome !== "reverted";
-    return isOnItsWayBack ? AHEAD : { ...before, isTakenOver: true };
-  }
-  // Its reports may be those of the copy.
-  if (member.site.cloned !== undefined) return { outcome: "held", code: null };
-  if (before.returnTo === undefined && directionOf(run, member) === "ahead") return AHEAD;
-  const assigned = currentAssignment(run, member, before);
-  if (assigned !== undefined && hasAcknowledged(member.site, assigned)) {
-    return evaluateUpdate(before, member, assigned, context);
-  }
-  const preparation = prepares ? evaluatePreparation(before, member, context) : null;
-  return preparation ?? evaluateWaiting(before, member, context, prepares);
+  // A failure still counts after the site has lost its assignment. A site that timed out without
+  // beginning gets the whole deadline again after a pause.
+  if (before.outcome === "timedOut" && waits.reason === "blocked") return { outcome: "timedOut", code: before.code };
+  const hasFailed =
+    (before.outcome === "failed" || before.outcome === "reverted") && !(isOwner && EXCLUDED.has(waits.reason));
+  // The run keeps the result of a site that another rollout has taken over since.
+  const hasSucceeded =
+    before.outcome === "succeeded" && !isOwner && !context.facts.history.stops.has(versionKey(run.target));
+  if (hasFailed || hasSucceeded) return { ...before, isAssigned: true };
+  const isClosed = run.stage.kind === "planned" || (before.wave > lastOpenedWave(run) && !preparesFirst(run));
+  if (EXCLUDED.has(waits.reason) && (waits.reason !== "ahead" || !isClosed)) return verdictOfWait(waits);
+  const prepares = preparesFirst(run) && !isClosed && run.revert === undefined && before.retriedAt === undefined;
+  if (!prepares || !isOwner) return isClosed && !run.back ? PENDING : verdictOfWait(waits);
+  // A site that loses its assignment prepares again.
+  const ready = readiness(before.assignedAt === null ? before : { ...before, outcome: "pending" }, site, context);
+  const waiting = verdictOfWait(waits);
+  return ready.outcome === "ready" && waiting !== PENDING ? waiting : ready;
 }
 
-/** A site that has begun the version stays in the run, so that a rollback reaches it. */
-function hasLeftScope(member: FleetMember, target: Target): boolean {
-  return isOutOfScope(member, target) && itemOf(member.site, target.bundle)?.digest !== shortenDigest(target.digest);
+function takenBy({ owner }: Desired): Wait {
+  return { reason: owner !== undefined && isUnderWay(owner.run) ? "blocked" : "ahead" };
 }
 
-/** Of a site that acknowledged its assignment. */
-function evaluateUpdate(
+/** -1 before the first wave. */
+export function lastOpenedWave({ stage, plan }: Run): number {
+  return stage.kind === "rolling" ? stage.wave : stage.kind === "completed" ? plan.waves.length - 1 : -1;
+}
+
+function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
+  if (reason === "pinned") return { outcome: "ineligible", code: "rollback" };
+  const isOutcome = ["ineligible", "ahead", "held", "deferred", "offline"].includes(reason);
+  return isOutcome ? { outcome: reason as SiteOutcome, code: code ?? null, why } : PENDING;
+}
+
+/** Of a site that should start a revision of this run. */
+function onItsWay(
   before: SiteProgress,
-  member: FleetMember,
-  assigned: Assigned,
+  revision: Revision,
+  kind: Assigned["kind"],
+  site: SiteState,
   context: SiteContext,
 ): SiteVerdict {
-  const verdict = evaluateReport(member, assigned, context);
-  if (UPDATING.has(verdict.outcome) && awaitsNode(member, assigned, context)) return { ...verdict, awaitsNode: true };
-  if (before.returnTo === undefined) return verdict;
-  // A site that gives up its return is on the reverted version again.
-  if (verdict.outcome === "reverted") return { ...verdict, outcome: "failed" };
-  return verdict.outcome === "succeeded" ? { ...verdict, outcome: "reverted" } : verdict;
+  const { sent } = site;
+  if (sent !== undefined && isSent(revision, kind, site)) return followAssignment(before, sent, site, context);
+  const isSameTry = sent?.record === revision.record && (revision.retry ?? 0) <= (sent.retry ?? 0);
+  return followAssignment(isSameTry ? before : { ...before, outcome: "pending" }, revision.target, site, context);
 }
 
-/** A site that falls silent no longer says so, and gets its deadline. */
-function awaitsNode(member: FleetMember, assigned: Assigned, context: SiteContext): boolean {
-  const item = itemOf(member.site, context.run.target.bundle);
-  return item?.awaitedNode !== undefined && isReportOf(item, assigned) && isReportValid(member, context);
-}
-
-/** Null where the site is ready and may get its assignment, or has it and may keep it. */
-function evaluatePreparation(before: SiteProgress, member: FleetMember, context: SiteContext): SiteVerdict | null {
-  const wasAssigned = before.assignedAt !== null;
-  const keepsAssignment = context.isAssigning
-    ? !isHeld(member, context) && context.isWindowOpen(member.labels)
-    : before.outcome === "timedOut";
-  if (wasAssigned && keepsAssignment) return null;
-  // A site that loses its assignment starts its preparation again.
-  const verdict = readiness(wasAssigned ? { ...before, outcome: "pending" } : before, member, context);
-  const mayUpdate = context.waveState !== "closed" && context.isAssigning;
-  return verdict.outcome === "ready" && mayUpdate ? null : { ...verdict, isUnassigned: true };
-}
-
-/** Of a site that has not acknowledged an assignment. */
-function evaluateWaiting(
+/** `assigned` is only a target until the hub has stored the assignment. */
+function followAssignment(
   before: SiteProgress,
-  member: FleetMember,
+  assigned: Assigned | Target,
+  site: SiteState,
   context: SiteContext,
-  isReady: boolean,
 ): SiteVerdict {
-  const { now } = context;
-  if (context.waveState === "closed") return PENDING;
-  if (!context.isAssigning) return before.outcome === "timedOut" ? before : PENDING;
-  if (isHeld(member, context)) return { outcome: "held", code: null };
-  const downloads = isDownloading(member.site, targetFor(context.run, before).digest);
-  if (!context.isWindowOpen(member.labels)) {
-    return { outcome: !downloads && mayResumeLostUpdate(before, now) ? "applying" : "deferred", code: null };
+  const { member } = site;
+  const { now, timeouts } = context;
+  if ("introduced" in assigned && hasAcknowledged(member.site, assigned)) {
+    const verdict = evaluateReport(before, assigned, site, context);
+    if (before.returnTo !== undefined) verdict.outcome = AFTER_RETURN[verdict.outcome] ?? verdict.outcome;
+    return verdict;
   }
-  if (before.assignedAt === null && !context.reserveSlot()) return isReady ? { outcome: "ready", code: null } : PENDING;
-  const silentSince = Math.max(member.site.heardAt, before.assignedAt ?? now);
-  const isOffline = now - silentSince >= context.timeouts.offlineAfter;
-  if (isOffline) return { outcome: "offline", code: null };
-  return { outcome: "notified", code: downloads ? DOWNLOADING : null };
+  // A refusal holds until the site has seen the assignment again.
+  if (before.outcome === "failed") return { ...before, isAssigned: true };
+  if (now - Math.max(member.site.heardAt, before.assignedAt ?? now) >= timeouts.offlineAfter)
+    return assignedAs("offline");
+  return assignedAs("notified", isDownloading(member.site, assigned.digest) ? DOWNLOADING : null);
 }
 
-/**
- * The site had acknowledged its assignment and no longer knows it: its disk was lost, or the box
- * replaced. Until its deadline it may update also outside of its window.
- */
-function mayResumeLostUpdate({ outcome, dueAt }: SiteProgress, now: number): boolean {
-  return ACKNOWLEDGED.has(outcome) && (dueAt === null || now < dueAt);
+/** A site that gives up its return is on the reverted version again. */
+const AFTER_RETURN: Partial<Record<SiteOutcome, SiteOutcome>> = { succeeded: "reverted", reverted: "failed" };
+
+function assignedAs(outcome: SiteOutcome, code: ErrorCode | null = null): SiteVerdict {
+  return { outcome, code, isAssigned: true };
 }
 
-function isHeld({ site }: FleetMember, { run }: SiteContext): boolean {
-  return holdOfBundle(site, run.target.bundle) !== null;
-}
-
-function hasBegun(member: FleetMember, bundle: string, assigned: Assigned): boolean {
-  const item = itemOf(member.site, bundle);
-  return item !== undefined && (isReportOf(item, assigned) || failureOf(item, assigned) !== null);
-}
-
-function evaluateReport(member: FleetMember, assigned: Assigned, context: SiteContext): SiteVerdict {
-  const { bundle } = context.run.target;
-  const item = itemOf(member.site, bundle);
+/** Of a site that has acknowledged its assignment. */
+function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteState, context: SiteContext): SiteVerdict {
+  const { member, item, bundle } = site;
   const obstacle = obstacleOf(member.site, bundle, assigned);
-  if (obstacle?.kind === "waits") return { outcome: "deferred", code: obstacle.code ?? "claimed" };
+  if (obstacle?.kind === "waits") return assignedAs("deferred", obstacle.code ?? "claimed");
   const refused = refusalCode(member.site, bundle, assigned.digest);
-  if (refused !== undefined) return { outcome: "failed", code: refused };
+  if (refused !== undefined) return assignedAs("failed", refused);
   const code = failureOf(item, assigned);
   if (item === undefined || !isReportOf(item, assigned)) {
     // A retry that waits has not failed yet.
     const hasFailed = obstacle === null || obstacle.reason === "ended" ? code !== null : obstacle.kind === "refuses";
-    if (!hasFailed) return { outcome: isHeld(member, context) ? "held" : "applying", code: null };
+    if (!hasFailed) return assignedAs("applying");
     const gaveUp = code !== null || obstacle?.reason === "failed-before";
     const isBack = gaveUp && item !== undefined && isSettled(item);
-    return { outcome: isBack ? "reverted" : "failed", code: code ?? obstacle?.code ?? null };
+    return assignedAs(isBack ? "reverted" : "failed", code ?? obstacle?.code ?? null);
   }
-  switch (item.state) {
-    case "applying":
-    case "verifying":
-      return { outcome: item.state, code: null };
-    // The site gave up another version and goes back to this one.
-    case "reverting":
-      return { outcome: "verifying", code: null };
-    case "reverted":
-    case "committed":
-      return { outcome: isReportValid(member, context) && isHealthy(item) ? "succeeded" : "verifying", code: null };
-    case "failed":
-    case "stuck":
-      return { outcome: "failed", code };
-  }
+  if (item.state === "failed" || item.state === "stuck") return assignedAs("failed", code);
+  const isValid = isReportValid(before, site, context);
+  if (isSettled(item) && isValid && isHealthy(item)) return assignedAs("succeeded");
+  const verdict = assignedAs(item.state === "applying" ? "applying" : "verifying");
+  // A site that falls silent no longer says that it waits for a node, and gets its deadline.
+  return item.awaitedNode !== undefined && isValid ? { ...verdict, awaitsNode: true } : verdict;
+}
+
+/**
+ * Only fresh reports count while a gate or a rollback waits for the site. At other times a site
+ * reports only what changes, so its last report stays valid.
+ */
+export function needsFreshReport({ wave, returnTo, outcome }: SiteProgress, run: Run): boolean {
+  if (run.revert === undefined) return wave === openWave(run);
+  return isUnderWay(run) && returnTo !== undefined && outcome !== "reverted";
+}
+
+function isReportValid(progress: SiteProgress, { member }: SiteState, { run, timeouts, now }: SiteContext): boolean {
+  return !needsFreshReport(progress, run) || isFresh(member.site, timeouts.reportEvery, now);
+}
+
+function withVerdict(before: SiteProgress, verdict: SiteVerdict, site: SiteState, context: SiteContext): SiteProgress {
+  const { now } = context;
+  const dueAt = deadlineOf(before, verdict, site, context);
+  const isOverdue = dueAt !== null && now >= dueAt;
+  const timeout = isOverdue && isReportValid(before, site, context) ? "unhealthy" : "unreachable";
+  const { outcome, code, why, notReady }: SiteVerdict = isOverdue ? { outcome: "timedOut", code: timeout } : verdict;
+  const assignedAt = verdict.isAssigned === true ? (before.assignedAt ?? now) : null;
+  const isSame = outcome === before.outcome && code === before.code && notReady === before.notReady;
+  if (isSame && why === before.why && dueAt === before.dueAt && assignedAt === before.assignedAt) return before;
+  const { notReady: _notReady, why: _why, ...rest } = before;
+  const since = outcome === before.outcome ? before.since : now;
+  return { ...rest, outcome, code, dueAt, assignedAt, since, ...(notReady && { notReady }), ...(why && { why }) };
 }
 
 /**
@@ -284,23 +233,17 @@ function evaluateReport(member: FleetMember, assigned: Assigned, context: SiteCo
  */
 function deadlineOf(
   before: SiteProgress,
-  { outcome, code, isTakenOver, awaitsNode: isWaiting }: SiteVerdict,
-  member: FleetMember | undefined,
-  { now, timeouts }: SiteContext,
+  { outcome, code, awaitsNode }: SiteVerdict,
+  { member, item }: SiteState,
+  { now, timeouts, run: { phase }, takePlace }: SiteContext,
 ): number | null {
-  if (!UPDATING.has(outcome)) return isTakenOver && outcome === "timedOut" ? before.dueAt : null;
-  if (code === DOWNLOADING || isWaiting) return null;
+  if (!UPDATING.has(outcome) || code === DOWNLOADING || awaitsNode) return null;
   const isNotified = outcome === "notified";
   const isSameStep = before.outcome === "timedOut" || (before.outcome === "notified") === isNotified;
   if (before.dueAt !== null && isSameStep) return before.dueAt;
-  return (isNotified ? now : (member?.site.report?.at ?? now)) + timeouts.deadline;
-}
-
-function timedOut(member: FleetMember | undefined, context: SiteContext): SiteVerdict {
-  const isReporting = member !== undefined && isReportValid(member, context);
-  return { outcome: "timedOut", code: isReporting ? "unhealthy" : "unreachable" };
-}
-
-function isReportValid(member: FleetMember, { timeouts, waveState, now }: SiteContext): boolean {
-  return waveState === "passed" || isFresh(member.site, timeouts.reportEvery, now);
+  // A healthy site owed no reports before its wave opened, or while the hub was down.
+  const wasWatched = takePlace !== null && phase.kind === "rolling" && phase.wave === before.wave;
+  const isOnlySilent = before.outcome === "succeeded" && item !== undefined && isHealthy(item);
+  const startsNow = isNotified || (isOnlySilent && !wasWatched);
+  return (startsNow ? now : (member.site.report?.at ?? now)) + timeouts.deadline;
 }

@@ -1,30 +1,22 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { FleetMember } from "../../fleet/site.ts";
-import type { Phase, Run } from "../run.ts";
-import { holdOfBundle, isDownloading, itemOf, refusalCode } from "./evidence.ts";
-import type { SiteContext, SiteVerdict } from "./site-context.ts";
-import type { SiteProgress } from "./site-progress.ts";
+import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import type { Run } from "../run.ts";
+import { holdOfBundle, isDownloading, refusalCode, type SiteState } from "./evidence.ts";
+import type { SiteProgress, SiteVerdict } from "./site-progress.ts";
 
 /** A return to an older version, and an emergency, skip the preparation. */
 export function preparesFirst({ spec, back }: Pick<Run, "spec" | "back">): boolean {
   return spec.prepare !== undefined && !back && spec.lane !== "emergency";
 }
 
-/**
- * Sites prepare before the first wave; those that return or join later also while waves are open.
- */
-export function canPrepare({ kind }: Phase): boolean {
-  return kind === "preparing" || kind === "rolling" || kind === "completed";
-}
-
-export function canPrepareOrPaused(phase: Phase): boolean {
-  return canPrepare(phase) || (phase.kind === "paused" && phase.resume.before !== "planned");
-}
-
 /** Error code of a site that did not answer. */
 const NO_ANSWER = "unreachable";
 const KEPT_WHILE_PAUSED: ReadonlySet<SiteOutcome> = new Set(["preparing", "offline", "held"]);
+
+export function isReady(run: Run, progress: SiteProgress, site: SiteState): boolean {
+  return answerOf(run, progress, site) === null && !isDownloading(site.member.site, run.target.digest);
+}
 
 /**
  * Whether the site can run the target, by its newest report. A site that does not answer by the
@@ -32,30 +24,36 @@ const KEPT_WHILE_PAUSED: ReadonlySet<SiteOutcome> = new Set(["preparing", "offli
  */
 export function readiness(
   before: SiteProgress,
-  member: FleetMember,
-  { run, timeouts, now, reserveSlot }: SiteContext,
+  site: SiteState,
+  context: {
+    run: Run;
+    now: number;
+    isBlocked: boolean;
+    timeouts: { deadline: number; offlineAfter: number };
+    takePlace: ((run: Run) => boolean) | null;
+  },
 ): SiteVerdict {
-  const { report, heardAt, presence } = member.site;
-  const { askedAgain = Number.NEGATIVE_INFINITY } = before;
-  const answer = (report?.at ?? 0) < askedAgain ? undefined : answerOf(member, run);
-  const downloads = isDownloading(member.site, run.target.digest);
+  const { run, timeouts, now, takePlace } = context;
+  const { member } = site;
+  const { heardAt, presence } = member.site;
+  const answer = answerOf(run, before, site);
   if (typeof answer === "string") return notReady(answer);
-  if (answer === null && !downloads) return { outcome: "ready", code: null };
+  if (isReady(run, before, site)) return { outcome: "ready", code: null };
   const hasGivenUp = before.notReady === true && before.code === NO_ANSWER;
-  if (!canPrepare(run.phase)) {
+  if (context.isBlocked) {
     return KEPT_WHILE_PAUSED.has(before.outcome) || hasGivenUp ? before : { outcome: "pending", code: null };
   }
   if (holdOfBundle(member.site, run.target.bundle) !== null) return { outcome: "held", code: null };
-  if (downloads) {
+  if (isDownloading(member.site, run.target.digest)) {
     const isGone = presence === "offline" || now - heardAt >= timeouts.deadline;
     return isGone ? { outcome: "offline", code: null } : { outcome: "preparing", code: DOWNLOADING };
   }
-  const isStillOffline = before.outcome === "offline" && before.assignedAt === null && heardAt <= before.since;
+  const isStillOffline = before.outcome === "offline" && heardAt <= before.since;
   if (hasGivenUp || isStillOffline) return before;
   const waitedMs = before.outcome === "preparing" ? now - before.since : 0;
   if (waitedMs >= timeouts.offlineAfter && heardAt < before.since) return { outcome: "offline", code: null };
   // A site that prepares downloads the version, so the pace applies here too.
-  if (before.outcome === "pending" && !reserveSlot()) return { outcome: "pending", code: null };
+  if (before.outcome === "pending" && takePlace?.(run) !== true) return { outcome: "pending", code: null };
   if (waitedMs < timeouts.deadline) return { outcome: "preparing", code: null };
   return presence === "offline" ? { outcome: "offline", code: null } : notReady(NO_ANSWER);
 }
@@ -65,16 +63,44 @@ function notReady(code: SiteVerdict["code"]): SiteVerdict {
 }
 
 /** Null: the site is ready. An error code: it is not. Undefined: it has not answered. */
-function answerOf(member: FleetMember, { target }: Run): SiteVerdict["code"] | undefined {
+function answerOf({ target }: Run, progress: SiteProgress, site: SiteState): SiteVerdict["code"] | undefined {
+  const { member, item } = site;
   const digest = shortenDigest(target.digest);
-  const item = itemOf(member.site, target.bundle);
   if (item?.digest === digest && item.values === target.values && item.state === "committed") return null;
-  const body = member.site.report?.body;
-  const prepared = body?.prepared?.find(({ bundle }) => bundle === target.bundle);
+  if (awaitsNewDryRun(progress, site)) return undefined;
+  const prepared = member.site.report?.body.prepared?.find(({ bundle }) => bundle === target.bundle);
   const refused = refusalCode(member.site, target.bundle, target.digest);
   // With an older site record the site would render something else.
   if (prepared?.digest === digest && prepared.values === target.values && prepared.record >= member.record) {
     return prepared.code ?? (refused === "image" ? refused : null);
   }
   return refused;
+}
+
+/** After a retry, a report has the old answer until it acknowledges the new request. */
+function awaitsNewDryRun({ askedAgain, outcome }: SiteProgress, { member, bundle }: SiteState): boolean {
+  if (askedAgain === undefined || outcome === "ready" || outcome === "ineligible") return false;
+  const asked = ownValue(member.prepares, bundle);
+  const acknowledged = member.site.report?.body.assignment;
+  return asked?.run !== retryName(askedAgain) || !acknowledged || compareVersionOrder(acknowledged, asked.set) < 0;
+}
+
+/** Agents try a version again once for each name of a run, so each retry has a name of its own. */
+export function retryName(retry: number): string {
+  return `again-${retry.toString(36)}`;
+}
+
+/** The run has no place for these sites, so they need not prepare. */
+const LEFT_OUT: ReadonlySet<SiteOutcome> = new Set(["ahead", "skipped", "ineligible"]);
+
+/**
+ * Whether the site should prepare the target of the run. With `keep`, a request that the site has
+ * goes on, but it gets no new one.
+ */
+export function preparation(run: Run, progress: SiteProgress, isBlocked: boolean): "ask" | "keep" | null {
+  const { outcome, assignedAt, notReady: isNotReady = false } = progress;
+  const isOver = run.revert !== undefined || run.abort !== undefined || run.stage.kind === "planned";
+  if (!preparesFirst(run) || isOver || assignedAt !== null || (LEFT_OUT.has(outcome) && !isNotReady)) return null;
+  const isAsked = isNotReady || outcome === "preparing" || outcome === "ready" || outcome === "offline";
+  return isAsked && !isBlocked ? "ask" : "keep";
 }

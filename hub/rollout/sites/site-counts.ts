@@ -3,7 +3,6 @@ import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Run } from "../run.ts";
-import type { WindowStates } from "../windows.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
 import { itemOf } from "./evidence.ts";
 import type { ProgressMap } from "./progress-map.ts";
@@ -31,9 +30,6 @@ const SAMPLE_SIZE = 10;
  */
 export class SiteCounts {
   sites: ProgressMap;
-  windows: WindowStates | null = null;
-  /** Indexes of the sites that had effects in the last step. */
-  unsettled: ReadonlySet<number> = new Set();
   readonly deadlines = new DeadlineHeap();
   /** Sites that `offlineAtMost` counts. */
   offline = 0;

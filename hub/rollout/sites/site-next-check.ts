@@ -1,21 +1,26 @@
 import { DOWNLOADING } from "../../../shared/documents/rollout.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import type { Desired } from "../desired-version.ts";
 import { freshUntil } from "./evidence.ts";
-import type { SiteContext } from "./site-context.ts";
+import { needsFreshReport, type SiteContext } from "./outcome.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
 /**
  * When the outcome of a site may next change without a message from it; infinity: never. Each use
- * of `now` in `nextProgress` needs its moment here, or the site is evaluated too late. Windows are
- * not part of this: `nextRunCheck` has them.
+ * of `now` in `desiredVersion` and `nextProgress` needs its moment here, or the site is evaluated
+ * too late. Windows are not part of this: `nextRunCheck` has them.
  */
 export function nextSiteCheck(
-  { outcome, code, since, assignedAt, dueAt }: SiteProgress,
-  member: FleetMember | undefined,
-  { waveState, timeouts, now }: Pick<SiteContext, "waveState" | "timeouts" | "now">,
+  progress: SiteProgress,
+  member: FleetMember,
+  { waits, wayBack }: Pick<Desired, "waits" | "wayBack">,
+  { run, timeouts, now }: SiteContext,
 ): number {
-  const heardAt = member?.site.heardAt ?? 0;
+  const { outcome, code, since, assignedAt, dueAt } = progress;
+  const { heardAt } = member.site;
   const moments: number[] = [];
+  if (waits?.until !== undefined) moments.push(waits.until);
+  if (wayBack?.kind === "back" && wayBack.waits?.until !== undefined) moments.push(wayBack.waits.until);
   if (dueAt !== null) moments.push(dueAt);
   // A site that timed out before it acknowledged becomes offline when it has been silent for long
   // enough.
@@ -26,8 +31,6 @@ export function nextSiteCheck(
     if (heardAt < since) moments.push(since + timeouts.offlineAfter);
     moments.push((code === DOWNLOADING ? heardAt : since) + timeouts.deadline);
   }
-  // Before a wave opens, only sites that have the version already depend on fresh reports.
-  const needsFreshReport = waveState === "gate" || (waveState === "closed" && outcome === "succeeded");
-  if (needsFreshReport && member !== undefined) moments.push(freshUntil(member.site, timeouts.reportEvery) + 1);
+  if (needsFreshReport(progress, run)) moments.push(freshUntil(member.site, timeouts.reportEvery) + 1);
   return Math.min(Number.POSITIVE_INFINITY, ...moments.filter((moment) => moment > now));
 }

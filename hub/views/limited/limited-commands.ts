@@ -3,16 +3,15 @@ import { AppError } from "../../../shared/errors.ts";
 import { covers, coversLabels, type Grant, grantsFor } from "../../common/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
-import { isUnselected } from "../../rollout/rollback.ts";
-import { BY_PERSON } from "../../rollout/sites/site-return.ts";
-import type { LogCommand, RepairCommand, RunCommand, SiteCommand, Snapshot } from "../snapshot.ts";
+import type { HubPort, LogCommand, RepairCommand, RunCommand, SiteCommand, Snapshot } from "../snapshot.ts";
 
 /**
- * Throws `sender` where the person may not change all that the command changes. `snapshot` is the
+ * Throws `sender` where the person may not change all that the command changes. `hub` has the
  * whole fleet, and the person may see the run.
  */
-export function checkRunCommand(command: RunCommand, snapshot: Snapshot, grants: readonly Grant[]): void {
+export function checkRunCommand(command: RunCommand, hub: HubPort, grants: readonly Grant[]): void {
   const { verb, site } = command;
+  const snapshot = hub.read();
   const run = snapshot.runs.find((other) => other.run.id === command.run)?.run;
   if (run === undefined) return;
   const members = new Map(snapshot.members.map((member) => [member.id, member]));
@@ -24,8 +23,9 @@ export function checkRunCommand(command: RunCommand, snapshot: Snapshot, grants:
   if (verb === "skip" && site !== undefined && !isAllowed(members.get(site), run.target.bundle))
     throw new AppError("not-found", `${run.id} has no site ${site}`);
   // A revert also reaches the sites that an earlier run of the version selected.
-  const isForeign = (member: FleetMember) => !isAllowed(member, run.target.bundle);
-  if (verb === "revert" && snapshot.members.some((member) => isForeign(member) && isUnselected(run, BY_PERSON, member)))
+  const foreign = snapshot.members.filter((member) => !isAllowed(member, run.target.bundle)).map(({ id }) => id);
+  const reached = verb === "revert" ? hub.previewRollback(run.id, new Set(foreign)) : null;
+  if (reached !== null && reached.sites + reached.left.length > 0)
     throw forbidden("revert needs a role for all sites that have the version");
   // The file may select more sites than the last run had.
   const file = snapshot.rolloutFiles?.get(run.rollout);

@@ -3,7 +3,6 @@ import { AppError } from "../../../shared/errors.ts";
 import type { Action } from "../../../shared/user-roles.ts";
 import { covers, type Grant, grantsFor, isLimited } from "../../common/grants/grant.ts";
 import { limitMember } from "../../people/limit-member.ts";
-import { rollbackPreview } from "../../rollout/available-verbs.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import type { JoinPort } from "../join-port.ts";
 import type { HubPort } from "../snapshot.ts";
@@ -43,10 +42,10 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     },
     previewRollback: (id) => {
       const { members, runs } = read();
-      const found = runs.find(({ run }) => run.id === id);
-      return found === undefined
-        ? null
-        : rollbackPreview(found.run, new Map(members.map((member) => [member.id, member])));
+      const bundle = runs.find(({ run }) => run.id === id)?.run.target.bundle;
+      if (bundle === undefined) return null;
+      const visible = members.filter(({ labels }) => grants.some((grant) => covers(grant, { bundle, labels })));
+      return hub.previewRollback(id, new Set(visible.map((member) => member.id)));
     },
     events: (query) => limitedEvents(hub, grants, query),
     connectionChanges: async (site) => (findMember(site) === null ? [] : hub.connectionChanges(site)),
@@ -61,7 +60,7 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     repair: async (command) => hub.repair(limitRepairCommand(command, read(), grants)),
     act: async (command) => {
       if ((await findRun(command.run)) === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
-      checkRunCommand(command, hub.read(), grants);
+      checkRunCommand(command, hub, grants);
       return hub.act({ ...command, isLimited: isLimitedFor(command.verb) });
     },
     actOnFleet: async (command) => {

@@ -30,6 +30,7 @@ const batch: fc.Arbitrary<Batch> = fc.record(
         restored: fc.option(fc.constant("from a copy")),
         freezes: fc.constant([{ who: "ada", reason: "holidays", from: 5, until: null }]),
         paused: fc.constant({ at: 5, by: [{ who: "ada", reason: "tills are down" }] }),
+        requests: fc.constant([{ who: "ada", what: "resume", at: 5 }]),
       },
       { requiredKeys: ["term", "restored"] },
     ),

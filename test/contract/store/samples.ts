@@ -4,17 +4,11 @@ import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
 import type { Session } from "../../../hub/people/session.ts";
 import type { ArchivedRun } from "../../../hub/rollout/archived-run.ts";
+import type { SeenRollout } from "../../../hub/rollout/seen-rollout.ts";
 import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
 import type { StoredRun } from "../../../hub/rollout/stored-run.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
-import type {
-  Batch,
-  CommitStatus,
-  Notice,
-  SeenRollout,
-  SiteAssignment,
-  StoredRecord,
-} from "../../../hub/store/store.ts";
+import type { Batch, CommitStatus, Notice, SiteAssignment, StoredRecord } from "../../../hub/store/store.ts";
 import { type SiteOutcome, withRolloutDefaults } from "../../../shared/documents/rollout.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
@@ -51,6 +45,7 @@ export function run(id: string, changes: Partial<StoredRun["run"]> = {}, sites: 
     },
     plan: { seed: "s", waves: [], left: [], doubly: [] },
     startedAt: 1_000,
+    stage: { kind: "rolling", wave: 0 },
     phase: { kind: "rolling", wave: 0, step: "opening", since: 1_000 },
     back: false,
     ...changes,

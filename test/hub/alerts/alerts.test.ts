@@ -16,7 +16,7 @@ const HOUR = 3_600_000;
 const TIMES = { offline: HOUR, stuck: 2 * HOUR, backup: 7 * 24 * HOUR, certificate: 14 * 24 * HOUR };
 const HEALTHY = { refusals: new Map(), backupAt: NOW, certificateEndsAt: null };
 const WHY = { kind: "person", who: "ada", reason: "stock-taking" } as const;
-const paused = runOf({}, { phase: { kind: "paused", because: WHY, resume: { wave: 0 }, since: NOW } });
+const paused = runOf({}, { phase: { kind: "paused", because: WHY, since: NOW } });
 const PAUSED = problemsOf(snapshotOf({ runs: [seen(paused, { kind: "paused", why: WHY })] }), HEALTHY, TIMES);
 const NOTHING = problemsOf(snapshotOf(), HEALTHY, TIMES);
 

@@ -23,9 +23,9 @@ test.each<[Phase, string]>([
     { kind: "rolling", wave: 1, step: "soaking", since: 1 },
     "pending pos-2: rolling out pos 1.4.2 to wave rest, 2 of 2",
   ],
-  [{ kind: "paused", because: person, resume: { wave: 0 }, since: 1 }, "failure pos-2 paused: by ada: stock-taking"],
+  [{ kind: "paused", because: person, since: 1 }, "failure pos-2 paused: by ada: stock-taking"],
   [{ kind: "completed", at: 1 }, "success pos-2: pos 1.4.2 completed"],
-  [{ kind: "reverted", at: 1, wave: null, because: person, jobs: [] }, "failure pos-2 reverted: by ada: stock-taking"],
+  [{ kind: "reverted", at: 1, because: person }, "failure pos-2 reverted: by ada: stock-taking"],
   [{ kind: "aborted", who: "ada", reason: "no", at: 1 }, "failure pos-2 aborted by ada: no"],
 ])("the status of a commit is that of the last run: %j", (phase, words) => {
   expect(statuses(phase)).toEqual([words]);

@@ -3,7 +3,6 @@ import { bundleDetails } from "../../../hub/common/contract/bundle.ts";
 import { returnView, rolloutList } from "../../../hub/common/contract/fleet.ts";
 import { rolloutDetails, runDetails } from "../../../hub/common/contract/rollout.ts";
 import { ArchiveReader } from "../../../hub/engine/archive-reader.ts";
-import { earlierTargets } from "../../../hub/rollout/earlier-targets.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
 import { archived, progress, run as storedRun } from "../../contract/store/samples.ts";
 import { serveApi } from "../http/serve.ts";
@@ -50,7 +49,8 @@ test("only the last two runs stay in memory, also after a restart, and the numbe
 test("the runs in a database of 0.2.0 are archived at the first start", async () => {
   const { archive } = lab.hub.read();
   await lab.kill();
-  lab.changeStore("DROP TABLE archive; DROP INDEX events_by_age; DELETE FROM programs; PRAGMA user_version = 8");
+  lab.changeStore("DROP TABLE archive; DROP INDEX events_by_age; ALTER TABLE meta DROP COLUMN requests");
+  lab.changeStore("DELETE FROM programs; PRAGMA user_version = 8");
   await lab.start();
   expect((await lab.store.load()).archive).toEqual(archive);
 });
@@ -62,14 +62,6 @@ test("a site gets the version of an archived run back after an abort, and again 
   lab.addSite("s-2", { ring: "shop" }, [], 2);
   await lab.pass(6);
   expect(await lab.hub.actOnSite({ site: "s-2", verb: "redeploy", ...by })).toContain("pos is assigned again");
-});
-
-test("a run can go back to recent versions, and to older ones that a site still runs", () => {
-  const { archive, members } = lab.hub.read();
-  const { run } = lab.run("pos-3");
-  const between = Array.from({ length: 50 }, (_, n) => ({ ...run, target: { ...run.target, values: `${n}` } }));
-  const known = earlierTargets(run.target, [...archive, ...between], [], members);
-  expect(known).toEqual([...archive, ...between.slice(-20)].map(({ target }) => target));
 });
 
 test("the API reads an archived run from the store, but not for a command", async () => {

@@ -31,7 +31,7 @@ test("a run that a commit starts names its author, and a command its person and 
   await lab.pass(10);
   await lab.hub.act({ run: "pos-1", verb: "pause", ...ada });
   await lab.hub.act({ run: "pos-1", verb: "pause", ...ada });
-  await expect(lab.hub.act({ run: "pos-1", verb: "pause", ...ada, who: "bob" })).rejects.toThrow("pos-1 is paused");
+  await expect(lab.hub.act({ run: "pos-1", verb: "retry", ...ada, who: "bob" })).rejects.toThrow("no site to retry");
   await lab.pass(2);
   expect(await rows()).toMatchObject([
     {

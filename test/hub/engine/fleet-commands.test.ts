@@ -25,7 +25,8 @@ test("a pause of the fleet stops its runs and each new one, also after a restart
   lab.publish(2);
   lab.deploy(rollout("1.1.0"));
   await lab.pass(70);
-  expect(phase("pos-2")).toMatchObject({ kind: "paused", because: { who: "ada" }, resume: { before: "planned" } });
+  expect(phase("pos-2")).toMatchObject({ kind: "paused", because: { who: "ada" } });
+  expect(lab.run("pos-2").run.stage.kind).toBe("planned");
   expect(lab.site("s-1").version("pos")).toBe("1.0.0");
   expect(await lab.hub.actOnFleet(GO)).toEqual({ runs: ["pos-2"], left: [] });
   await lab.pass(30);
@@ -46,7 +47,7 @@ test("a run that is paused for another reason stays paused", async () => {
   const left = [{ run: "pos-1", why: "by ada: tills are down" }];
   expect(await lab.hub.actOnFleet(STOP)).toEqual({ runs: [], left });
   expect(await lab.hub.actOnFleet(GO)).toEqual({ runs: [], left });
-  await expect(lab.hub.actOnFleet(GO)).rejects.toThrow("the fleet is not paused");
+  await expect(lab.hub.actOnFleet({ ...GO, reason: "once more" })).rejects.toThrow("the fleet is not paused");
 });
 
 test("two people pause the fleet: one resume continues the runs of both", async () => {

@@ -200,7 +200,8 @@ test("`resume` ends a freeze early, and it does not begin again", async () => {
   expect((await lab.hub.actOnFleet(GO)).runs).toEqual(["pos-1"]);
   await lab.pass(10);
   expect([shop(), lab.hub.read().freezes?.length]).toEqual(["1.0.0", 1]);
-  await expect(lab.hub.actOnFleet(GO)).rejects.toMatchObject({ fix: expect.stringContaining("--freeze TIME") });
+  const again = lab.hub.actOnFleet({ ...GO, reason: "once more" });
+  await expect(again).rejects.toMatchObject({ fix: expect.stringContaining("--freeze TIME") });
 });
 
 test("after a restore during a freeze, `resume` leaves the freeze", async () => {
@@ -243,8 +244,9 @@ test("a run that only waits for the end of a freeze raises no alert", async () =
     ...problemsOf(lab.hub.read(), health, { offline: 0, stuck: 0, backup: 0, certificate: 0 }).paused.keys(),
   ];
   await freeze(0, 5);
-  await lab.hub.actOnFleet(INCIDENT);
   expect(alerts()).toEqual([]);
+  await lab.hub.actOnFleet(INCIDENT);
+  expect(alerts()).toEqual(["pos-1"]);
   await lab.pass(6);
   expect(alerts()).toEqual(["pos-1"]);
 });

@@ -63,15 +63,15 @@ test("a limited role resumes its run while the fleet is not paused", async () =>
   expect((await team().act({ run: "pos-1", verb: "resume", ...BY })).phase.kind).toBe("rolling");
 });
 
-test.each(["resume", "revert"] as const)(
-  "a limited role cannot end the pause of a restored hub by %s",
-  async (verb) => {
-    await lab.kill();
-    await lab.copyStore()(true);
-    await lab.start();
-    await expect(team().act({ run: "pos-1", verb, ...BY })).rejects.toMatchObject(refusal);
-  },
-);
+test("a limited role can revert on a restored hub, but cannot end its pause", async () => {
+  await lab.kill();
+  await lab.copyStore()(true);
+  await lab.start();
+  await expect(team().act({ run: "pos-1", verb: "resume", ...BY })).rejects.toMatchObject(refusal);
+  expect((await team().act({ run: "pos-1", verb: "revert", ...BY })).revert).toBeDefined();
+  await expect(team().act({ run: "pos-1", verb: "start", ...BY })).rejects.toMatchObject(refusal);
+  expect(lab.hub.read().restored).toBeDefined();
+});
 
 test("a role for some sites cannot revert others that an earlier run of the version has updated", async () => {
   await lab.pass(15);

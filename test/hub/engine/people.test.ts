@@ -110,7 +110,7 @@ test("a person with an unverified address and a token approves once", async () =
   expect(lab.run("pos-1").status).toMatchObject({ given: ["u-1@id.test"] });
 });
 
-test("a rollback needs no approval for sites that run its version already, but for all others", async () => {
+test("a rollback needs no approval for sites that have proved its version", async () => {
   const deploy = async (version: string) => {
     lab.deploy(rollout(version).replace("soak: 8s", "approve: 1"));
     await lab.pass(10);
@@ -126,7 +126,9 @@ test("a rollback needs no approval for sites that run its version already, but f
   await approve("pos-4", "bob", "lab");
   await lab.pass(5);
   await deploy("1.0.0");
-  expect(lab.run("pos-5").status).toMatchObject({ kind: "approval", wave: "lab" });
+  expect(lab.run("pos-5").run.phase.kind).toBe("completed");
+  await deploy("1.1.0");
+  expect(lab.run("pos-6").status).toMatchObject({ kind: "approval", wave: "lab" });
 });
 
 test("where a pipeline commits the rollout file, the author of the version cannot approve", async () => {

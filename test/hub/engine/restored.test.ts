@@ -83,7 +83,7 @@ test("restored hub: a commit that repairs the file of a run does not resume it",
   const commits = lab.commits.length;
   await lab.pass(20);
   const stored = lab.commits.slice(commits).flatMap(({ batch }) => batch.runs ?? []);
-  expect(stored.map(({ run }) => run.phase.kind)).toContain("paused");
+  expect(phases().at(-1)?.[1]).toBe("paused");
   expect(stored.filter(({ run }) => run.phase.kind !== "paused")).toEqual([]);
   expect(versions()).toEqual(["1.0.0", "1.0.0"]);
 });
@@ -165,7 +165,7 @@ test("after a restore, a completed run assigns nothing to a new site until a per
   await lab.pass(10);
   expect(phases()).toEqual([["pos-1", "paused"]]);
   const act = { run: "pos-1", who: "kim", reason: "it is what they run" };
-  await expect(lab.hub.act({ ...act, verb: "revert" })).rejects.toThrow("was completed when this hub was restored");
+  await expect(lab.hub.act({ ...act, verb: "retry" })).rejects.toThrow("was completed when this hub was restored");
   expect(versions()).toEqual(["1.0.0", "1.0.0", undefined]);
   await lab.hub.act({ ...act, verb: "resume" });
   expect(phases()).toEqual([["pos-1", "completed"]]);
@@ -218,5 +218,7 @@ test("`fleet resume` continues what a restore paused, also a completed run whose
   expect(await resume()).toEqual({ runs: ["pos-1"], left: [] });
   await lab.pass(5);
   expect(phases()).toEqual([["pos-1", "completed"]]);
-  await expect(resume()).rejects.toThrow("the fleet is not paused");
+  expect(await resume()).toEqual({ runs: [], left: [] });
+  const other = lab.hub.actOnFleet({ verb: "resume", who: "lee", reason: "restored" });
+  await expect(other).rejects.toThrow("the fleet is not paused");
 });

@@ -115,10 +115,10 @@ test("a verb is stored with its reason, and refused where the phase does not all
   await lab.hub.act({ ...act, verb: "pause" });
   await lab.pass(10);
   expect(lab.run("pos-1").run.phase).toMatchObject({ kind: "paused", because: { kind: "person", who: "kim" } });
-  // The same person may repeat it, because the answer may be lost. From another person it is too
-  // late.
-  expect((await lab.hub.act({ ...act, verb: "pause" })).phase.kind).toBe("paused");
-  await expect(lab.hub.act({ ...act, who: "lee", verb: "pause" })).rejects.toMatchObject({ code: "usage" });
+  // The same person may repeat it, because the answer may be lost. Another person adds a pause.
+  expect((await lab.hub.act({ ...act, verb: "pause" })).pauses).toHaveLength(1);
+  expect((await lab.hub.act({ ...act, who: "lee", verb: "pause" })).pauses).toHaveLength(2);
+  await expect(lab.hub.act({ ...act, verb: "start" })).rejects.toMatchObject({ code: "usage" });
   await expect(lab.hub.act({ ...act, run: "pos-9", verb: "pause" })).rejects.toMatchObject({ code: "not-found" });
   await lab.hub.act({ ...act, verb: "resume" });
   await lab.pass(15);
@@ -232,20 +232,20 @@ test("a rollout waits for another one that updates the same sites, and then star
   expect(outcomes).toEqual(["succeeded", "succeeded", "succeeded"]);
 });
 
-test("a completed run cannot be reverted while another rollout updates its sites", async () => {
+test("the revert of a completed run leaves the sites that another rollout updates", async () => {
   lab.deploy(rollout("1.0.0"));
   await lab.pass(20);
   lab.publish(2);
   lab.repository.add("main", { "rollouts/other.yaml": rollout("1.1.0") }, "a second one");
   await lab.pass(6);
   const revert = { run: "pos-1", verb: "revert", who: "kim", reason: "no" } as const;
-  await expect(lab.hub.act(revert)).rejects.toThrow(
-    /^run other-1 of rollout other is updating s-\d: wait until it ends/,
-  );
-  expect(lab.run("pos-1").run.phase.kind).toBe("completed");
+  await lab.hub.act(revert);
+  await lab.pass(30);
+  expect([lab.run("pos-1").run.phase.kind, lab.run("other-1").run.phase.kind]).toEqual(["reverted", "completed"]);
+  expect(["s-1", "s-2", "s-3"].map((id) => lab.site(id).set?.items[0]?.version)).toEqual(["1.1.0", "1.1.0", "1.1.0"]);
 });
 
-test("a run that was paused before its start cannot be reverted while another rollout updates its sites", async () => {
+test("the revert of a run that has not begun stops its version in the rollout that goes first", async () => {
   lab.site("s-3").dark = true;
   lab.deploy(rollout("1.0.0"));
   await lab.pass(6);
@@ -253,7 +253,11 @@ test("a run that was paused before its start cannot be reverted while another ro
   await lab.pass(6);
   await lab.hub.act({ run: "other-1", verb: "pause", who: "kim", reason: "later" });
   const revert = { run: "other-1", verb: "revert", who: "kim", reason: "no" } as const;
-  await expect(lab.hub.act(revert)).rejects.toThrow(/^run pos-1 of rollout pos is updating s-\d: wait until it ends/);
+  await lab.hub.act(revert);
+  expect(lab.run("pos-1").run.phase).toMatchObject({ kind: "paused", because: { who: "rollout other" } });
+  lab.site("s-3").dark = false;
+  await lab.pass(30);
+  expect(lab.site("s-3").set?.items ?? []).toEqual([]);
 });
 
 test("a start that is refused returns the reason, not the last run", async () => {

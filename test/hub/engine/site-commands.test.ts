@@ -47,7 +47,7 @@ test("redeploy assigns the same version to one site again, with its current reco
   );
 });
 
-test("retry makes a site try its failed version again, each time it is requested", async () => {
+test("retry makes a site try its failed version again, once for each request", async () => {
   const site = lab.site("s-2");
   await expect(lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by })).rejects.toMatchObject({
     code: "usage",
@@ -62,8 +62,8 @@ test("retry makes a site try its failed version again, each time it is requested
   await expect(lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by })).rejects.toThrow("pos-2 is paused");
   await lab.hub.act({ run: "pos-2", verb: "promote", wave: "rest", ...by });
   const tried = new Set<string | undefined>();
-  for (let each = 0; each < 2; each += 1) {
-    await lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by });
+  for (const reason of ["first try", "first try", "second try"]) {
+    await lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by, reason });
     await lab.pass(3);
     const item = site.set?.items[0];
     expect(item).toMatchObject({ version: "1.1.0", retry: true });
@@ -132,7 +132,7 @@ test("a hold also stops an update that the site has accepted and not begun", asy
   await lab.hub.actOnSite({ site: "s-2", verb: "hold", ...by });
   await lab.settle();
   // With `ended`, which version 0.1.0 knows, agents continue what they have begun, and begin nothing.
-  expect(site.set?.items).toMatchObject([{ version: "1.1.0", ended: true }]);
+  expect(site.set?.items).toMatchObject([{ version: "1.0.0", ended: true }]);
   site.waits = false;
   await lab.pass(5);
   expect(site.set?.items).toMatchObject([{ version: "1.0.0" }]);
@@ -149,10 +149,10 @@ test("a hold lets an update go on that has begun", async () => {
   site.applies = true;
   await lab.pass(20);
   expect(lab.run("pos-2").run.sites.get("s-2")?.outcome).toBe("applying");
-  const set = site.set;
   await lab.hub.actOnSite({ site: "s-2", verb: "hold", ...by });
   await lab.pass(3);
-  expect([site.set, lab.run("pos-2").run.sites.get("s-2")?.outcome]).toEqual([set, "applying"]);
+  expect(site.set?.items).toMatchObject([{ version: "1.1.0", ended: true }]);
+  expect(lab.run("pos-2").run.sites.get("s-2")?.outcome).toBe("applying");
   site.applies = false;
   await lab.pass(3);
   expect(lab.run("pos-2").run.sites.get("s-2")?.outcome).toBe("succeeded");

@@ -1,5 +1,5 @@
-import type { RollbackPreview } from "../../../hub/rollout/available-verbs.ts";
-import { refusalReason, runAction } from "../../../hub/rollout/verb-rules.ts";
+import type { RollbackPreview } from "../../../hub/rollout/revert.ts";
+import { refusalReason } from "../../../hub/rollout/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
 import type {
   FleetCommand,
@@ -15,7 +15,7 @@ import { AppError } from "../../../shared/errors.ts";
 import type { Diff } from "../../../shared/messages/diff.ts";
 import type { SiteLogs } from "../../../shared/messages/site-logs.ts";
 import { ALL_COUNTED, sampleOf } from "../rollout/samples.ts";
-import { runOf, seen, snapshotOf } from "../views/sample.ts";
+import { blockersOf, inPhase, runOf, seen, snapshotOf } from "../views/sample.ts";
 
 /** A hub with the snapshot that the test sets. */
 export class ScriptedHub implements HubPort {
@@ -145,11 +145,11 @@ export class ScriptedHub implements HubPort {
       this.show({ runs: [...this.#snapshot.runs, seen(run, before.status)] });
       return run;
     }
-    const refusal = refusalReason(before.run, runAction({ ...command, verb }));
+    const refusal = refusalReason(before.run, { ...command, verb }, blockersOf(before.run));
     if (refusal !== null) throw new AppError("usage", refusal);
     const cause = { kind: "person", who, reason } as const;
-    const phase = { kind: "paused", because: cause, resume: { wave: 0 }, since: this.#snapshot.now } as const;
-    const run = { ...before.run, phase };
+    const phase = { kind: "paused", because: cause, since: this.#snapshot.now } as const;
+    const run = { ...before.run, ...inPhase(phase) };
     this.show({ runs: [seen(run, { kind: "paused", why: cause })] });
     return run;
   }

@@ -69,7 +69,7 @@ test("a site cannot invent time series", () => {
 
 test("says what a paused run waits for, and nothing for one that has ended", () => {
   const why: PauseReason = { kind: "person", who: "ada", reason: "stock-taking" };
-  const paused = runOf({}, { phase: { kind: "paused", because: why, resume: { wave: 0 }, since: NOW } });
+  const paused = runOf({}, { phase: { kind: "paused", because: why, since: NOW } });
   const text = fleetMetrics(snapshotOf({ runs: [seen(paused, { kind: "paused", why })] }));
   expect(text).toContain(`_waiting_since_timestamp_seconds{rollout="pos",reason="paused-person"} ${NOW / 1000}\n`);
   const completed = seen(runOf({}, { phase: { kind: "completed", at: NOW } }));

@@ -20,15 +20,15 @@ it("a rollout file has these defaults", () => {
 
 it("each phase allows these verbs", () => {
   expect(Object.fromEntries(RUN_PHASES.map((phase) => [phase, allowedVerbs(phase)]))).toEqual({
-    planned: ["pause", "approve", "skip", "abort"],
-    preparing: ["pause", "approve", "promote", "skip", "retry", "abort"],
+    planned: ["pause", "approve", "skip", "revert", "abort"],
+    preparing: ["pause", "approve", "promote", "skip", "retry", "revert", "abort"],
     rolling: ["pause", "approve", "promote", "skip", "retry", "revert", "abort"],
-    paused: ["resume", "approve", "promote", "skip", "retry", "revert", "abort"],
+    paused: ["pause", "resume", "approve", "promote", "skip", "retry", "revert", "abort", "start"],
     completed: ["retry", "revert", "start"],
     reverting: ["revert", "abort"],
     reverted: ["revert", "start"],
-    aborted: ["start"],
-    superseded: [],
+    aborted: ["revert", "start"],
+    superseded: ["revert"],
   });
   expect(isVerbAllowed("resume", "rolling")).toBe(false);
 });

@@ -1,21 +1,24 @@
 import { expect } from "vitest";
-import { type ChangedSet, changedSets } from "../../../hub/assignments/assignment-sets.ts";
+import type { ChangedSet } from "../../../hub/assignments/assignment-sets.ts";
 import { preparationsOf } from "../../../hub/assignments/set-items.ts";
-import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
+import type { Target } from "../../../hub/common/waves/plan.ts";
+import { applyChanges } from "../../../hub/engine/apply-changes.ts";
+import { type Decision, type DecisionCache, decide, type FleetState } from "../../../hub/engine/decide.ts";
+import type { RolloutChange } from "../../../hub/engine/rollout-changes.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { isOver } from "../../../hub/rollout/phase.ts";
-import type { Effect, Run, RunInput } from "../../../hub/rollout/run.ts";
-import { nextRunCheck } from "../../../hub/rollout/run-next-check.ts";
-import { isBlockedByOtherRollout, orderInputs, SiteOverlaps } from "../../../hub/rollout/run-order.ts";
-import { reassignForNewRecord } from "../../../hub/rollout/sites/reassign.ts";
-import type { SiteCounts } from "../../../hub/rollout/sites/site-counts.ts";
-import { step } from "../../../hub/rollout/step.ts";
+import { type ArchivedRun, countedWaves } from "../../../hub/rollout/archived-run.ts";
+import { type BundleFacts, factsOfBundle } from "../../../hub/rollout/bundle-facts.ts";
+import type { Run } from "../../../hub/rollout/run.ts";
+import type { SeenRollout } from "../../../hub/rollout/seen-rollout.ts";
+import type { RunState } from "../../../hub/rollout/step.ts";
+import type { SiteAssignment } from "../../../hub/store/store.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { Assignment } from "../../../shared/messages/assignment.ts";
+import { NO_FACTS } from "./samples.ts";
 
-export interface RunTurn {
-  before: Run;
-  run: Run;
-  status: RunStatus;
-  effects: Effect[];
+export interface SetChange {
+  before: ChangedSet | undefined;
+  after: ChangedSet;
 }
 
 /** Remembers which sites changed since the last turn. */
@@ -43,21 +46,36 @@ class Fleet extends Map<string, FleetMember> {
 const DAY_MS = 86_400_000;
 
 /**
- * The decisions of a hub without its engine: runs take steps, and their effects become stored sets.
- * Each turn also checks that a step over the changed sites decides what a step over all sites
- * decides, and that nothing would change before the time of the next check.
+ * The decisions of a hub without its engine. Each turn also checks that a pass over the changed
+ * sites decides what a pass over all sites decides, that a second pass decides nothing more, and
+ * that nothing would change before the time of the next check.
  */
 export class FakeHub {
   now = 0;
   readonly fleet = new Fleet();
-  readonly runs = new Map<string, Run>();
-  readonly sets = new Map<string, ChangedSet>();
-  #overlaps = new SiteOverlaps();
-  readonly #counts = new Map<string, SiteCounts>();
+  runs = new Map<string, Run>();
+  files: ReadonlyMap<string, SeenRollout> = new Map();
+  readonly sets = new Map<string, SiteAssignment>();
+  /** Replaces facts of the hub, such as its term or the pauses of the fleet. */
+  overrides: Partial<FleetState> = {};
+  #published = new Map<string, Target>();
+  readonly #archive = new Map<string, ArchivedRun>();
+  #cache: DecisionCache | undefined;
 
   /** A site that comes back still has its stored set. */
   addSite(member: FleetMember): void {
     this.fleet.set(member.id, withSet(member, this.sets.get(member.id)));
+  }
+
+  /** Changes the site record, or what the hub has stored about the site. */
+  changeSite(id: string, record: Partial<FleetMember>, stored: Partial<FleetMember["site"]> = {}): void {
+    const member = this.member(id);
+    this.fleet.set(id, { ...member, ...record, site: { ...member.site, ...stored } });
+  }
+
+  /** The item that the site should run; undefined if its set has none. */
+  itemOf(site: string): Assignment | undefined {
+    return this.sets.get(site)?.set.items.find(({ mode }) => mode === "run");
   }
 
   member(site: string): FleetMember {
@@ -66,75 +84,89 @@ export class FakeHub {
     return member;
   }
 
-  turn(inputs: ReadonlyMap<string, RunInput[]> = new Map()): {
-    turns: RunTurn[];
-    reassigned: Effect[];
-    changed: ChangedSet[];
-  } {
-    const fleet = new Map(this.fleet);
-    const changed = this.fleet.takeChanged();
-    this.#overlaps = new SiteOverlaps(this.#overlaps);
-    const turns = [...this.runs.values()].map((run) => this.#step(run, fleet, changed, inputs.get(run.id) ?? []));
-    const effects = turns.flatMap((turn) => turn.effects);
-    const reassigned = reassignForNewRecord(fleet.values(), this.runs, effects);
-    const sets = changedSets({
-      archive: new Map(),
-      current: this.sets,
-      effects: this.#unblocked([...effects, ...reassigned]),
-      runs: this.runs,
-      fleet: this.fleet,
-      fleetName: "shops",
-      term: 1,
-      rootNumber: 1,
-      now: this.now,
-      lifetimeMs: DAY_MS,
+  publish(target: Target): void {
+    this.#published = new Map(this.#published).set(shortenDigest(target.digest), target);
+  }
+
+  change(change: RolloutChange): void {
+    const { hub } = applyChanges([change], this.state(), this.fleet, this.now);
+    [this.runs, this.files] = [new Map(hub.runs), hub.files];
+  }
+
+  /** Another rollout, with sites of its own, has just completed with the version of this run. */
+  completeElsewhere(rollout: string, run: Run): void {
+    const { now: at } = this;
+    const [id, stage] = [`${rollout}-1`, { kind: "completed", at } as const];
+    const { commit, target, startedAt } = run;
+    const phase = { kind: "superseded", by: `${rollout}-2`, at } as const;
+    this.#archive.set(id, {
+      id,
+      rollout,
+      commit,
+      target,
+      startedAt,
+      back: false,
+      stage,
+      phase,
+      waves: countedWaves(run),
     });
-    for (const set of sets) {
-      this.sets.set(set.site, set);
+    this.#cache = undefined;
+  }
+
+  state(): FleetState {
+    const { runs, files, fleet: members, sets: assignments } = this;
+    const facts = { ...NO_FACTS, runs, files, published: this.#published, archive: this.#archive };
+    return {
+      ...facts,
+      members,
+      assignments,
+      fleetName: "shops",
+      rootNumber: 1,
+      lifetimeMs: 1000 * 365 * DAY_MS,
+      returning: null,
+      ...this.overrides,
+    };
+  }
+
+  facts(): BundleFacts {
+    return factsOfBundle("pos", this.state(), this.now);
+  }
+
+  turn(): { states: readonly RunState[]; changed: SetChange[] } {
+    const since = this.#cache && { cache: this.#cache, changed: this.fleet.takeChanged() };
+    const decision = decide(this.state(), {}, this.now, since);
+    expect(resultOf(decision)).toEqual(resultOf(decide(this.state(), {}, this.now)));
+    this.#cache = decision.cache;
+    for (const run of decision.runs) this.runs.set(run.id, run);
+    const changed = decision.sets.map((after) => ({ before: this.sets.get(after.site), after }));
+    for (const set of decision.sets) {
+      this.sets.set(set.site, { ...set, frame: new Uint8Array(), published: true });
       this.fleet.set(set.site, withSet(this.member(set.site), set));
     }
+    this.#expectSettled(this.now);
     // After a change of sets the hub takes another turn at once.
-    if (sets.length === 0) for (const run of this.runs.values()) this.#expectNoChangeBeforeNextCheck(run);
-    return { turns, reassigned, changed: sets };
+    if (changed.length > 0) return { states: decision.states, changed };
+    expect(decision.cache.nextCheckAt).toBeGreaterThan(this.now);
+    this.#expectSettled(decision.cache.nextCheckAt - 1);
+    return { states: decision.states, changed };
   }
 
-  #step(before: Run, fleet: Map<string, FleetMember>, changed: ReadonlySet<string>, inputs: RunInput[]): RunTurn {
-    const order = orderInputs(before, this.runs, this.now, this.#overlaps);
-    expect(orderInputs(before, this.runs, this.now, new SiteOverlaps())).toEqual(order);
-    const allInputs = [...inputs, ...order];
-    const previous = this.#counts.get(before.id);
-    const result = step(before, fleet, allInputs, this.now, previous && { counts: previous, changed });
-    const { counts, ...turn } = result;
-    const { counts: _, ...fullTurn } = step(before, fleet, allInputs, this.now);
-    expect(turn).toEqual(fullTurn);
-    if (counts !== null) this.#counts.set(before.id, counts);
-    this.runs.set(before.id, turn.run);
-    return { before, ...turn };
+  #expectSettled(now: number): void {
+    const { runs, sets } = resultOf(decide(this.state(), {}, now));
+    expect({ runs, sets }).toEqual({ runs: [], sets: [] });
   }
+}
 
-  #expectNoChangeBeforeNextCheck(run: Run): void {
-    const counts = this.#counts.get(run.id);
-    if (counts === undefined || isOver(run)) return;
-    const nextCheck = nextRunCheck(run, counts, this.now);
-    expect(nextCheck).toBeGreaterThan(this.now);
-    const justBefore = Math.min(nextCheck, this.now + DAY_MS) - 1;
-    this.expectSettled(run, justBefore);
-  }
-
-  /** Another step decides nothing new. */
-  expectSettled(run: Run, now: number): void {
-    const next = step(run, this.fleet, [], now);
-    expect(next.run).toBe(run);
-    expect(this.#unblocked(next.effects)).toEqual([]);
-  }
-
-  #unblocked(effects: readonly Effect[]): Effect[] {
-    return effects.filter((effect) => !isBlockedByOtherRollout(effect, this.runs, this.fleet));
-  }
+export function resultOf({ runs, sets, states }: Decision) {
+  return {
+    runs: runs.map(({ sites, ...run }) => ({ ...run, sites: [...sites] })),
+    sets: sets.toSorted((a, b) => (a.site < b.site ? -1 : 1)),
+    statuses: states.map(({ status }) => status),
+  };
 }
 
 function withSet(member: FleetMember, set: ChangedSet | undefined): FleetMember {
   const { prepares: _, ...rest } = member;
-  const prepares = preparationsOf(set?.set.items ?? []);
+  const prepares = set && preparationsOf(set.set);
   return { ...rest, assigned: set?.assigned ?? {}, ...(prepares && { prepares }) };
 }

@@ -3,8 +3,9 @@ import type { Target } from "../../../hub/common/waves/plan.ts";
 import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import { rememberCommits } from "../../../hub/fleet/commits.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { factsOfBundle, type HubFacts } from "../../../hub/rollout/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
-import { type NewRun, startRun } from "../../../hub/rollout/start-run.ts";
+import { type RunOrder, startRun } from "../../../hub/rollout/start-run.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { type Rollout, rolloutFile, type SiteOutcome, withRolloutDefaults } from "../../../shared/documents/rollout.ts";
 import type { Labels, VariableValues } from "../../../shared/documents/schema-types.ts";
@@ -35,18 +36,30 @@ export function specOf(more: object = {}): Rollout {
   return withRolloutDefaults(validate(rolloutFile, file, "rollouts/pos.yaml"));
 }
 
+/** Of a hub that has no runs, and is neither paused nor restored. */
+export const NO_FACTS: HubFacts = {
+  term: 1,
+  restored: null,
+  fleetPauses: [],
+  files: new Map(),
+  published: new Map(),
+  runs: new Map(),
+  archive: new Map(),
+};
+
 /** A run before its first step. */
-export function runOf(members: readonly FleetMember[], more: Partial<NewRun> = {}, now = 0): Run {
+export function runOf(members: readonly FleetMember[], more: Partial<RunOrder & Pick<Run, "back">> = {}, now = 0): Run {
   const common = {
     id: "pos-1",
     rollout: "pos",
     commit: "c",
     spec: specOf(),
     target: targetOf(2),
-    back: false,
+    liftsStops: false,
     seed: "x",
   };
-  return startRun({ ...common, ...more }, members, now);
+  const order = { ...common, ...more };
+  return { ...startRun(order, factsOfBundle(order.target.bundle, NO_FACTS, now), members), back: more.back ?? false };
 }
 
 export function memberOf(id: string, labels: Labels = {}, more: Partial<FleetMember> = {}): FleetMember {

@@ -1,8 +1,10 @@
 import type { ChangedSet } from "../../../hub/assignments/assignment-sets.ts";
 import type { Plan } from "../../../hub/common/waves/plan.ts";
-import type { Effect, Run } from "../../../hub/rollout/run.ts";
+import { noticesOf } from "../../../hub/rollout/notices.ts";
+import type { Run } from "../../../hub/rollout/run.ts";
 import { describeStatus } from "../../../hub/rollout/run-status.ts";
-import type { RunTurn } from "./fake-hub.ts";
+import type { RunState } from "../../../hub/rollout/step.ts";
+import type { SetChange } from "./fake-hub.ts";
 
 /** What the scripts in test/golden/rollout print. */
 
@@ -15,17 +17,24 @@ export function describePlan({ waves, left, doubly, own = [] }: Plan): string[] 
   ];
 }
 
+/** `sets`: from `describeSet`. `commands`: the events of the commands since the last turn. */
 export function describeTurn(
-  { before, run, status, effects }: RunTurn,
+  before: Run,
+  { run, status }: RunState,
   now: number,
-  setNumbers: ReadonlyMap<string, number>,
+  sets: readonly string[],
+  commands: readonly string[],
 ): string[] {
+  const notices = noticesOf(before, run).map(({ site, words }) => (site === null ? words : `${site}: ${words}`));
+  const order = new Map([...run.sites].map(([site], index) => [site, index]));
+  const placeOf = (line: string) => order.get(line.split(" ")[1] ?? "") ?? 0;
   const { phase, plan } = run;
   const state = phase.kind === "rolling" ? `rolling ${plan.waves[phase.wave]?.name} ${phase.step}` : phase.kind;
   return [
     `+${now / 1000}s ${run.id} ${state} | ${describeStatus(status)}`,
     ...changedOutcomes(before, run).map((line) => `  ${line}`),
-    ...effects.map((effect) => `  ${describeEffect(effect, run, setNumbers)}`),
+    ...sets.toSorted((a, b) => placeOf(a) - placeOf(b)).map((line) => `  ${line}`),
+    ...[...commands, ...notices].map((words) => `  notice ${words}`),
   ];
 }
 
@@ -36,17 +45,33 @@ function changedOutcomes(before: Run, after: Run): string[] {
   });
 }
 
-export function describeEffect(effect: Effect, run: Run, setNumbers: ReadonlyMap<string, number>): string {
-  if (effect.kind === "notice") return `notice ${effect.site === null ? "" : `${effect.site}: `}${effect.words}`;
-  const words = [effect.kind, effect.site];
-  if (effect.kind === "assign") {
-    const { digest, given, version } = effect.target;
-    if (digest !== run.target.digest) words.push(version);
-    words.push(...Object.entries(given).map(([name, value]) => `${name}=${String(value)}`));
-    if (effect.back) words.push("back");
+/** How a new set differs from the one before it, in what it says in the name of this run. */
+export function describeSet({ before, after }: SetChange, run: Run): string[] {
+  const itemOf = (set: ChangedSet | undefined, wanted: string) => set?.set.items.find(({ mode }) => mode === wanted);
+  const [was, is, item] = [before?.assigned["pos"], after.assigned["pos"], itemOf(after, "run")];
+  const [prepared, prepares] = [itemOf(before, "prepare"), itemOf(after, "prepare")];
+  const isIntroduced = is?.introduced[1] === after.set.number;
+  const isAssigned = isIntroduced && is.run === run.id && is.kind !== "repeat" && is.ended === undefined;
+  const isOfRun = (each: typeof prepares) =>
+    each?.digest === run.target.digest && (each.run === run.id || each.retry === true);
+  const line = (verb: string, ...more: string[]) => [[verb, after.site, ...more, "as set", after.set.number].join(" ")];
+  if (isAssigned && item !== undefined) {
+    const values = Object.entries(item.values).map(([name, value]) => `${name}=${String(value)}`);
+    const version = item.digest === run.target.digest ? [] : [item.version];
+    return line("assign", ...version, ...values, ...(item.back ? ["back"] : []), ...(item.retry ? ["again"] : []));
   }
-  if ((effect.kind === "assign" || effect.kind === "prepare") && effect.retry) words.push("again");
-  return [...words, "as set", setNumbers.get(effect.site)].join(" ");
+  const isAsked = isOfRun(prepares) && JSON.stringify(prepares) !== JSON.stringify(prepared);
+  const preparation = isAsked
+    ? line("prepare", ...(prepares?.retry ? ["again"] : []))
+    : isOfRun(prepared) && !prepares
+      ? line("unprepare")
+      : [];
+  if (was?.run !== run.id) return preparation;
+  if (is === undefined || (isIntroduced && (is.kind === "repeat" || is.ended !== undefined)))
+    return [...preparation, ...line("withdraw")];
+  if (isIntroduced) return preparation;
+  if (is.record !== was.record) return [...preparation, ...line("again")];
+  return [...preparation, ...(is.ended !== undefined && was.ended === undefined ? line("end") : [])];
 }
 
 export function describeSites({ sites }: Run, sets: ReadonlyMap<string, ChangedSet>): string[] {

@@ -1,11 +1,11 @@
 import { load } from "js-yaml";
 import type { Revision } from "../../../agent/store/store.ts";
 import type { Target } from "../../../hub/common/waves/plan.ts";
-import { rollbackPreview } from "../../../hub/rollout/available-verbs.ts";
-import { isLowerThan, startNextRun } from "../../../hub/rollout/next-run.ts";
-import type { Run, RunInput } from "../../../hub/rollout/run.ts";
-import { isFinal } from "../../../hub/rollout/run-order.ts";
-import { refusalReason, runAction } from "../../../hub/rollout/verb-rules.ts";
+import type { RolloutChange } from "../../../hub/engine/rollout-changes.ts";
+import { applyAction } from "../../../hub/rollout/apply-action.ts";
+import { rollbackPreview } from "../../../hub/rollout/revert.ts";
+import { isFinal, type Run } from "../../../hub/rollout/run.ts";
+import { refusalReason } from "../../../hub/rollout/verb-rules.ts";
 import { durationMs, type VariableValues } from "../../../shared/documents/schema-types.ts";
 import { AppError, ERROR_CODES, formatError } from "../../../shared/errors.ts";
 import { REPORTED_STATES, type Report } from "../../../shared/messages/report.ts";
@@ -13,7 +13,7 @@ import { hashValues } from "../../../shared/render/values-hash.ts";
 import { type RunVerb, VERBS } from "../../../shared/run-verbs.ts";
 import { FakeHub } from "./fake-hub.ts";
 import { digestOf, memberOf, reportOf, specOf, targetOf, withReport } from "./samples.ts";
-import { describeEffect, describePlan, describeSites, describeTurn } from "./scenario-output.ts";
+import { describePlan, describeSet, describeSites, describeTurn } from "./scenario-output.ts";
 import { ScenarioSite } from "./scenario-site.ts";
 
 /**
@@ -25,13 +25,14 @@ import { ScenarioSite } from "./scenario-site.ts";
  *                           runs=v1 (with highest=v2, floor=v1, previous=v1), sets=VARIABLE of its record, bundles=pos,web
  *  join ID ...              adds one site
  *  leave ID                 removes a site from the fleet
- *  rollout v2 [seed=x] [back] [by=WHO] [name=pos]
- *                           starts a run with this YAML, without kind, bundle and version
+ *  rollout v2 [seed=x] [by=WHO] [name=pos] [start]
+ *                           commits this YAML, without kind, bundle and version; `start`: a person starts the run
  *  step [+10s]              takes a step of all runs, after this time
  *  clock TIME               sets the hub's clock
  *  report ID STATE [vN] ... the site acknowledges its set, gets to this state as an agent does, and reports. Options:
  *                           healthy=SECONDS, down=N objects, values=N|none|HASH, failed=CODE (of the newest run's version),
- *                           failedValues=N, refused=CODE, floor=vN, job=NAME, node=AWAITED, held, irreversible (a phase was completed), unacknowledged
+ *                           failedValues=N, refused=CODE, floor=vN, job=NAME, node=AWAITED, held, irreversible (a phase was completed), unacknowledged,
+ *                           lost (the report does not reach the hub)
  *  prepared ID [CODE]       the site is ready, or why it is not
  *  downloading ID           the site acknowledges its set, and adds to its report that it waits for images
  *  disconnect ID            the broker reports that the site is gone
@@ -44,11 +45,12 @@ import { ScenarioSite } from "./scenario-site.ts";
  *  show-rollback            prints what a rollback of the newest run would do
  */
 export class Scenario {
-  readonly #hub = new FakeHub();
+  readonly hub = new FakeHub();
   readonly #sites = new Map<string, ScenarioSite>();
-  readonly #inputs = new Map<string, RunInput[]>();
-  /** Versions that sites ran before the script began. */
-  readonly #earlierTargets: Target[] = [];
+  /** Events of commands, which the next step prints. */
+  #notices: string[] = [];
+  /** The runs as the last step printed them. */
+  readonly #printed = new Map<string, Run>();
 
   run(commands: string): string {
     const output = parseCommands(commands).flatMap(({ words, body }) => this.#command(words, body));
@@ -65,15 +67,15 @@ export class Scenario {
         this.#join(args);
         return [];
       case "leave":
-        this.#hub.fleet.delete(first);
+        this.hub.fleet.delete(first);
         return [];
       case "rollout":
         return this.#startRollout(args, body);
       case "step":
-        this.#hub.now += durationMs((args[0] ?? "+0").slice(1));
+        this.hub.now += durationMs((args[0] ?? "+0").slice(1));
         return this.#step();
       case "clock":
-        this.#hub.now = Date.parse(first);
+        this.hub.now = Date.parse(first);
         return [];
       case "report":
         this.#report(args);
@@ -85,23 +87,28 @@ export class Scenario {
         this.#downloading(args);
         return [];
       case "disconnect": {
-        const member = this.#hub.member(first);
-        this.#hub.fleet.set(first, { ...member, site: { ...member.site, presence: "offline" } });
+        const member = this.hub.member(first);
+        this.hub.fleet.set(first, { ...member, site: { ...member.site, presence: "offline" } });
         return [];
       }
       case "lose-disk":
         this.#loseDisk(args);
         return [];
       case "completed":
-        this.#addInput({ kind: "promoted", rollout: first, at: this.#hub.now });
+        this.hub.completeElsewhere(first, this.#runOf());
         return [];
       case "file":
-        this.#addInput({ kind: "file", words: args.join(" ") });
+        this.hub.change({
+          kind: "stopped",
+          seen: { ...seenOf(this.#runOf().rollout, "broken"), refused: args.join(" ") },
+          words: args.join(" "),
+          code: null,
+        });
         return [];
       case "show-sites":
-        return describeSites(this.#runOf(), this.#hub.sets);
+        return describeSites(this.#runOf(), this.hub.sets);
       case "show-rollback": {
-        const { sites, left, jobs } = rollbackPreview(this.#runOf(), this.#hub.fleet);
+        const { sites, left, jobs } = rollbackPreview(this.#runOf(), this.hub.facts(), this.hub.fleet.values());
         return [
           `${sites} go back`,
           ...left.map(({ site, why }) => `cannot go back ${site}: ${why}`),
@@ -117,10 +124,12 @@ export class Scenario {
     const isOption = (word: string) => /^(?:wave|site|run)=/.test(word);
     const { wave, site, run } = optionsOf(words.filter(isOption));
     const reason = words.filter((word) => !isOption(word)).join(" ");
-    const action = runAction({ verb, who, reason, wave, site });
-    const refusal = refusalReason(this.#runOf(run), action);
+    const [action, before, facts] = [{ verb, who, reason, wave, site }, this.#runOf(run), this.hub.facts()];
+    const refusal = refusalReason(before, action, facts.runs.get(before.id)?.blockers ?? []);
     if (refusal !== null) return [`refused ${refusal}`];
-    this.#addInput(action, run);
+    const applied = applyAction(before, action, facts, this.hub.fleet);
+    this.hub.runs.set(before.id, applied.run);
+    if (applied.news !== null) this.#notices.push(`${applied.news} by ${who}: ${reason}`);
     return [];
   }
 
@@ -129,16 +138,16 @@ export class Scenario {
     const more = { bundles: bundles.split(","), ...(sets !== undefined && { sets: { pos: sets.split(",") } }) };
     const member = memberOf(id, labels, more);
     if (runs === undefined || highest === undefined) {
-      this.#hub.addSite(member);
+      this.hub.addSite(member);
       return;
     }
     const site = this.#site(id);
     for (const version of [previous, highest, runs].filter((each) => each !== undefined)) {
       const target = targetOf(versionNumber(version));
-      this.#earlierTargets.push(target);
+      this.hub.publish(target);
       site.update(revisionOf(target, 1, version === highest ? floor : undefined), "committed");
     }
-    this.#hub.addSite(withReport(member, { ...reportOf({}, undefined), items: site.item(86_400, 0) }, -86_400_000));
+    this.hub.addSite(withReport(member, { ...reportOf({}, undefined), items: site.item(86_400, 0) }, -86_400_000));
   }
 
   #site(id: string): ScenarioSite {
@@ -149,29 +158,35 @@ export class Scenario {
 
   #startRollout([version = "", ...words]: string[], body: string): string[] {
     const { seed = "a", name: rollout = "pos", by: startedBy } = optionsOf(words);
-    const runs = [...this.#hub.runs.values()];
-    const older = runs.filter((run) => run.rollout === rollout);
-    const id = `${rollout}-${older.length + 1}`;
     const file = (body === "" ? {} : load(body)) as { values?: VariableValues };
     const target = targetOf(versionNumber(version), file.values);
+    this.hub.publish(targetOf(versionNumber(version)));
+    const before = this.hub.runs.size;
     try {
-      const spec = specOf({ ...file, version: target.version });
-      const commit = "0".repeat(40);
-      const by = startedBy === undefined ? {} : { startedBy };
-      const isLower = words.includes("back") || isLowerThan(older.at(-1), target);
-      const order = { id, rollout, commit, spec, target, isLower, seed, published: this.#earlierTargets, ...by };
-      const run = startNextRun(order, runs, [...this.#hub.fleet.values()], this.#hub.now);
-      for (const { id: superseded } of older) this.#addInput({ kind: "superseded", by: run }, superseded);
-      this.#hub.runs.set(id, run);
-      return describePlan(run.plan);
+      const order = {
+        spec: specOf({ ...file, version: target.version }),
+        ...(startedBy !== undefined && { startedBy }),
+        ...(words.includes("start") && { reason: "once more" }),
+      };
+      this.hub.change({
+        kind: "start",
+        seen: seenOf(rollout, seed),
+        target,
+        order,
+        wentUp: false,
+        where: (pointer) => pointer,
+      });
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       return [`refused ${formatError(error)}`];
     }
+    if (this.hub.runs.size === before) return [`refused ${this.hub.files.get(rollout)?.refused}`];
+    this.#printed.set(this.#runOf().id, this.#runOf());
+    return describePlan(this.#runOf().plan);
   }
 
   #report([id = "", state, ...words]: string[]): void {
-    const member = this.#hub.member(id);
+    const member = this.hub.member(id);
     const before = member.site.report?.body;
     const target = this.#newestTarget();
     const options = optionsOf(words);
@@ -186,6 +201,7 @@ export class Scenario {
       const failing = { ...target, ...(failedValues !== undefined && { values: valuesHash(failedValues) }) };
       site.fail(revisionOf(failing, member.record), code, to, "irreversible" in options);
     } else site.update(revision, oneOf(["applying", "verifying", "committed"], to));
+    if ("lost" in options) return;
     const jobs = job === undefined ? {} : { jobs: [`shop/${job} of 1.${versionNumber(version)}.0: complete`] };
     const node = options["node"] === undefined ? {} : { awaitedNode: options["node"] };
     const items = site.item(Number(options["healthy"] ?? 0), Number(options["down"] ?? 0));
@@ -199,11 +215,11 @@ export class Scenario {
       ...("held" in options && { held: "stock-taking" }),
     };
     const online = { ...member, site: { ...member.site, presence: "online" as const } };
-    this.#hub.fleet.set(id, withReport(online, body, this.#hub.now));
+    this.hub.fleet.set(id, withReport(online, body, this.hub.now));
   }
 
   #prepared([id = "", code]: string[]): void {
-    const member = this.#hub.member(id);
+    const member = this.hub.member(id);
     const { version, values } = this.#newestTarget();
     const prepared = {
       bundle: "pos",
@@ -213,16 +229,16 @@ export class Scenario {
       ...(code !== undefined && { code: oneOf(ERROR_CODES, code) }),
     };
     const body = { ...reportOf({}, this.#setNumber(id)), items: member.site.report?.body.items ?? [] };
-    this.#hub.fleet.set(id, withReport(member, { ...body, prepared: [prepared] }, this.#hub.now));
+    this.hub.fleet.set(id, withReport(member, { ...body, prepared: [prepared] }, this.hub.now));
   }
 
   #downloading([id = ""]: string[]): void {
-    const member = this.#hub.member(id);
+    const member = this.hub.member(id);
     const digest = shortDigest(this.#newestTarget().version);
     const { items = [], prepared = [] } = member.site.report?.body ?? {};
     const images = [{ bundle: "pos", digest, state: "downloading" as const, message: "till:2 to node box" }];
     const body = { ...reportOf({}, this.#setNumber(id)), items, prepared, images };
-    this.#hub.fleet.set(id, withReport(member, body, this.#hub.now));
+    this.hub.fleet.set(id, withReport(member, body, this.hub.now));
   }
 
   #loseDisk([id = "", ...words]: string[]): void {
@@ -230,30 +246,31 @@ export class Scenario {
     const record = Number(options["record"] ?? 1);
     this.#sites.delete(id);
     const report = reportOf({}, "unacknowledged" in options ? undefined : this.#setNumber(id));
-    const member = { ...this.#hub.member(id), record };
-    this.#hub.fleet.set(id, withReport(member, { ...report, record, items: [] }, this.#hub.now));
+    const member = { ...this.hub.member(id), record };
+    this.hub.fleet.set(id, withReport(member, { ...report, record, items: [] }, this.hub.now));
   }
 
   #step(): string[] {
-    const { turns, reassigned, changed } = this.#hub.turn(this.#inputs);
-    this.#inputs.clear();
-    for (const { run } of turns) this.#hub.expectSettled(run, this.#hub.now);
-    const numbers = new Map(changed.map(({ site, set }) => [site, set.number]));
-    return [
-      ...turns
-        .filter(({ before, effects }) => !isFinal(before) || effects.length > 0)
-        .flatMap((turn) => describeTurn(turn, this.#hub.now, numbers)),
-      ...reassigned.map((effect) => describeEffect(effect, this.#runOf(), numbers)),
-    ];
+    const { states, changed } = this.hub.turn();
+    const commands = this.#notices;
+    this.#notices = [];
+    return states.flatMap((state) => {
+      const { run } = state;
+      const before = this.#printed.get(run.id) ?? run;
+      this.#printed.set(run.id, run);
+      const sets = changed.flatMap((change) => describeSet(change, run));
+      const own = commands.filter((words) => words.split(/[ :]/)[0] === run.id);
+      return isFinal(before) && sets.length === 0 ? [] : describeTurn(before, state, this.hub.now, sets, own);
+    });
   }
 
   #setNumber(site: string): [number, number] | undefined {
-    const set = this.#hub.sets.get(site)?.set;
+    const set = this.hub.sets.get(site)?.set;
     return set === undefined ? undefined : [set.term, set.number];
   }
 
   #newestTarget(): Target {
-    return [...this.#hub.runs.values()].at(-1)?.target ?? targetOf(1);
+    return [...this.hub.runs.values()].at(-1)?.target ?? targetOf(1);
   }
 
   #assignedValues(version: string): string {
@@ -263,14 +280,22 @@ export class Scenario {
 
   /** Left out: the newest run. */
   #runOf(id?: string): Run {
-    const run = id === undefined ? [...this.#hub.runs.values()].at(-1) : this.#hub.runs.get(id);
+    const run = id === undefined ? [...this.hub.runs.values()].at(-1) : this.hub.runs.get(id);
     if (run === undefined) throw new Error("there is no such run");
     return run;
   }
+}
 
-  #addInput(input: RunInput, run: string = this.#runOf().id): void {
-    this.#inputs.set(run, [...(this.#inputs.get(run) ?? []), input]);
-  }
+/** A scenario after these commands. In them, a semicolon separates lines. */
+export function played(...commands: string[]): Scenario {
+  const scenario = new Scenario();
+  scenario.run(commands.join("\n").replaceAll("; ", "\n"));
+  return scenario;
+}
+
+/** The hash of a file is the seed of its plan. */
+function seenOf(name: string, sha256: string): RolloutChange["seen"] {
+  return { name, commit: "0".repeat(40), sha256, version: null, refused: null };
 }
 
 function parseCommands(text: string): { words: string[]; body: string }[] {

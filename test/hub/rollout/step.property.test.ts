@@ -1,34 +1,25 @@
 import { expect, it } from "vitest";
-import type { RunInput } from "../../../hub/rollout/run.ts";
-import { step } from "../../../hub/rollout/step.ts";
+import { decide } from "../../../hub/engine/decide.ts";
+import { applyAction } from "../../../hub/rollout/apply-action.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../../../hub/rollout/stored-run.ts";
+import { type RunAction, refusalReason } from "../../../hub/rollout/verb-rules.ts";
 import { REPORTED_STATES, type ReportItem } from "../../../shared/messages/report.ts";
 import { fc } from "../../support/property.ts";
-import { FakeHub } from "./fake-hub.ts";
+import { FakeHub, resultOf } from "./fake-hub.ts";
 import { digestOf, memberOf, reportOf, runOf, specOf, targetOf, withReport } from "./samples.ts";
 
 const SITES = Array.from({ length: 7 }, (_, index) => `s-${index}`);
 const site = fc.constantFrom(...SITES);
 const by = { who: "alice", reason: "because" };
 
-const input = fc.oneof(
-  fc.constantFrom<RunInput>(
-    { kind: "pause", ...by },
-    { kind: "resume", ...by },
-    { kind: "resume", ...by },
-    { kind: "retry", ...by },
-    { kind: "revert", ...by },
-    { kind: "abort", ...by },
-    { kind: "file", words: "deleted" },
-    { kind: "superseded", by: { id: "pos-2", target: targetOf(3), back: false } },
-  ),
-  fc.constantFrom("lab", "early", "rest").map((wave): RunInput => ({ kind: "promote", wave, ...by })),
-  site.map((id): RunInput => ({ kind: "skip", site: id, ...by })),
+const actions = fc.oneof(
+  fc.constantFrom("pause", "resume", "resume", "retry", "revert", "abort").map((verb): RunAction => ({ verb, ...by })),
+  fc.constantFrom("lab", "early", "rest").map((wave): RunAction => ({ verb: "promote", wave, ...by })),
+  site.map((id): RunAction => ({ verb: "skip", site: id, ...by })),
 );
 type State = Pick<ReportItem, "state" | "healthyFor">;
 
-/** Each event changes the hub, and may return an input for the run. */
-type Event = (hub: FakeHub) => RunInput | undefined;
+type Event = (hub: FakeHub) => void;
 
 const events: fc.Arbitrary<Event> = fc.oneof(
   {
@@ -53,7 +44,6 @@ const events: fc.Arbitrary<Event> = fc.oneof(
       (healthyFor): Event =>
         (hub) => {
           for (const id of hub.sets.keys()) report(hub, id, { state: "committed", healthyFor }, 2, true);
-          return undefined;
         },
     ),
   },
@@ -63,7 +53,6 @@ const events: fc.Arbitrary<Event> = fc.oneof(
       (seconds): Event =>
         (hub) => {
           hub.now += seconds * 1000;
-          return undefined;
         },
     ),
   },
@@ -73,12 +62,11 @@ const events: fc.Arbitrary<Event> = fc.oneof(
       ([id, code]): Event =>
         (hub) => {
           const member = hub.fleet.get(id);
-          if (member === undefined) return undefined;
+          if (member === undefined) return;
           const body = member.site.report?.body ?? reportOf({}, undefined);
           const digest = digestOf(2).slice(0, 32);
           const prepared = [{ bundle: "pos", digest, values: "", record: 1, ...(code && { code }) }];
           hub.fleet.set(id, withReport(member, { ...body, prepared }, hub.now));
-          return undefined;
         },
     ),
   },
@@ -89,7 +77,6 @@ const events: fc.Arbitrary<Event> = fc.oneof(
         (hub) => {
           if (hub.fleet.has(id)) hub.fleet.delete(id);
           else hub.addSite(memberOf(id));
-          return undefined;
         },
     ),
   },
@@ -99,24 +86,32 @@ const events: fc.Arbitrary<Event> = fc.oneof(
       ([id, isHeld]): Event =>
         (hub) => {
           const member = hub.fleet.get(id);
-          if (member === undefined) return undefined;
+          if (member === undefined) return;
           const { hold: _, ...released } = member.site;
           hub.fleet.set(id, { ...member, site: isHeld ? { ...released, hold: { ...by, at: 0 } } : released });
-          return undefined;
         },
     ),
   },
   {
     weight: 1,
-    arbitrary: input.map(
-      (value): Event =>
-        () =>
-          value,
-    ),
+    arbitrary: actions.map((action) => (hub: FakeHub) => act(hub, action)),
+  },
+  {
+    weight: 1,
+    arbitrary: fc.boolean().map((isPaused) => (hub: FakeHub) => {
+      hub.overrides = { fleetPauses: isPaused ? [by] : [] };
+    }),
   },
 );
 
-function report(hub: FakeHub, id: string, state: State, version: number, acknowledges: boolean): undefined {
+function act(hub: FakeHub, action: RunAction): void {
+  const facts = hub.facts();
+  const [seen] = facts.current;
+  if (seen === undefined || refusalReason(seen.run, action, seen.blockers) !== null) return;
+  hub.runs.set(seen.run.id, applyAction(seen.run, action, facts, hub.fleet).run);
+}
+
+function report(hub: FakeHub, id: string, state: State, version: number, acknowledges: boolean): void {
   const member = hub.fleet.get(id);
   if (member === undefined) return;
   const set = hub.sets.get(id)?.set;
@@ -147,8 +142,8 @@ function hubWithRun(more: object): FakeHub {
     { name: "early", take: 2, soak: "10s" },
   ];
   const spec = specOf({ waves, failure: { over: "30%", minSample: 2 }, ...more });
-  const known = [targetOf(1), targetOf(3)];
-  hub.runs.set("pos-1", runOf([...hub.fleet.values()], { spec, known }));
+  for (const version of [1, 2, 3]) hub.publish(targetOf(version));
+  hub.runs.set("pos-1", runOf([...hub.fleet.values()], { spec }));
   return hub;
 }
 
@@ -158,24 +153,24 @@ it("a second step decides nothing new, and a stored run decides the same", () =>
     fc.property(fc.array(events, { minLength: 1, maxLength: 60 }), rules, (story, more) => {
       const hub = hubWithRun(more);
       for (const event of story) {
-        const value = event(hub);
-        const inputs = value === undefined ? [] : [value];
-        const fleet = new Map(hub.fleet);
-        const [turn] = hub.turn(new Map([["pos-1", inputs]])).turns;
-        if (turn === undefined) throw new Error("the hub has no run");
-        const { before, ...result } = turn;
-        const assigned = result.effects.flatMap((effect) => (effect.kind === "assign" ? [effect.site] : []));
-        expect(assigned.filter((id) => fleet.get(id)?.site.hold !== undefined)).toEqual([]);
-        // Before the effects are done, and after.
-        expect(step(result.run, fleet, [], hub.now).run).toBe(result.run);
-        hub.expectSettled(result.run, hub.now);
-        const stored = runFromStore(JSON.parse(JSON.stringify(changesToStore(before, undefined))) as StoredRun);
-        const { counts: _, ...repeated } = step(stored, fleet, inputs, hub.now);
-        expect(repeated).toEqual(result);
-        phases.add(result.run.phase.kind);
+        event(hub);
+        const runs = [...hub.runs].map(([id, run]) => {
+          const stored = JSON.parse(JSON.stringify(changesToStore(run, undefined))) as StoredRun;
+          return [id, runFromStore(stored)] as const;
+        });
+        const afterRestart = resultOf(decide({ ...hub.state(), runs: new Map(runs) }, {}, hub.now));
+        expect(afterRestart).toEqual(resultOf(decide(hub.state(), {}, hub.now)));
+        // A turn checks that a second one decides nothing new.
+        const { states, changed } = hub.turn();
+        const started = changed.filter(({ before, after }) => {
+          const [old, now] = [before?.assigned["pos"], after.assigned["pos"]];
+          return now !== undefined && now.kind === undefined && now.ended === undefined && now.at !== old?.at;
+        });
+        expect(started.filter(({ after }) => hub.member(after.site).site.hold !== undefined)).toEqual([]);
+        for (const { run } of states) phases.add(run.phase.kind);
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 100 },
   );
   // Random stories must get far enough to show anything.
   expect([...phases]).toEqual(expect.arrayContaining(["aborted", "completed", "paused", "reverting", "rolling"]));

@@ -25,6 +25,7 @@ const failedOn2 = { digest: digestOf(2).slice(0, 32), code: "unhealthy" } as con
 /** No wave needs an approval, no site failed, and a rollback has left no site. */
 function offered(phase: RunPhase) {
   const idle = new Set(["approve", "retry", ...(phase.startsWith("revert") ? ["revert"] : [])]);
+  if (phase === "paused") idle.add("start");
   return allowedVerbs(phase).filter((verb) => !idle.has(verb));
 }
 
@@ -196,7 +197,7 @@ describe("a run", () => {
   it.each([
     [{ kind: "planned" }, [null, null]],
     [{ kind: "rolling", wave: 1, step: "soaking", since: NOW }, ["rest", "soaking"]],
-    [{ kind: "paused", because: { kind: "file", words: "gone" }, resume: { wave: 1 }, since: NOW }, ["rest", null]],
+    [{ kind: "paused", because: { kind: "file", words: "gone" }, since: NOW }, ["lab", null]],
     [{ kind: "reverting", wave: null, because: { kind: "file", words: "x" }, jobs: [], since: NOW }, [null, null]],
     [{ kind: "reverted", wave: null, because: { kind: "file", words: "x" }, jobs: [], at: NOW }, [null, null]],
     [{ kind: "completed", at: NOW }, [null, null]],

@@ -11,7 +11,7 @@ test.each([
 ] as const)("the reason of a pause, after the second site became %s", (second, words) => {
   const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
   const why = { kind: "failures", wave: "lab", failed, ended: 1, over: "2%" } as const;
-  const phase = { kind: "paused", because: why, resume: { wave: 0 }, since: NOW } as const;
+  const phase = { kind: "paused", because: why, since: NOW } as const;
   const run = runOf({ "s-1": [0, "reverted"], "s-2": [0, second] }, { phase });
   expect(fleetView(snapshotOf({ runs: [seen(run, { kind: "paused", why })] })).runs[0]?.words).toMatch(words);
 });

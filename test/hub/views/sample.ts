@@ -1,10 +1,11 @@
 import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
-import { availableVerbs } from "../../../hub/rollout/available-verbs.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import type { Blocker } from "../../../hub/rollout/blockers.ts";
+import type { Phase, Run } from "../../../hub/rollout/run.ts";
 import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
 import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
+import { availableVerbs } from "../../../hub/rollout/verb-rules.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
@@ -88,16 +89,51 @@ export function runOf(
       doubly: [],
     },
     startedAt: NOW - 120_000,
-    phase: { kind: "rolling", wave: 0, step: "opening", since },
+    ...inPhase(more.phase ?? { kind: "rolling", wave: 0, step: "opening", since }),
     sites: ProgressMap.of(sites),
     back: false,
     ...more,
   };
 }
 
+/** The facts of a run that shows this phase. `wave` is the one that is open during a pause. */
+export function inPhase(
+  phase: Phase,
+  wave = 0,
+): Pick<Run, "phase" | "stage" | "pauses" | "revert" | "abort" | "superseded"> {
+  const stage = { kind: "rolling", wave: phase.kind === "rolling" ? phase.wave : wave } as const;
+  switch (phase.kind) {
+    case "planned":
+    case "completed":
+      return { phase, stage: phase };
+    case "preparing":
+      return { phase, stage: { kind: "preparing" } };
+    case "rolling":
+      return { phase, stage };
+    case "paused":
+      return {
+        phase,
+        stage,
+        pauses: [{ kind: phase.because.kind === "person" ? "person" : "gate", because: phase.because }],
+      };
+    case "aborted":
+      return { phase, stage, abort: phase };
+    case "superseded":
+      return { phase, stage, superseded: phase };
+    default: {
+      const revert = { because: phase.because, covers: "rollout", jobs: [], at: 0, term: 1 } as const;
+      return { phase, stage, revert: { ...revert, ...(phase.kind === "reverted" && { finishedAt: phase.at }) } };
+    }
+  }
+}
+
+export function blockersOf({ pauses = [] }: Run): Blocker[] {
+  return pauses.map((pause) => ({ ...pause, id: pause.kind }));
+}
+
 export function seen(
   run: Run,
   status: RunStatus = { kind: "completed", healthy: 1, of: 1, behind: sampleOf("pending") },
 ): RunSnapshot {
-  return { run, status, ...availableVerbs(run) };
+  return { run, status, ...availableVerbs(run, blockersOf(run)) };
 }

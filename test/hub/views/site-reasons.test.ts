@@ -4,7 +4,7 @@ import type { Run } from "../../../hub/rollout/run.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { siteReasons } from "../../../hub/views/site-reasons.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { digestOf, targetOf } from "../rollout/samples.ts";
+import { digestOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 const short = digestOf(2).slice(0, 32);
@@ -59,8 +59,8 @@ it.each<[string, FleetMember, readonly Run[], string | null]>([
 
 it("in a rollback, a site waits for the version that it had before", () => {
   const why = { kind: "person", who: "ada", reason: "slow" } as const;
-  const phase = { kind: "reverting", wave: null, because: why, left: [], jobs: [], since: NOW } as const;
-  const run = runOf({ "s-1": [0, "pending"] }, { phase, known: [targetOf(1)] });
+  const phase = { kind: "reverting", because: why, since: NOW } as const;
+  const run = runOf({ "s-1": [0, "pending"] }, { phase });
   const back = siteOf("s-1", { digest: short }, { assigned: 1 });
   expect(reason(back, [run])).toMatch(/^has not started [0-9a-f]{12}$/);
 });

@@ -4,7 +4,7 @@ import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import type { Report } from "../../../shared/messages/report.ts";
-import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
+import { inPhase, NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 function viewOf(member: FleetMember, runs: readonly Run[] = []) {
   const view = fleetView(snapshotOf({ members: [member], runs: runs.map((run) => seen(run)) }));
@@ -78,7 +78,7 @@ describe("the view of a site", () => {
   it("names the run that it is ahead of, until that run ends", () => {
     const ahead = runOf({ "s-1": [0, "ahead"] });
     expect(viewOf(siteOf("s-1"), [ahead]).bundles[0]?.ahead).toEqual({ version: "1.2.0", run: "pos-2" });
-    const over = { ...ahead, phase: { kind: "superseded", by: "pos-3", at: NOW } } as const;
+    const over = { ...ahead, ...inPhase({ kind: "superseded", by: "pos-3", at: NOW }) };
     expect(viewOf(siteOf("s-1"), [over]).bundles[0]?.ahead).toBeNull();
     expect(viewOf(siteOf("s-1"), [runOf({ "s-1": [0, "succeeded"] })]).bundles[0]?.ahead).toBeNull();
   });

@@ -1,0 +1,106 @@
+import { AppError } from "../../shared/errors.ts";
+import { withLocation } from "../common/repository/open-rollout-file.ts";
+import { approvalWarnings } from "../common/waves/approvals.ts";
+import type { Fleet } from "../fleet/site.ts";
+import { withoutUnaccepted } from "../rollout/apply-action.ts";
+import { factsOfBundle, type HubFacts } from "../rollout/bundle-facts.ts";
+import { goesBack, goesUp, revertedByFile, whyNoRun } from "../rollout/file-change.ts";
+import type { Run } from "../rollout/run.ts";
+import { runNumber } from "../rollout/run-id.ts";
+import { describeJobs } from "../rollout/run-status.ts";
+import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import { startRun } from "../rollout/start-run.ts";
+import { notice } from "../store/notice.ts";
+import type { Notice } from "../store/store.ts";
+import { type RolloutChange, refusedChange } from "./rollout-changes.ts";
+
+export interface AppliedChanges {
+  hub: HubFacts;
+  /** What the hub must remember of the files. */
+  rollouts: readonly SeenRollout[];
+  notices: readonly Notice[];
+}
+
+/** Turns changed rollout files into facts: new runs, reverts, and files that are refused. */
+export function applyChanges(
+  changes: readonly RolloutChange[],
+  hub: HubFacts,
+  fleet: Fleet,
+  now: number,
+): AppliedChanges {
+  let applied: AppliedChanges = { hub, rollouts: [], notices: [] };
+  for (const change of changes) {
+    const { runs, result } =
+      change.kind === "start" ? start(change, applied.hub, fleet, now) : { runs: [], result: change };
+    const { seen } = result;
+    const before = applied.hub.files.get(seen.name);
+    // A refused file is tried again whenever the fleet repository changes.
+    const isRepeated = result.kind === "stopped" && before?.sha256 === seen.sha256 && before.refused === seen.refused;
+    const refusal =
+      result.kind === "stopped" && !isRepeated
+        ? [notice(now, "refused", `rollout ${seen.name}: ${result.words}`, result)]
+        : [];
+    applied = {
+      hub: {
+        ...applied.hub,
+        runs: new Map([...applied.hub.runs, ...runs.map((run) => [run.id, run] as const)]),
+        files: new Map(applied.hub.files).set(seen.name, seen),
+      },
+      rollouts:
+        isRepeated && before.move?.number === seen.move?.number ? applied.rollouts : [...applied.rollouts, seen],
+      notices: [...applied.notices, ...refusal, ...(result.kind === "start" ? startNotices(runs.at(-1) as Run) : [])],
+    };
+  }
+  return applied;
+}
+
+/** The runs that change, with the new one last. `result` is a refusal where no run starts. */
+function start(
+  change: Extract<RolloutChange, { kind: "start" }>,
+  hub: HubFacts,
+  fleet: Fleet,
+  now: number,
+): { runs: Run[]; result: RolloutChange } {
+  const { seen, target, order } = change;
+  const { name: rollout, commit } = seen;
+  const facts = factsOfBundle(target.bundle, hub, now);
+  const { history } = facts;
+  const last = [...hub.runs.values()].findLast((run) => run.rollout === rollout);
+  const replaced = (run: Run) => (goesBack(run, target, history) ? revertedByFile(run, target, facts, fleet) : run);
+  const refused = (result: RolloutChange) => ({ runs: last === undefined ? [] : [replaced(last)], result });
+  const liftsStops =
+    order.reason !== undefined ||
+    goesUp(last, target, history) ||
+    (change.wentUp && !(last && goesBack(last, target, history)));
+  const words = liftsStops || last === undefined ? null : whyNoRun(last, target, history);
+  if (words !== null) return refused({ kind: "stopped", seen: { ...seen, refused: words }, words, code: null });
+  const id = `${rollout}-${runNumber(last?.id ?? "-0") + 1}`;
+  // The seed depends on the file alone, so `skerry rollout plan` shows the same plan.
+  const seed = seen.sha256 ?? commit;
+  try {
+    const run = startRun({ ...order, id, rollout, commit, target, seed, liftsStops }, facts, [...fleet.values()]);
+    const superseded = last && replaced({ ...withoutUnaccepted(last, now), superseded: { by: id, at: now } });
+    return { runs: superseded === undefined ? [run] : [superseded, run], result: change };
+  } catch (error) {
+    const refusal = withLocation(error, change.where);
+    if (!(refusal instanceof AppError)) throw refusal;
+    return refused(refusedChange(seen, refusal));
+  }
+}
+
+function startNotices(run: Run): Notice[] {
+  const { id, spec, plan, startedAt, startedBy } = run;
+  const warnings = approvalWarnings(spec, plan).map((warning) => notice(startedAt, "run", `${id}: ${warning}`));
+  return [notice(startedAt, "run", describeStart(run), { who: startedBy }), ...warnings];
+}
+
+/** `pos-2 planned: pos 1.1.0 for 3 sites in 2 waves; committed by ada`. */
+function describeStart({ id, target, plan, sites, startedBy, reason, ran = [] }: Run): string {
+  const { waves, left } = plan;
+  const excluded = left.length === 0 ? "" : `, ${left.length} left out`;
+  const count = `${sites.size} ${sites.size === 1 ? "site" : "sites"}`;
+  const size = `${count} in ${waves.length} ${waves.length === 1 ? "wave" : "waves"}`;
+  const starter = startedBy === undefined ? "" : `; ${reason === undefined ? "committed" : "started"} by ${startedBy}`;
+  const why = reason === undefined ? "" : `: ${reason}`;
+  return `${id} planned: ${target.bundle} ${target.version} for ${size}${excluded}${starter}${why}${describeJobs(ran)}`;
+}

@@ -1,0 +1,32 @@
+import { stringifySorted } from "../../shared/documents/canonical-json.ts";
+import { DETAILS_KEY } from "../../shared/documents/site-details.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
+import { ownValue } from "../../shared/own-value.ts";
+import type { Site } from "./site.ts";
+
+type Values = Pick<SiteRecord, "values" | "number">;
+
+/**
+ * Notes since which record each bundle has its present values, because the hub keeps only the
+ * newest record. Null where the hub knows nothing new.
+ */
+export function withChangedValues(site: Site, before: Values, after: Values): Site | null {
+  const [old, next] = [valuesByBundle(before), valuesByBundle(after)];
+  const news = [...new Set([...old.keys(), ...next.keys()])].flatMap((bundle) => {
+    if (old.get(bundle) !== next.get(bundle)) return [[bundle, after.number] as const];
+    return ownValue(site.valuesSince, bundle) === undefined ? [[bundle, before.number] as const] : [];
+  });
+  return news.length === 0 ? null : { ...site, valuesSince: { ...site.valuesSince, ...Object.fromEntries(news) } };
+}
+
+/** A secret value is compared by its entry, because sealing it again changes its ciphertext. */
+function valuesByBundle(record: Values): Map<string, string> {
+  const { [DETAILS_KEY]: _details, [SECRETS_KEY]: _secrets, ...plain } = record.values;
+  const texts = new Map(Object.entries(plain).map(([bundle, values]) => [bundle, stringifySorted(values)]));
+  for (const [bundle, { values }] of Object.entries(secretsOf(record).bundles)) {
+    const entries = Object.entries(values).map(([name, { entry }]) => `${name}=${entry}`);
+    texts.set(bundle, `${texts.get(bundle) ?? ""} ${entries.toSorted()}`);
+  }
+  return texts;
+}

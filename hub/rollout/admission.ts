@@ -1,0 +1,224 @@
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import {
+  compareVersionOrder,
+  durationMs,
+  formatTimestamp,
+  shortenDigest,
+} from "../../shared/documents/schema-types.ts";
+import type { ErrorCode } from "../../shared/errors.ts";
+import { earliestStart } from "../../shared/verify/bundle.ts";
+import { ineligibleReason } from "../common/waves/eligibility.ts";
+import type { Target } from "../common/waves/plan.ts";
+import { commitsOf, versionKey } from "../fleet/commits.ts";
+import type { Assigned } from "../fleet/site.ts";
+import { type BundleFacts, contentOf, type RunFacts } from "./bundle-facts.ts";
+import { completionsOf, type History } from "./history.ts";
+import { unmetRequirementAt } from "./requirements.ts";
+import type { Revision } from "./revision.ts";
+import { isUnderWay, type Run } from "./run.ts";
+import { rolloutOf } from "./run-id.ts";
+import {
+  assignmentOfRun,
+  failureOf,
+  hasAcknowledged,
+  hasBegun,
+  holdOfBundle,
+  isDownloading,
+  isSent,
+  requestFor,
+  type SiteState,
+  valuesSince,
+} from "./sites/evidence.ts";
+import { isReady, preparesFirst } from "./sites/readiness.ts";
+import type { SiteProgress } from "./sites/site-progress.ts";
+
+/** Why a site does not get a version now. */
+export interface Wait {
+  reason:
+    | "pinned"
+    | "skipped"
+    | "ineligible"
+    | "ahead"
+    | "blocked"
+    | "gave-up"
+    | "wave"
+    | "not-ready"
+    | "held"
+    | "deferred"
+    | "offline"
+    | "pace";
+  code?: ErrorCode;
+  /** For people, where the reason and the code do not say enough. */
+  why?: string;
+  /** When time alone ends the wait. */
+  until?: number;
+}
+
+/**
+ * Whether the pace of a run lets one more site begin. Each `true` uses up a place. Null while a hub
+ * that has just started waits for its sites, and begins nothing new.
+ */
+export type TakePlace = ((run: Run) => boolean) | null;
+
+/**
+ * The run that decides about a site: of those whose file selects it, the one that began last. But a
+ * run that is under way keeps the sites that it has updated, and a stopped run keeps only these.
+ */
+export function ownerOf(site: SiteState, facts: BundleFacts): RunFacts | undefined {
+  const { member, sent } = site;
+  const selecting = facts.current.filter(({ run }) => run.sites.has(member.id));
+  if (selecting.length < 2) return selecting[0];
+  const hasSent = ({ run }: RunFacts) => sent !== undefined && rolloutOf(sent.run) === run.rollout;
+  const possible = selecting.filter((each) => {
+    const isStopped = each.run.revert !== undefined || each.run.abort !== undefined;
+    return exclusion(each.run, site, facts) === null && (!isStopped || hasSent(each));
+  });
+  return possible.find(({ run }) => run.id === sent?.run && isUnderWay(run)) ?? possible[0] ?? selecting[0];
+}
+
+/** What the run gives the site now, or the first reason why it gives it nothing. */
+export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, takePlace: TakePlace): Revision | Wait {
+  const { run, windows } = owner;
+  const { target, stage } = run;
+  const { member, item } = site;
+  const progress = run.sites.get(member.id) as SiteProgress;
+  const excluded = exclusion(run, site, facts);
+  if (excluded !== null) return excluded;
+  if (owner.blockers.length > 0 || stage.kind === "planned") return { reason: "blocked" };
+
+  const request = requestFor(site, run.id, target);
+  const own = assignmentOfRun(run, site);
+  const retry = lastOf(
+    progress.retriedAt ?? progress.askedAgain,
+    request?.retry,
+    own === undefined ? retryByStart(run, site) : own.retry,
+  );
+  const isAskedAgain = (retry ?? 0) > (own?.retry ?? 0) || (request?.record ?? 0) > (own?.record ?? 0);
+  if (progress.outcome === "reverted" && !isAskedAgain) return { reason: "gave-up" };
+
+  const skipsGates = run.back && isOnItsWayDown(run, site, facts.history) && hasProved(target, site, facts.history);
+  const opened = stage.kind === "rolling" ? stage.wave : stage.kind === "completed" ? progress.wave : -1;
+  if (progress.wave > opened && !skipsGates) return { reason: "wave" };
+  const needsDryRun = preparesFirst(run) && progress.assignedAt === null && progress.retriedAt === undefined;
+  if (needsDryRun && !isReady(run, progress, site)) return { reason: "not-ready" };
+  if (holdOfBundle(member.site, target.bundle) !== null) return { reason: "held" };
+
+  const ignoresWindows = skipsGates || request !== undefined || run.spec.lane === "emergency";
+  const closesAt = ignoresWindows ? Number.POSITIVE_INFINITY : windows.closesAt(member.labels);
+  if (closesAt === null) return { reason: "deferred" };
+  const deferred = item?.digest === shortenDigest(target.digest) ? null : signedWait(target, site, facts);
+  if (deferred !== null) return deferred;
+
+  // An agent keeps only the newest record and those that it has used.
+  const hasBegunIt = own !== undefined && !isAskedAgain && hasBegun(item, own);
+  const highest = facts.history.rollouts.get(run.rollout)?.highest ?? target.pair;
+  const revision: Revision = {
+    target,
+    record: hasBegunIt ? own.record : member.record,
+    run: run.id,
+    mayStart: true,
+    // A site may have committed a higher version of this rollout without a report that shows it.
+    mayGoDown:
+      compareVersionOrder(highest, target.pair) > 0 ||
+      compareVersionOrder(item?.marks?.[0] ?? target.pair, target.pair) > 0,
+    retry,
+    startBefore: hasBegunIt || closesAt === Number.POSITIVE_INFINITY ? undefined : closesAt,
+  };
+  if (request !== undefined || hasBegunIt) return revision;
+  return placeInPace(run, undefined, revision, site, facts, takePlace) ?? revision;
+}
+
+/** Why the run cannot have the site at all; null if it can. */
+export function exclusion(run: Run, site: SiteState, facts: BundleFacts): Wait | null {
+  const { member } = site;
+  if (run.sites.get(member.id)?.outcome === "skipped") return { reason: "skipped" };
+  const ineligible = ineligibleReason(member, run.target);
+  if (ineligible !== null) return { reason: "ineligible", ...ineligible };
+  if (!matchesLabels(run.spec.sites, member.labels)) {
+    return { reason: "ineligible", code: "record", why: "the rollout no longer selects its labels" };
+  }
+  return isAhead(run, site, facts) ? { reason: "ahead" } : null;
+}
+
+/** The site has a newer version from another rollout or from a USB drive, and keeps it. */
+function isAhead({ rollout, target }: Run, { item, sent }: SiteState, { hub, history }: BundleFacts): boolean {
+  if (item === undefined || target.digest.startsWith(item.digest)) return false;
+  const running =
+    (history.lastRuns.get(versionKey(item))?.target ?? contentOf(item.digest, hub))?.pair ?? item.marks?.[0];
+  if (running === undefined || compareVersionOrder(running, target.pair) <= 0) return false;
+  if (sent !== undefined && rolloutOf(sent.run) !== rollout) return true;
+  return compareVersionOrder(running, history.rollouts.get(rollout)?.highest ?? target.pair) > 0;
+}
+
+/**
+ * Whether the site has committed the version itself, or the version has completed for a selection
+ * that includes the site. Neither counts while it is stopped, or would bring the site new values.
+ */
+export function hasProved(target: Target, site: SiteState, history: History): boolean {
+  const { member, item } = site;
+  const version = versionKey(target);
+  if (history.stops.has(version) || (item !== undefined && item.record < valuesSince(site))) return false;
+  return (
+    commitsOf(member.site, target.bundle).some((commit) => versionKey(commit) === version) ||
+    completionsOf(history, target).some(({ selector }) => selector && matchesLabels(selector, member.labels))
+  );
+}
+
+/** A site that lags behind the version of a return still goes up to it, and waits for its wave. */
+function isOnItsWayDown({ target }: Run, { item }: SiteState, history: History): boolean {
+  if (item === undefined) return false;
+  const running = history.lastRuns.get(versionKey(item))?.target.pair ?? item.marks?.[0];
+  return running !== undefined && compareVersionOrder(running, target.pair) >= 0;
+}
+
+/** `start` asks the sites at which the version had failed to try it once more. */
+function retryByStart({ reason, target, startedAt }: Run, { item, member }: SiteState): number | undefined {
+  return reason !== undefined && failureOf(item, { ...target, record: member.record }) !== null ? startedAt : undefined;
+}
+
+function lastOf(a: number | undefined, b: number | undefined, c: number | undefined): number | undefined {
+  return a === undefined && b === undefined ? c : Math.max(a ?? 0, b ?? 0, c ?? 0);
+}
+
+/** The site would wait for these itself, and then start outside of its window and the pace. */
+function signedWait(target: Target, { member }: SiteState, { hub, now }: BundleFacts): Wait | null {
+  const until = target.delays === undefined ? null : earliestStart(target.delays, member, now);
+  if (until !== null) {
+    return { reason: "deferred", code: "rushed", why: `its signed delay ends at ${formatTimestamp(until)}`, until };
+  }
+  const unmet = unmetRequirementAt(member, target, hub);
+  return unmet === null ? null : { reason: "deferred", code: "requires", why: unmet.why };
+}
+
+/**
+ * Null where the site has a place in the pace of the run, or can take one. A site that falls silent
+ * before it has accepted its assignment gives its place up, and needs a new one when it returns.
+ */
+export function placeInPace(
+  run: Run | undefined,
+  kind: Assigned["kind"],
+  revision: Revision,
+  site: SiteState,
+  { now }: BundleFacts,
+  takePlace: TakePlace,
+): Wait | null {
+  const { member, sent } = site;
+  const found = run?.sites.get(member.id);
+  const progress = (found?.returnTo != null) === (kind === "return") ? found : undefined;
+  const assignedAt = progress?.assignedAt ?? null;
+  const hasIt = isSent(revision, kind, site);
+  if (run?.spec.pace === undefined) return hasIt || takePlace !== null ? null : { reason: "pace" };
+  const offlineAfter = durationMs(run.spec.site.offlineAfter);
+  const { heardAt, presence } = member.site;
+  if (assignedAt === null) {
+    if (progress?.outcome === "offline" && heardAt <= progress.since) return { reason: "offline" };
+    // Without a connection, the site would start later than the place that it takes now.
+    const until = Math.max(heardAt, progress?.outcome === "pending" ? progress.since : 0) + offlineAfter;
+    if (presence === "offline") return now < until ? { reason: "pace", until } : { reason: "offline" };
+    return takePlace?.(run) === true ? null : { reason: "pace" };
+  }
+  const isActive = hasIt && sent && (hasAcknowledged(member.site, sent) || isDownloading(member.site, sent.digest));
+  const isSilent = now - Math.max(heardAt, assignedAt) >= offlineAfter;
+  if (isSilent && !isActive) return { reason: "offline" };
+  return hasIt || takePlace !== null ? null : { reason: "pace" };
+}

@@ -1,0 +1,107 @@
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import type { Fleet } from "../fleet/site.ts";
+import { withApproval } from "./approvals.ts";
+import type { Blocker } from "./blockers.ts";
+import type { BundleFacts } from "./bundle-facts.ts";
+import { scopeOfPerson, withRevert } from "./revert.ts";
+import { enterWave, openWave, type Run, withoutPauses, withPause } from "./run.ts";
+import { nextRetry, siteState } from "./sites/evidence.ts";
+import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
+import { canRetry, type RunAction } from "./verb-rules.ts";
+
+export interface Applied {
+  /** The same object if the action has changed nothing. */
+  run: Run;
+  /** What happened, for the event log. Null where a new phase will say it. */
+  news: string | null;
+}
+
+/** Adds or removes the one fact that an action stands for. `refusalReason` has allowed it. */
+export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fleet: Fleet): Applied {
+  const { id, phase } = run;
+  const { who, reason, site = "" } = action;
+  const { now } = facts;
+  const because = { kind: "person", who, reason } as const;
+  const blockers = facts.runs.get(id)?.blockers ?? [];
+  switch (action.verb) {
+    case "pause": {
+      if (run.pauses?.some((pause) => equalJson(pause.because, because))) return { run, news: null };
+      const isShown = phase.kind !== "paused" || blockers[0]?.kind !== "person";
+      return { run: withPause(run, { kind: "person", because }), news: isShown ? null : `${id} paused` };
+    }
+    case "resume":
+      return { run: withoutFirstBlocker(run, blockers), news: `${id} resumed` };
+    case "approve": {
+      const approved = withApproval(run, action, now);
+      const wave = action.wave === undefined ? "the first wave" : `wave ${action.wave}`;
+      return { run: approved, news: approved === run ? null : `${id}: ${wave} approved` };
+    }
+    case "promote":
+      return { run: enterWave(pastItsGate(run, blockers), (openWave(run) ?? -1) + 1, now), news: `${id} promoted` };
+    case "skip": {
+      const before = run.sites.get(site);
+      if (before === undefined || before.outcome === "skipped") return { run, news: null };
+      const sites = run.sites.with([[site, { ...pendingProgress(before.wave, now), outcome: "skipped" }]]);
+      return { run: { ...run, sites }, news: `${id}: ${site} skipped` };
+    }
+    case "retry": {
+      const failed = [...run.sites].filter(([, progress]) => canRetry(progress));
+      const sites = run.sites.with(failed.map(([each, progress]) => [each, retried(progress, each, facts, fleet)]));
+      const news = `${id}: retry of ${failed.map(([each]) => each).join(", ")}`;
+      return { run: { ...pastItsGate(run, blockers), sites }, news };
+    }
+    case "revert":
+      if (run.back && run.revert === undefined)
+        return { run: { ...run, confirmedIn: facts.hub.term }, news: `${id}: the return continued` };
+      return {
+        run: withRevert(
+          run,
+          run.revert?.covers === "rollout" ? { because, covers: "rollout" } : scopeOfPerson(run, because),
+          facts,
+          fleet,
+        ),
+        news: run.superseded === undefined ? null : `${id} reverted`,
+      };
+    case "abort": {
+      const { confirmedIn: _, ...rest } = withoutUnaccepted(run, now);
+      const revert = run.revert && { revert: { ...run.revert, isAborted: true } as const };
+      return { run: { ...rest, ...revert, abort: { who, reason, at: now } }, news: null };
+    }
+  }
+}
+
+/** Ends the blockers of the first kind that pauses the run. Each other kind has its own end. */
+function withoutFirstBlocker(run: Run, blockers: readonly Blocker[]): Run {
+  const kind = blockers.find((blocker) => "because" in blocker && blocker.kind !== "stopped")?.kind;
+  if (kind === undefined) return run;
+  if (kind === "person" || kind === "gate" || kind === "restore") return withoutPauses(run, kind);
+  const ids = blockers.filter((blocker) => blocker.kind === kind).map(({ id }) => id);
+  return { ...run, passes: [...(run.passes ?? []), ...ids] };
+}
+
+/** `promote` and `retry` answer the pause of a gate. Without one, they do what `resume` does. */
+function pastItsGate(run: Run, blockers: readonly Blocker[]): Run {
+  const gate = blockers.filter(({ kind }) => kind === "gate");
+  return withoutFirstBlocker(run, gate.length > 0 ? gate : blockers);
+}
+
+function retried(
+  { wave, notReady, askedAgain = 0 }: SiteProgress,
+  id: string,
+  facts: BundleFacts,
+  fleet: Fleet,
+): SiteProgress {
+  const { now, bundle } = facts;
+  const member = fleet.get(id);
+  if (notReady === true) return { ...pendingProgress(wave, now), askedAgain: Math.max(now, askedAgain + 1) };
+  return { ...pendingProgress(wave, now), retriedAt: member ? nextRetry(siteState(member, bundle), now) : now };
+}
+
+/** A run that ends keeps its outcomes, except of the sites that have not accepted their version. */
+export function withoutUnaccepted(run: Run, now: number): Run {
+  if (run.abort !== undefined) return run;
+  const waiting = [...run.sites].filter(
+    ([, { outcome, returnTo }]) => returnTo === undefined && (outcome === "notified" || outcome === "offline"),
+  );
+  return { ...run, sites: run.sites.with(waiting.map(([site, { wave }]) => [site, pendingProgress(wave, now)])) };
+}

@@ -1,0 +1,156 @@
+import { durationMs } from "../../shared/documents/schema-types.ts";
+import type { BlockingRun, PauseReason, RunStatus } from "../common/contract/run-status.ts";
+import { versionKey } from "../fleet/commits.ts";
+import type { PauseEntry } from "../fleet/pause-entry.ts";
+import { completedAt, type History, stopsOf } from "./history.ts";
+import { isFinal, isUnderWay, type Pause, type Run } from "./run.ts";
+import { describeStop } from "./run-status.ts";
+import type { SeenRollout } from "./seen-rollout.ts";
+
+/** A reason why a run may not give its version to further sites. */
+export type Blocker = PausingBlocker | WaitingBlocker;
+
+/** The run is shown as paused. `resume` ends the first kind of these, except for `stopped`. */
+export interface PausingBlocker {
+  kind: Pause["kind"] | "fleet" | "freeze" | "file" | "staging" | "stopped";
+  /** It stays the same for as long as the blocker lasts. */
+  id: string;
+  because: PauseReason;
+}
+
+/** The run has not begun, and will do so without a person. */
+export interface WaitingBlocker {
+  kind: "after" | "queued";
+  id: string;
+  status: Extract<RunStatus, { kind: "after" | "queued" }>;
+}
+
+export interface BlockerFacts {
+  /** The runs of the same bundle that are not archived. */
+  runs: readonly Run[];
+  history: History;
+  /** The pauses of the fleet, and the freezes that are in effect. */
+  fleetPauses: readonly PauseEntry[];
+  files: ReadonlyMap<string, SeenRollout>;
+  now: number;
+}
+
+/**
+ * Every reason why the run may not give its version to further sites. It moves if there is none.
+ */
+export function blockers(run: Run, facts: BlockerFacts): Blocker[] {
+  return [...ownBlockers(run, facts), ...otherRollout(run, facts)];
+}
+
+function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
+  const all = [
+    ...storedPauses(run, "person"),
+    ...storedPauses(run, "gate"),
+    ...storedPauses(run, "restore"),
+    ...pausesOfFleet(run, facts.fleetPauses),
+    ...invalidFile(run, facts),
+    ...precedingRollouts(run, facts),
+    ...stoppedVersion(run, facts),
+  ];
+  return all.filter(({ id }) => run.passes?.includes(id) !== true);
+}
+
+function storedPauses({ pauses = [] }: Run, kind: Pause["kind"]): Blocker[] {
+  return pauses.filter((pause) => pause.kind === kind).map((pause, index) => ({ ...pause, id: `${kind} ${index}` }));
+}
+
+/** An emergency passes a freeze, because it waits for its approvals anyway. */
+export function pausesOfFleet({ spec }: Pick<Run, "spec">, entries: readonly PauseEntry[]): PausingBlocker[] {
+  const ofKind = (kind: "fleet" | "freeze") =>
+    entries
+      .filter(({ isFreeze = false }) => isFreeze === (kind === "freeze"))
+      .map(({ who, reason }): PausingBlocker => {
+        return { kind, id: `${kind} ${who} ${reason}`, because: { kind: "person", who, reason } };
+      });
+  return [...ofKind("fleet"), ...(spec.lane === "emergency" ? [] : ofKind("freeze"))];
+}
+
+/** A permission ends with the pause of the fleet that it is for, which may be set again later. */
+export function withoutEndedPasses(run: Run, fleetPauses: readonly PauseEntry[]): Run {
+  if (run.passes === undefined) return run;
+  const holding = new Set(pausesOfFleet(run, fleetPauses).map(({ id }) => id));
+  const passes = run.passes.filter((id) => holding.has(id) || !/^(fleet|freeze) /.test(id));
+  return passes.length === run.passes.length ? run : { ...run, passes };
+}
+
+/** A run that has passed all waves no longer needs its file. */
+function invalidFile({ rollout, stage }: Run, { files }: BlockerFacts): Blocker[] {
+  const file = files.get(rollout);
+  const words = file?.sha256 === null ? `rollouts/${rollout}.yaml was deleted` : (file?.refused ?? null);
+  if (words === null || stage.kind === "completed") return [];
+  return [{ kind: "file", id: `file ${file?.commit} ${file?.sha256}`, because: { kind: "file", words } }];
+}
+
+/** Before it begins, a run waits for the rollouts in `after`. Later, only their revert holds it. */
+function precedingRollouts({ spec, back, stage, target }: Run, { history, now }: BlockerFacts): Blocker[] {
+  return (back ? [] : (spec.after ?? [])).flatMap(({ rollout, soak = "0" }): Blocker[] => {
+    const at = completedAt(history, rollout, target);
+    if (stage.kind === "planned") {
+      const [forSeconds, soakSeconds] = [
+        at === undefined ? null : Math.floor((now - at) / 1000),
+        durationMs(soak) / 1000,
+      ];
+      if (forSeconds !== null && forSeconds >= soakSeconds) return [];
+      return [{ kind: "after", id: `after ${rollout}`, status: { kind: "after", rollout, forSeconds, soakSeconds } }];
+    }
+    // With the same values, the stop itself holds the run.
+    const stop = (at === undefined ? [...history.stops.values()].flat() : []).find(
+      ({ run }) =>
+        run.rollout === rollout && run.target.digest === target.digest && run.target.values !== target.values,
+    );
+    if (stop === undefined) return [];
+    const because = {
+      kind: "person",
+      who: `rollout ${rollout}`,
+      reason: `it has taken ${target.version} back`,
+    } as const;
+    return [{ kind: "staging", id: `staging ${stop.id}`, because }];
+  });
+}
+
+function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
+  const isStopped = run.revert !== undefined || run.abort !== undefined;
+  const stopped = isStopped ? run : stopsOf(history, versionKey(run.target), run.rollout)[0]?.run;
+  if (stopped === undefined) return [];
+  const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout}\``;
+  const because = { kind: "person", who: `rollout ${stopped.rollout}`, reason } as const;
+  return [{ kind: "stopped", id: `stopped ${stopped.id}`, because }];
+}
+
+/** Two rollouts never update the same bundle at a site at the same time, so one of them waits. */
+function otherRollout(run: Run, facts: BlockerFacts): Blocker[] {
+  if (run.stage.kind !== "planned") return [];
+  for (const other of facts.runs) {
+    const shared = other.rollout !== run.rollout && goesFirst(other, run, facts) ? sharedSites(run, other) : null;
+    if (shared !== null) return [{ kind: "queued", id: `queued ${other.id}`, status: { kind: "queued", ...shared } }];
+  }
+  return [];
+}
+
+/** A run that has not begun, and is blocked itself, lets others go first. */
+function goesFirst(other: Run, run: Run, facts: BlockerFacts): boolean {
+  if (isUnderWay(other)) return true;
+  if (other.stage.kind !== "planned" || isFinal(other) || ownBlockers(other, facts).length > 0) return false;
+  const [its, own] = [other.place ?? other.startedAt, run.place ?? run.startedAt];
+  return its < own || (its === own && other.id < run.id);
+}
+
+/** Sites never leave a run, so an answer holds until one of the two runs has more of them. */
+const SHARED = new WeakMap<Run["plan"], Map<string, { sizes: string; shared: BlockingRun | null }>>();
+
+function sharedSites(run: Run, other: Run): BlockingRun | null {
+  const sizes = `${run.sites.size} ${other.sites.size}`;
+  const answers = SHARED.get(run.plan) ?? new Map();
+  const known = answers.get(other.id);
+  if (known?.sizes === sizes) return known.shared;
+  const sites = [...run.sites].map(([site]) => site).filter((site) => other.sites.has(site));
+  const [site] = sites;
+  const shared = site === undefined ? null : { run: other.id, rollout: other.rollout, site, sites: sites.length };
+  SHARED.set(run.plan, answers.set(other.id, { sizes, shared }));
+  return shared;
+}

@@ -1,0 +1,163 @@
+import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import { isReportOf } from "../../shared/messages/report.ts";
+import { ineligibleReason } from "../common/waves/eligibility.ts";
+import { commitsOf, versionKey } from "../fleet/commits.ts";
+import type { Pin } from "../fleet/site.ts";
+import { admission, ownerOf, placeInPace, type TakePlace, type Wait } from "./admission.ts";
+import { type BundleFacts, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
+import type { Revision } from "./revision.ts";
+import { rolloutOf, runNumber } from "./run-id.ts";
+import { holdOfBundle, isUpdating, requestFor, type SiteState } from "./sites/evidence.ts";
+import { isRevertedAt, usableRecord, type WayBack, wayBack } from "./way-back.ts";
+
+/** Which version and site record a site should run of one bundle, and why. */
+export interface Desired {
+  reason: "pinned" | "admitted" | "going-back" | "finishing" | "staying";
+  /** Null where the site should start nothing, and the hub cannot name what it runs. */
+  revision: Revision | null;
+  /** The run that decides about the site. */
+  owner: RunFacts | undefined;
+  /** Why that run does not admit the site; null if it does, or if there is no such run. */
+  waits: Wait | null;
+  /** Set where a revert covers the version that the site has. */
+  wayBack: WayBack | null;
+}
+
+const PINNED: Wait = { reason: "pinned" };
+
+/** The first rule that matches decides. `takePlace` says whether the pace of a run has room. */
+export function desiredVersion(site: SiteState, facts: BundleFacts, takePlace: TakePlace): Desired {
+  const owner = ownerOf(site, facts);
+  const pin = activePin(site, owner, facts);
+  if (pin !== undefined) {
+    const revision = pinnedRevision(pin, site, facts);
+    if (revision !== null) return { reason: "pinned", revision, owner, waits: PINNED, wayBack: null };
+    return withoutMove(site, facts, { owner, waits: PINNED, wayBack: null });
+  }
+
+  const admitted = owner === undefined ? null : admission(owner, site, facts, takePlace);
+  if (admitted !== null && "target" in admitted) {
+    return { reason: "admitted", revision: admitted, owner, waits: null, wayBack: null };
+  }
+
+  // A site that is next in line for its run need not go back first.
+  const way = admitted?.reason === "pace" && site.sent?.kind !== "return" ? null : wayBack(site, facts);
+  if (way?.kind !== "back") return withoutMove(site, facts, { owner, waits: admitted, wayBack: way });
+  const { target, record, mayGoDown, run } = way;
+  const request = requestFor(site, run.id, target);
+  const revision = {
+    target,
+    record: request?.record ?? record,
+    run: run.id,
+    mayStart: true,
+    mayGoDown,
+    retry: request?.retry,
+  };
+  const waits = way.waits ?? placeInPace(facts.runs.get(run.id)?.run, "return", revision, site, facts, takePlace);
+  if (waits !== null) return withoutMove(site, facts, { owner, waits: admitted, wayBack: { ...way, waits } });
+  return { reason: "going-back", revision, owner, waits: admitted, wayBack: way };
+}
+
+/** A pin ends when the file names another version, or another rollout brings one. */
+export function activePin({ asked }: SiteState, owner: RunFacts | undefined, facts: BundleFacts): Pin | undefined {
+  const pin = asked?.pin;
+  if (pin === undefined) return undefined;
+  const rollout = rolloutOf(pin.run);
+  const isSameFile = runNumber(pin.run) >= (facts.history.rollouts.get(rollout)?.sameVersionSince ?? 0);
+  return isSameFile && (owner === undefined || owner.run.rollout === rollout || owner.version === pin.from)
+    ? pin
+    : undefined;
+}
+
+/** Null while a hold or a restore keeps the site where it is. */
+function pinnedRevision(pin: Pin, site: SiteState, facts: BundleFacts): Revision | null {
+  const { member, item, bundle } = site;
+  if (holdOfBundle(member.site, bundle) !== null || isFromBackup(pin.term, rolloutOf(pin.run), facts)) return null;
+  const { target, run } = pin;
+  const request = requestFor(site, run, target);
+  const record = request?.record ?? (item === undefined ? member.record : usableRecord(pin.record, run, target, site));
+  return { target, record, run, mayStart: true, mayGoDown: true, retry: request?.retry };
+}
+
+/** The rules `finishing` and `staying`: the site gets no other version. */
+function withoutMove(site: SiteState, facts: BundleFacts, why: Pick<Desired, "owner" | "waits" | "wayBack">): Desired {
+  const { item, sent } = site;
+  if (item === undefined) return { reason: "staying", revision: forEmptyMachine(site, facts), ...why };
+  if (isUpdating(item)) {
+    const mayStart = sent?.kind === "return" && sent.ended === undefined && isReportOf(item, sent);
+    return { reason: "finishing", revision: named(item, item.record, mayStart, site, facts), ...why };
+  }
+  // The assignment goes on naming a version that has failed, so that people see what is wanted.
+  const outcome = why.owner?.run.sites.get(site.member.id)?.outcome ?? "pending";
+  const isWanted = sent !== undefined && sent.run === why.owner?.run.id && why.owner.run.revert === undefined;
+  if (
+    isWanted &&
+    why.owner?.run.abort === undefined &&
+    (outcome === "failed" || outcome === "reverted") &&
+    !isReportOf(item, sent)
+  ) {
+    return { reason: "staying", revision: named(sent, sent.record, false, site, facts), ...why };
+  }
+  const request = sent && requestFor(site, sent.run, item);
+  if (request !== undefined && request.record >= item.record && whyNoRedeploy(site, why.owner, facts) === null) {
+    const revision = named(item, request.record, true, site, facts);
+    return { reason: "staying", revision: revision && { ...revision, retry: request.retry }, ...why };
+  }
+  return { reason: "staying", revision: named(item, item.record, isConfirmed(site, facts), site, facts), ...why };
+}
+
+/** What keeps a newer record from a site that stays on its version; null if nothing does. */
+export function whyNoRedeploy(site: SiteState, owner: RunFacts | undefined, { hub }: BundleFacts): Wait | null {
+  if (holdOfBundle(site.member.site, site.bundle) !== null) return { reason: "held" };
+  if (owner === undefined) return hub.fleetPauses.length > 0 || hub.restored !== null ? { reason: "blocked" } : null;
+  const isItsVersion = site.item !== undefined && versionKey(site.item) === owner.version;
+  const isBlocked = owner.blockers.some(
+    ({ kind }) => kind === "fleet" || kind === "freeze" || kind === "restore" || (isItsVersion && OWN_PAUSES.has(kind)),
+  );
+  return isBlocked ? { reason: "blocked" } : null;
+}
+
+const OWN_PAUSES: ReadonlySet<string> = new Set(["person", "gate", "file"]);
+
+/**
+ * A machine that has lost its disk, or replaces another, gets the last good version of its site.
+ */
+function forEmptyMachine(site: SiteState, facts: BundleFacts): Revision | null {
+  const { member, bundle, sent } = site;
+  const commit = commitsOf(member.site, bundle).findLast((each) => !isRevertedAt(each, site, facts));
+  if (commit === undefined || sent === undefined) return null;
+  const target = targetOf(commit, sent, facts);
+  const isRefused = target === undefined || ineligibleReason(member, target) !== null;
+  const isHeld = holdOfBundle(member.site, bundle) !== null || isFromBackup(0, rolloutOf(sent.run), facts);
+  return named(commit, member.record, !isRefused && !isHeld, site, facts);
+}
+
+/**
+ * Whether the site certainly runs what it has reported. If it was sent something else, it may have
+ * begun that without a report, and naming its old version would take it back.
+ */
+function isConfirmed({ member, item, sent }: SiteState, { hub }: BundleFacts): boolean {
+  const acknowledged: VersionOrder = member.site.report?.body.assignment ?? [1, 0];
+  if (item === undefined || sent === undefined || !isReportOf(item, sent) || acknowledged[0] < hub.term) return false;
+  const isOver = item.state === "failed" || item.state === "stuck";
+  return !isOver && (sent.ended === undefined || compareVersionOrder(acknowledged, sent.ended) >= 0);
+}
+
+/** A version that the site has or had. Null where no rollout of the site has had it. */
+function named(
+  version: { digest: string; values: string },
+  record: number,
+  mayStart: boolean,
+  { member, sent }: SiteState,
+  facts: BundleFacts,
+): Revision | null {
+  if (sent === undefined) return null;
+  const key = versionKey(version);
+  const runOf = (rollout: string) => facts.history.rollouts.get(rollout)?.versions.get(key);
+  const ofOthers = () => facts.current.find(({ run }) => run.sites.has(member.id) && runOf(run.rollout))?.run.rollout;
+  const run = versionKey(sent) === key ? sent.run : (runOf(rolloutOf(sent.run)) ?? runOf(ofOthers() ?? ""));
+  const target = targetOf(version, sent, facts);
+  if (run === undefined || target === undefined) return null;
+  const highest = facts.history.rollouts.get(rolloutOf(sent.run))?.highest ?? target.pair;
+  return { target, record, run, mayStart, mayGoDown: compareVersionOrder(highest, target.pair) > 0 };
+}

@@ -1,0 +1,71 @@
+import type { SiteOutcome } from "../../shared/documents/rollout.ts";
+import type { ErrorCode } from "../../shared/errors.ts";
+import { openWave, type Phase, type Run } from "./run.ts";
+import { describePause, describeRollback } from "./run-status.ts";
+
+/** An event of a run, for people. */
+export interface RunNotice {
+  words: string;
+  site: string | null;
+  code: ErrorCode | null;
+  who?: string;
+}
+
+const FAILED: Partial<Record<SiteOutcome, string>> = {
+  failed: "failed",
+  reverted: "failed and was rolled back",
+  timedOut: "timed out",
+};
+
+/** Each new phase, wave and failed site is named once. */
+export function noticesOf(before: Run, after: Run): RunNotice[] {
+  const failures = after.sites.changedSince(before.sites).flatMap((index): RunNotice[] => {
+    const { outcome, code, returnTo, notReady } = after.sites.at(index);
+    const failure = notReady === true ? "is not ready" : FAILED[outcome];
+    const isRolledBack = returnTo !== undefined && outcome === "reverted";
+    const previous = index < before.sites.size ? before.sites.at(index).outcome : undefined;
+    if (failure === undefined || isRolledBack || previous === outcome) return [];
+    return [{ words: `${after.id}: ${after.target.version} ${failure}`, site: after.sites.idAt(index), code }];
+  });
+  const news = describeChange(before, after);
+  if (news === null) return failures;
+  const words = after.spec.lane === "emergency" ? `EMERGENCY ${news}` : news;
+  const who = actorOf(after.phase);
+  return [...failures, { words, site: null, code: null, ...(who !== null && { who }) }];
+}
+
+/** The person who brought the run into this phase. */
+function actorOf(phase: Phase): string | null {
+  if (phase.kind === "aborted") return phase.who;
+  return "because" in phase && phase.because.kind === "person" ? phase.because.who : null;
+}
+
+function describeChange(before: Run, after: Run): string | null {
+  const { id, phase, plan, target, revert } = after;
+  const [was, wave] = [openWave(before), openWave(after)];
+  if (was !== null && wave !== null && wave < was) {
+    return `${id}: site records have new values, so wave ${plan.waves[wave]?.name} gets them first`;
+  }
+  if (before.phase === phase) return null;
+  const isNew = before.phase.kind !== phase.kind;
+  switch (phase.kind) {
+    case "planned":
+      return null;
+    case "preparing":
+      return before.stage.kind === "planned" ? `${id}: sites prepare ${target.version}` : null;
+    case "rolling":
+      return was === wave ? null : `${id}: wave ${plan.waves[phase.wave]?.name} opened`;
+    case "paused":
+      return `${id} paused: ${describePause(phase.because)}`;
+    case "reverting":
+      return revert === undefined ? null : `${id} ${describeRollback(revert, after)}`;
+    case "reverted":
+      return isNew ? `${id} reverted` : null;
+    case "completed":
+      return `${id} completed`;
+    case "aborted":
+      return `${id} aborted by ${phase.who}: ${phase.reason}`;
+    case "superseded":
+      return isNew ? `${id} superseded by ${phase.by}` : null;
+  }
+}

@@ -1,0 +1,50 @@
+import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../shared/verify/requirements.ts";
+import type { Target } from "../common/waves/plan.ts";
+import { commitsOf } from "../fleet/commits.ts";
+import type { FleetMember } from "../fleet/site.ts";
+import { contentOf, type HubFacts } from "./bundle-facts.ts";
+import { isUpdating } from "./sites/evidence.ts";
+
+export interface UnmetRequirement {
+  /** For people. */
+  why: string;
+  /** Set where this other bundle needs the version that the site runs now. */
+  neededBy?: string;
+}
+
+/**
+ * Why `requires` keeps the target from the site; null if it does not. The site checks this again,
+ * also for versions that the hub does not know.
+ */
+export function unmetRequirementAt(member: FleetMember, target: Target, hub: HubFacts): UnmetRequirement | null {
+  const { site, assigned } = member;
+  const others = (site.report?.body.items ?? []).filter(({ bundle }) => bundle !== target.bundle);
+  const commits = others.flatMap(({ bundle }) => {
+    const commit = commitsOf(site, bundle).at(-1);
+    return commit === undefined ? [] : [{ bundle, content: contentOf(commit.digest, hub) }];
+  });
+  const isKnown = (name: string) => !commits.some(({ bundle, content }) => bundle === name && content === undefined);
+  const committed = byBundle(commits.map(({ content }) => content));
+  const unmet = unmetRequirement({ requires: target.requires?.filter(({ bundle }) => isKnown(bundle)) }, committed);
+  if (unmet !== null) {
+    return { why: `it needs ${unmet.bundle} ${unmet.atLeast} or newer, and the site has ${unmet.has ?? "none"}` };
+  }
+  // An update that is under way, or that may begin at any moment, needs its bundles just as much.
+  const mayBegin = Object.entries(assigned).filter(([bundle, { ended }]) => bundle !== target.bundle && !ended);
+  const coming = [...others.filter(isUpdating), ...mayBegin.map(([, each]) => each)];
+  for (const versions of [committed, byBundle(coming.map(({ digest }) => contentOf(digest, hub)))]) {
+    const broken = brokenRequirement(
+      { name: target.bundle, version: target.version, remove: target.removes },
+      versions,
+    );
+    if (broken === null) continue;
+    const why = `${broken.by} ${versions.get(broken.by)?.version} requires ${broken.bundle} ${broken.atLeast} or newer`;
+    return { why, neededBy: broken.by };
+  }
+  return null;
+}
+
+function byBundle(contents: readonly (Target | undefined)[]): Map<string, CommittedVersion> {
+  const present = contents.filter((content) => content !== undefined).filter(({ removes }) => removes !== true);
+  return new Map(present.map(({ bundle, version, requires }) => [bundle, { version, requires }]));
+}

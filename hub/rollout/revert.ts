@@ -1,0 +1,89 @@
+import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
+import { finishedJobsAt } from "../common/waves/finished-jobs.ts";
+import type { ExcludedSite } from "../common/waves/plan.ts";
+import { versionKey } from "../fleet/commits.ts";
+import type { Fleet, FleetMember } from "../fleet/site.ts";
+import { type BundleFacts, bundleFacts } from "./bundle-facts.ts";
+import { desiredVersion } from "./desired-version.ts";
+import { stopsOf } from "./history.ts";
+import type { Revert, Run } from "./run.ts";
+import { itemOf, siteState } from "./sites/evidence.ts";
+
+/** What a revert does, for people who decide about it. */
+export interface RollbackPreview {
+  /** Sites that go back. */
+  sites: number;
+  /** Of these: sites where a phase with `noReturn` has migrated the data. */
+  migrated?: number;
+  /** Sites that took the version and cannot go back. */
+  left: readonly ExcludedSite[];
+  /** Jobs that ran, and are not undone. */
+  jobs: readonly FinishedJob[];
+}
+
+type Scope = Pick<Revert, "because" | "covers">;
+
+/** A person's revert of a run that brought only newer site records takes back only these. */
+export function scopeOfPerson({ repeats }: Run, because: PauseReason): Scope {
+  return { because, covers: repeats === "records" ? "changed" : "rollout" };
+}
+
+/**
+ * Marks the version of the run as reverted. The last run of a rollout then shows its rollback,
+ * also if it was aborted before.
+ */
+export function withRevert(run: Run, scope: Scope, facts: BundleFacts, fleet: Fleet): Run {
+  const { jobs } = preview(run, scope, facts, fleet.values());
+  return reverted(run, scope, jobs, facts);
+}
+
+function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: BundleFacts): Run {
+  const { abort: _, ...revived } = run;
+  return { ...(run.superseded === undefined ? revived : run), revert: { ...scope, jobs, at: now, term: hub.term } };
+}
+
+/**
+ * What a person's revert of the run would do at these sites. For a return, it is what that does.
+ */
+export function rollbackPreview(run: Run, facts: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
+  if (!run.back) return preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, members);
+  const ids = new Set([...members].map(({ id }) => id));
+  const sites = [...run.sites].filter(([site]) => ids.has(site)).length;
+  return { sites, left: run.plan.left.filter(({ site }) => ids.has(site)), jobs: run.ran ?? [] };
+}
+
+/** The preview is `desiredVersion` with one more fact, so it cannot differ from the real revert. */
+function preview(run: Run, scope: Scope, before: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
+  const { bundle, hub, now } = before;
+  const runs = [...before.runs.values()].map((each) =>
+    each.run.id === run.id ? reverted(run, scope, [], before) : each.run,
+  );
+  const facts = bundleFacts(bundle, runs, hub, now);
+  const back: FleetMember[] = [];
+  const left: ExcludedSite[] = [];
+  let migrated = 0;
+  for (const member of members) {
+    const way = desiredVersion(siteState(member, bundle), facts, () => true).wayBack;
+    if (way?.run.id !== run.id) continue;
+    if (way.kind === "stays") left.push({ site: member.id, code: way.code, why: way.why });
+    else back.push(member);
+    if (way.kind === "back" && way.isMigrated) migrated += 1;
+  }
+  return { sites: back.length, ...(migrated > 0 && { migrated }), left, jobs: finishedJobsAt(back, bundle) };
+}
+
+/**
+ * The version that most sites of the run have after its rollback, of those that are not stopped.
+ * The sites that went back do not decide alone, because canaries may have been ahead of the fleet.
+ */
+export function mostCommonVersion(run: Run, { history, bundle }: BundleFacts, fleet: Fleet): Revert["forNewSites"] {
+  const versions = [...run.sites].flatMap(([site, { returnTo }]) => {
+    const member = fleet.get(site);
+    return returnTo ?? (member && itemOf(member.site, bundle)) ?? [];
+  });
+  const groups = [...Map.groupBy(versions, versionKey)].filter(
+    ([key]) => stopsOf(history, key, run.rollout).length === 0,
+  );
+  const [most] = groups.toSorted(([, a], [, b]) => b.length - a.length)[0]?.[1] ?? [];
+  return most && { digest: most.digest, values: most.values };
+}

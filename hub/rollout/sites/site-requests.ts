@@ -1,0 +1,102 @@
+import { AppError } from "../../../shared/errors.ts";
+import { isReportOf } from "../../../shared/messages/report.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import { obstacleOf } from "../../fleet/blocked.ts";
+import { versionKey } from "../../fleet/commits.ts";
+import type { Asked, Assigned } from "../../fleet/site.ts";
+import { ownerOf } from "../admission.ts";
+import { type BundleFacts, lastRunOf, targetOf } from "../bundle-facts.ts";
+import { activePin, type Desired, desiredVersion } from "../desired-version.ts";
+import { rolloutOf } from "../run-id.ts";
+import { describePause } from "../run-status.ts";
+import { lastKnownGood } from "../way-back.ts";
+import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "./evidence.ts";
+
+/**
+ * What people ask for one bundle at one site. Each request is a fact that `desiredVersion` reads.
+ */
+
+/** The facts after a request, with what follows in words; or why the request is refused. */
+export type Answer = { asked: Asked; words: string } | { refusal: string };
+
+/** Pins the site to the version that a revert would send it to. Throws `usage` if there is none. */
+export function revertSite(site: SiteState, facts: BundleFacts): Answer {
+  const { member, bundle, item, sent } = site;
+  const refuse = (why: string) => new AppError("usage", `${member.id} cannot go back with ${bundle}: ${why}`);
+  if (item === undefined) throw refuse("it does not run this bundle");
+  const owner = ownerOf(site, facts);
+  if (activePin(site, owner, facts) !== undefined) throw refuse("it was sent back already");
+  if (sent !== undefined && versionKey(sent) !== versionKey(item)) {
+    throw refuse("it does not run the version that it is assigned");
+  }
+  const held = holdOfBundle(member.site, bundle);
+  if (held !== null) throw refuse(`it is held: ${held}`);
+  const run = owner?.run ?? lastRunOf(facts, rolloutOf(sent?.run ?? ""));
+  const from = targetOf(item, sent, facts);
+  if (run === undefined || from === undefined) throw refuse("no rollout selects it any more");
+  const isOnlyRecord = run.repeats === "records" && versionKey(run.target) === versionKey(item);
+  const older = isOnlyRecord ? ownValue(run.plan.had, member.id) : undefined;
+  const isForbidden = (older ?? 0) < (ownValue(member.recordFloors, bundle) ?? 0);
+  const found =
+    older !== undefined && older !== item.record && !isForbidden
+      ? ({ kind: "back", target: from, record: older, isMigrated: false } as const)
+      : lastKnownGood({ id: run.id, target: from }, item, site, facts);
+  if (found.kind === "stays") throw refuse(found.why);
+  const { target, record } = found;
+  const warning = found.isMigrated ? "; warning: old programs now run on data that noReturn has migrated" : "";
+  return {
+    asked: { pin: { run: run.id, from: versionKey(from), target, record, term: facts.hub.term } },
+    words: `${bundle} goes back from ${from.version} to ${target.version} with site record ${record}${warning}`,
+  };
+}
+
+/**
+ * `retry` ends a pin, or tries again what has failed. `redeploy` gives the site the same version
+ * with its newest record. Null where there is nothing to do for this bundle.
+ */
+export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: BundleFacts): Answer | null {
+  const { member, bundle, item, sent } = site;
+  const { id, record } = member;
+  if (verb === "retry" && activePin(site, ownerOf(site, facts), facts) !== undefined) {
+    return { asked: {}, words: `${bundle} follows its rollout again` };
+  }
+  if (sent === undefined) return null;
+  const isDeployed = item?.state === "committed" && isReportOf(item, { ...sent, record });
+  if (verb === "retry" ? !hasFailed(site, sent) : isDeployed) return null;
+  const reported = member.site.report?.body.record ?? 0;
+  if (reported > record) return { refusal: `${id} has site record ${reported}, which this hub has not read yet` };
+  // An agent before 0.4.0 would use a retry from before a failure to start the version again.
+  const isRetry = hasFailed(site, sent) || hasFailed(site, { ...sent, record });
+  const again = {
+    run: sent.run,
+    version: versionKey(sent),
+    record,
+    ...(isRetry && { retry: nextRetry(site, facts.now) }),
+  };
+  const asked = { ...site.asked, again };
+  const desired = desiredVersion({ ...site, asked }, facts, () => true);
+  const { revision } = desired;
+  if (revision?.mayStart === true && revision.record === record && (!isRetry || revision.retry === again.retry)) {
+    return { asked, words: `${bundle} is assigned again with site record ${record}` };
+  }
+  return { refusal: whyNotAgain(desired, site, sent) };
+}
+
+function hasFailed({ member, bundle, item }: SiteState, assigned: Assigned): boolean {
+  if (item?.state === "failed" || item?.state === "stuck" || failureOf(item, assigned) !== null) return true;
+  if (obstacleOf(member.site, bundle, assigned)?.kind === "refuses") return true;
+  return refusalCode(member.site, bundle, assigned.digest) !== undefined;
+}
+
+function whyNotAgain({ owner, waits }: Desired, { member, bundle }: SiteState, sent: Assigned): string {
+  const held = holdOfBundle(member.site, bundle);
+  if (held !== null) return `${member.id} is held: ${held}`;
+  const blocker = owner?.blockers.find((each) => "because" in each);
+  if (owner === undefined || blocker === undefined) {
+    return waits?.why ?? `${sent.run}, which assigned ${bundle} to ${member.id}, no longer gives it this version`;
+  }
+  const { id, rollout } = owner.run;
+  if (blocker.kind === "fleet" || blocker.kind === "freeze") return "the fleet is paused: see `skerry fleet status`";
+  if (blocker.kind === "stopped") return `${id} is stopped ${describePause(blocker.because)}`;
+  return `${id} is paused: \`skerry rollout retry ${rollout}\` tries its failed sites again, and ends the pause`;
+}

@@ -1,0 +1,89 @@
+import { describe, expect, it } from "vitest";
+import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { siteState } from "../../../hub/rollout/sites/evidence.ts";
+import { askAgain } from "../../../hub/rollout/sites/site-requests.ts";
+import { played, type Scenario } from "./scenario.ts";
+
+const ROLLING = "join s-1 runs=v1; rollout v2; step";
+const COMPLETED = `${ROLLING}; report s-1 committed v2; step`;
+const FAILED_LATER = `${COMPLETED}; report s-1 stuck v2; step`;
+
+/** The site gets its second record after the commands. */
+function withNewRecord(commands: string, record: Partial<FleetMember> = {}): Scenario {
+  const scenario = played(commands);
+  scenario.hub.changeSite("s-1", { record: 2, ...record });
+  return scenario;
+}
+
+function ask(verb: "retry" | "redeploy", { hub }: Scenario) {
+  hub.turn();
+  const answer = askAgain(verb, siteState(hub.member("s-1"), "pos"), hub.facts());
+  if (answer !== null && "asked" in answer) hub.changeSite("s-1", {}, { asked: { pos: answer.asked } });
+  hub.turn();
+  return answer;
+}
+
+describe("a new machine that replaces the old one of a site", () => {
+  function mayInstall(scenario: Scenario): boolean {
+    scenario.run("lose-disk s-1 record=2\nstep");
+    const item = scenario.hub.itemOf("s-1");
+    return item?.version === "1.2.0" && item.record === 2 && item.ended === undefined;
+  }
+
+  it("gets the version of the site with its own record", () => {
+    expect(mayInstall(withNewRecord(COMPLETED))).toBe(true);
+  });
+
+  it("gets nothing while the site is held", () => {
+    const scenario = withNewRecord(COMPLETED);
+    scenario.hub.changeSite("s-1", {}, { hold: { who: "ada", reason: "sale", at: 0 } });
+    expect(mayInstall(scenario)).toBe(false);
+  });
+
+  it.each<[string, string, Partial<FleetMember>]>([
+    ["the run was aborted before the site had committed", `${ROLLING}; abort ada no`, {}],
+    ["the run was paused before the site had committed", `${ROLLING}; pause ada wait`, {}],
+    ["its record does not allow the bundle", COMPLETED, { bundles: ["web"] }],
+    ["it is retired", COMPLETED, { barred: "its site record says that it is retired", retired: true }],
+    ["the version is below its floor", COMPLETED, { floors: { pos: [1, 9] } }],
+  ])("does not get the version if %s", (_, commands, record) => {
+    expect(mayInstall(withNewRecord(commands, record))).toBe(false);
+  });
+});
+
+describe("a person's request for one site", () => {
+  it("redeploy gives it the same version with its newest record", () => {
+    const scenario = withNewRecord(COMPLETED);
+    scenario.run("step");
+    expect(scenario.hub.itemOf("s-1")).toMatchObject({ version: "1.2.0", record: 1 });
+    expect(ask("redeploy", scenario)).toMatchObject({ words: "pos is assigned again with site record 2" });
+    expect(scenario.hub.itemOf("s-1")).toMatchObject({ version: "1.2.0", record: 2 });
+  });
+
+  it("retry lets it try the version that has failed", () => {
+    const scenario = played(FAILED_LATER);
+    ask("retry", scenario);
+    expect(scenario.hub.itemOf("s-1")).toMatchObject({ version: "1.2.0", retry: true });
+  });
+
+  it("retry lets it try its way back again", () => {
+    const scenario = played(`${COMPLETED}; revert ada bad; step; report s-1 stuck v1; step`);
+    ask("retry", scenario);
+    expect(scenario.hub.itemOf("s-1")).toMatchObject({ version: "1.1.0", back: true, retry: true });
+  });
+
+  it.each(["retry", "redeploy"] as const)("%s has nothing to do where all runs as assigned", (verb) => {
+    expect(ask(verb, played(COMPLETED))).toBeNull();
+  });
+
+  const IS_PAUSED = "pos-1 is paused: `skerry rollout retry pos` tries its failed sites again, and ends the pause";
+
+  it.each<["retry" | "redeploy", string, string]>([
+    ["retry", `${ROLLING}; report s-1 reverted v1 failed=unhealthy; step`, IS_PAUSED],
+    ["redeploy", `${ROLLING}; report s-1 verifying v2; pause ada wait`, IS_PAUSED],
+    ["redeploy", `${COMPLETED}; report s-1 committed v2 held`, "s-1 is held: stock-taking"],
+    ["redeploy", `${COMPLETED}; lose-disk s-1 record=3`, "s-1 has site record 3, which this hub has not read yet"],
+  ])("%s is refused with a reason after %s", (verb, commands, refusal) => {
+    expect(ask(verb, withNewRecord(commands))).toEqual({ refusal });
+  });
+});
