@@ -120,6 +120,7 @@ test("days later, the freeze and the suspension have ended, and the pauses and t
   story.startAgents();
   await expectRevertToEnd();
   expect(await story.run("skerry fleet status")).not.toContain("holidays");
+  await expectRotationToEnd();
   await eventually(async () => expect(await printer()).toBe("front"));
   await expectPausesAndPinToHold();
 });
@@ -139,7 +140,7 @@ test("reverts pass the freeze and the pause, and end on the earlier version and 
   expect((await everRan("loyalty")).slice(1)).toEqual([[SPRING], [SPRING], [SPRING]]);
 });
 
-test("from the backup: the freeze holds after the resume, and the runs go on after its end", LONG, async () => {
+test("from the backup: the revert goes on after a resume, and the freeze still holds", LONG, async () => {
   await open();
   await story.restoreBackup();
   await fleet.startHub();
@@ -147,12 +148,11 @@ test("from the backup: the freeze holds after the resume, and the runs go on aft
   story.startAgents();
   // The hub refuses until it has read the fleet repository.
   await eventually(() => story.run("skerry fleet resume --reason restored"));
-  await story.runs(SITES, "loyalty", SPRING);
+  await expectRevertToEnd();
   expect(await story.run("skerry fleet status")).toMatch(/until 2026-12-29T00:00:00Z.*holidays/);
   expect(await passwords()).toEqual([NEW, OLD, OLD, OLD]);
 
   await story.run("skerry fleet resume --freeze 2026-12-27 --reason early");
-  await expectRevertToEnd();
   await expectRotationToEnd();
   await expectPausesAndPinToHold();
 });
