@@ -80,7 +80,7 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
       ...view,
       bundles: view.bundles.map((bundle) => {
         const reasons = [reasonOf(bundle, view), leftBehind(member, bundle)].filter((reason) => reason !== null);
-        const why = reasons.join("; ") || reverted(member, bundle);
+        const why = reasons.join("; ") || (view.cause?.code === "not-reverted" ? null : reverted(member, bundle));
         return { ...bundle, why: why ?? outdatedReason(member, bundle, readsLabels) };
       }),
     };

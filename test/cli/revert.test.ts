@@ -48,7 +48,9 @@ test("a site that may not go back needs a person, until a fix has reached it", a
   await lab.pass(8);
   const needsYou = /1 site with a reverted version, and no way back +s-6/;
   expect(await text("fleet", "status")).toMatch(needsYou);
-  expect(await row("s-6")).toMatch(/failed .* cannot go back in the rollback of pos-3: it did not run pos before$/);
+  expect(await row("s-6")).toMatch(
+    /failed .* cannot go back in the rollback of pos-3: it did not run pos before; release a fix$/,
+  );
   lab.publish(4);
   deploy(lab, "1.3.0", "4b8c2d3", "  - { name: south, sites: { region: south }, soak: 1h }");
   await lab.pass(8);
@@ -69,7 +71,7 @@ test("one site goes back, and stays there through an edit, until a retry", async
   await lab.pass(5);
   expect(versions()).toEqual(["1.1.0", "1.0.0"]);
   expect(await row("s-3")).toContain("was sent back from 1.1.0 by a person");
-  expect((await onSite("revert", "s-3", "pos")).err.join()).toContain("it was sent back already");
+  expect((await onSite("revert", "s-3", "pos")).out.join()).toContain("this revert was done before");
   expect(await lab.store.audit({ limit: 1 })).toMatchObject([{ action: "revert", target: "site s-3" }]);
   deploy(lab, "1.1.0", "3a9b1c2", "  - { name: all, success: 50% }");
   await lab.pass(8);
