@@ -151,7 +151,7 @@ function newsOfSet({ site, set }: ChangedSet, fleet: FleetState["members"], now:
   return set.items.flatMap(({ bundle, version, digest, record, mode, ended }) => {
     const before = ownValue(member?.assigned, bundle);
     const isAgain = mode === "run" && ended !== true && before?.digest === digest && before.record < record;
-    if (!isAgain || member?.site.report == null || itemOf(member.site, bundle) !== undefined) return [];
+    if (!isAgain || member === undefined || itemOf(member.site, bundle) !== undefined) return [];
     const words = `does not run ${bundle}: ${version} is assigned again, with site record ${record} instead of ${before.record}`;
     return [notice(now, "run", `${site}: ${words}`)];
   });

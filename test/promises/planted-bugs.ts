@@ -65,7 +65,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     sequence: "half way, pause: revert",
     functions: replacing<typeof wayOf.wayBack>(WAY_BACK, (real) => (site, facts) => {
       const found = real(site, facts);
-      return found?.run.revert?.finishedAt === undefined ? found : null;
+      return found?.run.revert?.at === facts.now ? found : null;
     }),
   },
   {
@@ -94,7 +94,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "a run takes no site down from a version of an earlier run",
-    promise: 2,
+    promise: 5,
     sequence: "completed, pause: sites return, name v1",
     functions: replacing<typeof historyOf.historyOf>(HISTORY, (real) => (runs) => {
       const history = real(runs);
@@ -185,10 +185,16 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     ),
   },
   {
-    name: "the hub does not read why a site waits",
+    name: "the hub knows neither the delay of a site, nor why it waits",
     promise: 5,
     sequence: "completed, revertAll: release with delay",
-    functions: replacing<typeof blockedOf.obstacleOf>("hub/fleet/blocked.ts obstacleOf", () => () => null),
+    functions: {
+      ...replacing<typeof blockedOf.obstacleOf>("hub/fleet/blocked.ts obstacleOf", () => () => null),
+      ...replacing<typeof startOf.startRun>(START, (real) => (order, ...more) => {
+        const { delays: _, ...target } = order.target;
+        return real({ ...order, target }, ...more);
+      }),
+    },
   },
   {
     name: "a plan does not look at the scope",

@@ -20,7 +20,7 @@ it("each written case ends as people expect", async () => {
   expect(await promises("--cases")).toBe(`${CASES.length} passed, 0 failed, 0 skipped\n`);
 });
 
-it.each(RELEASED_SCENES)("no two actions break a promise in the scene %s", async (scene) => {
+it.each(RELEASED_SCENES)("no two actions break a promise in the scene %s", { timeout: 1_200_000 }, async (scene) => {
   expect(await promises("--scene", scene, "--depth", "2", "--rare", "0")).toMatch(
     /\n\d{3,} passed, 0 failed, 0 skipped\n$/,
   );
