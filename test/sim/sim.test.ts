@@ -19,9 +19,9 @@ it("a few stories hold all invariants, and replay exactly", async () => {
 });
 
 it("finds a planted bug, and prints how to replay it", async () => {
-  const lines = await sim("--seed", "2", "--sites", "9", "--plant", "a wave passes with one healthy site too few");
+  const lines = await sim("--seed", "1", "--sites", "9", "--plant", "a wave passes with one healthy site too few");
   const words = lines.join("\n");
   expect(words).toContain("a wave opens only if the gate before it has passed");
-  expect(words).toContain("replays with `npm run sim -- --seed 2 --sites 9");
+  expect(words).toContain("replays with `npm run sim -- --seed 1 --sites 9");
   expect(lines.at(-1)).toBe("0 passed, 1 failed, 0 skipped");
 });
