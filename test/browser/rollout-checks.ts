@@ -67,6 +67,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
         "Skip a site",
         "Promote",
         "Resume",
+        "Pause",
       ]);
       const dialog = page.getByRole("dialog");
       for (const [verb, effect] of [
