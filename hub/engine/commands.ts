@@ -42,7 +42,7 @@ export function planCommand(command: RunCommand, state: EngineState, now: number
 /**
  * A revert is about the version, so an edit of the file that came just before does not hinder it.
  */
-export function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run {
+function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run {
   const isSame = ({ rollout, target }: Run) => rollout === run.rollout && versionKey(target) === versionKey(run.target);
   return [...runs.values()].findLast(isSame) ?? run;
 }

@@ -42,6 +42,11 @@ export function blockers(run: Run, facts: BlockerFacts): Blocker[] {
   return [...ownBlockers(run, facts), ...otherRollout(run, facts)];
 }
 
+/** Whether the blocker is a pause of the whole fleet, with or without dates. */
+export function isOfFleet({ kind }: Blocker): boolean {
+  return kind === "fleet" || kind === "freeze";
+}
+
 function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
   const all = [
     ...storedPauses(run, "person"),

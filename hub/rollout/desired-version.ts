@@ -4,6 +4,7 @@ import { ineligibleReason } from "../common/waves/eligibility.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Pin } from "../fleet/site.ts";
 import { admission, ownerOf, placeInPace, type TakePlace, type Wait } from "./admission.ts";
+import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
 import type { Revision } from "./revision.ts";
 import { rolloutOf, runNumber } from "./run-id.ts";
@@ -112,7 +113,7 @@ export function whyNoRedeploy(site: SiteState, owner: RunFacts | undefined, { hu
   if (owner === undefined) return hub.fleetPauses.length > 0 || hub.restored !== null ? { reason: "blocked" } : null;
   const isItsVersion = site.item !== undefined && versionKey(site.item) === owner.version;
   const isBlocked = owner.blockers.some(
-    ({ kind }) => kind === "fleet" || kind === "freeze" || kind === "restore" || (isItsVersion && OWN_PAUSES.has(kind)),
+    (blocker) => isOfFleet(blocker) || blocker.kind === "restore" || (isItsVersion && OWN_PAUSES.has(blocker.kind)),
   );
   return isBlocked ? { reason: "blocked" } : null;
 }

@@ -4,6 +4,7 @@ import { exceeds } from "../common/waves/percent.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { missingApproval } from "./approvals.ts";
+import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, isFromBackup, type RunFacts } from "./bundle-facts.ts";
 import { readyGate } from "./gates/ready-gate.ts";
 import {
@@ -144,7 +145,7 @@ function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts:
   const healthy = counts.count(null, ["succeeded"]);
   const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
   const behind = counts.sample(null, unfinished);
-  const isHeldBack = behind.count > 0 && blockers.some(({ kind }) => kind === "fleet" || kind === "freeze");
+  const isHeldBack = behind.count > 0 && blockers.some(isOfFleet);
   const stop = blockers.find(({ kind }) => kind === "stopped" || kind === "staging");
   return {
     kind: "completed",

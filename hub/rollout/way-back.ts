@@ -9,6 +9,7 @@ import { commitsOf, isUpToDate, versionKey } from "../fleet/commits.ts";
 import type { Commit } from "../fleet/site.ts";
 import type { Wait } from "./admission.ts";
 import type { AnyRun } from "./archived-run.ts";
+import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, contentOf, isFromBackup, lastRunOf, targetOf } from "./bundle-facts.ts";
 import { stopsOf } from "./history.ts";
 import { unmetRequirementAt } from "./requirements.ts";
@@ -232,7 +233,7 @@ function forNewSite(site: SiteState, facts: BundleFacts): WayBack | null {
     if (version === undefined || run.spec.late === "ignore" || !matchesLabels(run.spec.sites, member.labels)) continue;
     const planned = run.plan.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
     const isNew = (run.sites.indexOf(member.id) ?? planned) >= planned && (sent?.run ?? run.id) === run.id;
-    const isPaused = blockers.some(({ kind }) => kind === "fleet" || kind === "freeze" || kind === "restore");
+    const isPaused = blockers.some((blocker) => isOfFleet(blocker) || blocker.kind === "restore");
     const isStopped = stopsOf(facts.history, versionKey(version), run.rollout).length > 0;
     const target = isNew && !isPaused && !isStopped ? targetOf(version, sent, facts) : undefined;
     if (target === undefined || ineligibleReason(member, target) !== null) continue;

@@ -23,11 +23,10 @@ export function fleetPauseView({ paused, freezes = [], now }: Snapshot): FleetPa
   const coming = freezes.filter(({ until }) => until === null || until > now);
   return {
     paused: paused === undefined ? null : { since: formatTimestamp(paused.at), by: [...paused.by] },
-    freezes: coming.map((freeze) => ({
-      ...freeze,
-      from: formatTimestamp(freeze.from),
-      until: freeze.until === null ? null : formatTimestamp(freeze.until),
-      hasBegun: isInEffect(freeze, paused),
-    })),
+    freezes: coming.map((freeze) => ({ ...withTimestamps(freeze), hasBegun: isInEffect(freeze, paused) })),
   };
+}
+
+export function withTimestamps({ who, reason, from, until }: Freeze) {
+  return { who, reason, from: formatTimestamp(from), until: until === null ? null : formatTimestamp(until) };
 }

@@ -4,8 +4,7 @@ import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { FLEET_VERBS } from "../../../shared/run-verbs.ts";
 import { type FleetVerbAnswer, fleetVerbRequest } from "../../common/contract/verb.ts";
-import type { Freeze } from "../../store/store.ts";
-import { fleetPauseView } from "../../views/fleet-pause.ts";
+import { fleetPauseView, withTimestamps } from "../../views/fleet-pause.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { originOf } from "../origin.ts";
@@ -47,8 +46,4 @@ export async function handleFleetVerb(context: Context, { log }: Pick<ApiOptions
     if (!(error instanceof AppError) || error.code !== "usage") throw error;
     return problemResponse("conflict", error.message, error.fix === undefined ? {} : { fix: error.fix });
   }
-}
-
-function withTimestamps({ who, reason, from, until }: Freeze): NonNullable<FleetVerbAnswer["cancelled"]>[number] {
-  return { who, reason, from: formatTimestamp(from), until: until === null ? null : formatTimestamp(until) };
 }

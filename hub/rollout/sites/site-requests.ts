@@ -5,6 +5,7 @@ import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
 import { ownerOf } from "../admission.ts";
+import { isOfFleet } from "../blockers.ts";
 import { type BundleFacts, lastRunOf, targetOf } from "../bundle-facts.ts";
 import { activePin, type Desired, desiredVersion } from "../desired-version.ts";
 import { rolloutOf } from "../run-id.ts";
@@ -96,7 +97,7 @@ function whyNotAgain({ owner, waits }: Desired, { member, bundle }: SiteState, s
     return waits?.why ?? `${sent.run}, which assigned ${bundle} to ${member.id}, no longer gives it this version`;
   }
   const { id, rollout } = owner.run;
-  if (blocker.kind === "fleet" || blocker.kind === "freeze") return "the fleet is paused: see `skerry fleet status`";
+  if (isOfFleet(blocker)) return "the fleet is paused: see `skerry fleet status`";
   if (blocker.kind === "stopped") return `${id} is stopped ${describePause(blocker.because)}`;
   return `${id} is paused: \`skerry rollout retry ${rollout}\` tries its failed sites again, and ends the pause`;
 }

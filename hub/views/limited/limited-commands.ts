@@ -23,8 +23,8 @@ export function checkRunCommand(command: RunCommand, hub: HubPort, grants: reado
   if (verb === "skip" && site !== undefined && !isAllowed(members.get(site), run.target.bundle))
     throw new AppError("not-found", `${run.id} has no site ${site}`);
   // A revert also reaches the sites that an earlier run of the version selected.
-  const foreign = snapshot.members.filter((member) => !isAllowed(member, run.target.bundle)).map(({ id }) => id);
-  const reached = verb === "revert" ? hub.previewRollback(run.id, new Set(foreign)) : null;
+  const foreign = () => snapshot.members.filter((member) => !isAllowed(member, run.target.bundle)).map(({ id }) => id);
+  const reached = verb === "revert" ? hub.previewRollback(run.id, new Set(foreign())) : null;
   if (reached !== null && reached.sites + reached.left.length > 0)
     throw forbidden("revert needs a role for all sites that have the version");
   // The file may select more sites than the last run had.
