@@ -5,7 +5,6 @@ import { versionKey } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { type BundleFacts, bundleFacts } from "./bundle-facts.ts";
 import { desiredVersion } from "./desired-version.ts";
-import { stopsOf } from "./history.ts";
 import type { Revert, Run } from "./run.ts";
 import { itemOf, siteState } from "./sites/evidence.ts";
 
@@ -81,9 +80,7 @@ export function mostCommonVersion(run: Run, { history, bundle }: BundleFacts, fl
     const member = fleet.get(site);
     return returnTo ?? (member && itemOf(member.site, bundle)) ?? [];
   });
-  const groups = [...Map.groupBy(versions, versionKey)].filter(
-    ([key]) => stopsOf(history, key, run.rollout).length === 0,
-  );
+  const groups = [...Map.groupBy(versions, versionKey)].filter(([key]) => !history.stops.has(key));
   const [most] = groups.toSorted(([, a], [, b]) => b.length - a.length)[0]?.[1] ?? [];
   return most && { digest: most.digest, values: most.values };
 }

@@ -11,7 +11,6 @@ import type { Wait } from "./admission.ts";
 import type { AnyRun } from "./archived-run.ts";
 import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, contentOf, isFromBackup, lastRunOf, targetOf } from "./bundle-facts.ts";
-import { stopsOf } from "./history.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import { isAutomatic, type Run } from "./run.ts";
 import { rolloutOf } from "./run-id.ts";
@@ -234,7 +233,7 @@ function forNewSite(site: SiteState, facts: BundleFacts): WayBack | null {
     const planned = run.plan.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
     const isNew = (run.sites.indexOf(member.id) ?? planned) >= planned && (sent?.run ?? run.id) === run.id;
     const isPaused = blockers.some((blocker) => isOfFleet(blocker) || blocker.kind === "restore");
-    const isStopped = stopsOf(facts.history, versionKey(version), run.rollout).length > 0;
+    const isStopped = facts.history.stops.has(versionKey(version));
     const target = isNew && !isPaused && !isStopped ? targetOf(version, sent, facts) : undefined;
     if (target === undefined || ineligibleReason(member, target) !== null) continue;
     if (run.sites.get(member.id)?.outcome === "skipped" || commitsOf(member.site, site.bundle).length > 0) continue;

@@ -170,7 +170,7 @@ it("a second step decides nothing new, and a stored run decides the same", () =>
         for (const { run } of states) phases.add(run.phase.kind);
       }
     }),
-    { numRuns: 100 },
+    { numRuns: 200 },
   );
   // Random stories must get far enough to show anything.
   expect([...phases]).toEqual(expect.arrayContaining(["aborted", "completed", "paused", "reverting", "rolling"]));

@@ -55,3 +55,15 @@ test.each([
   scenario.run("step\nrevert ada bad\nstep");
   expect(scenario.hub.itemOf("s-1")).toMatchObject({ version: "1.1.0", back: true });
 });
+
+test("a new site gets no version whose stop was lifted by a run that has not completed", () => {
+  const scenario = played(
+    "join s-1 runs=v1; join s-2 runs=v1; rollout v2; step; report s-1 committed v2; report s-2 committed v2; step",
+    "revert ada bad; step; report s-1 committed v1; report s-2 committed v1; step",
+    "rollout v2 start; step; report s-1 committed v2; step",
+    "rollout v3; step; report s-2 committed v1; revert ada worse; leave s-2; step",
+    "join s-3; step",
+  );
+  expect(scenario.hub.itemOf("s-1")?.version).toBe("1.2.0");
+  expect(scenario.hub.itemOf("s-3")).toBeUndefined();
+});
