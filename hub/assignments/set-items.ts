@@ -5,6 +5,7 @@ import { isAtLeast } from "../../shared/semver.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
+import { mayGoDown } from "../rollout/admission.ts";
 import type { BundleFacts } from "../rollout/bundle-facts.ts";
 import type { Desired } from "../rollout/desired-version.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
@@ -90,10 +91,10 @@ function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"]
 
 /** False where the site must acknowledge the revision again before its reports count for it. */
 function isIntroduced(desired: Desired, revision: Revision, before: Assignment, site: SiteState): boolean {
-  const { target, record, retry = 0, mayGoDown } = revision;
+  const { target, record, retry = 0 } = revision;
   if (desired.reason === "admitted") return isSent(revision, undefined, site);
   if (desired.reason === "pinned" || desired.reason === "going-back") {
-    return isSent(revision, "return", site) && (before.back === true) === mayGoDown;
+    return isSent(revision, "return", site) && (before.back === true) === revision.mayGoDown;
   }
   const { sent } = site;
   return (
@@ -111,13 +112,13 @@ function introduce(
   facts: BundleFacts,
   introduced: VersionOrder,
 ): { item: Assignment; assigned: Assigned } {
-  const { target, record, run, mayGoDown, retry } = revision;
+  const { target, record, run, retry } = revision;
   const kind = kindOf(desired, revision);
   const isOfRun = facts.history.lastRuns.has(versionKey(target));
   return {
     item: {
       ...itemFor(run, target, record, member, facts),
-      ...(mayGoDown && { back: true }),
+      ...(revision.mayGoDown && { back: true }),
       ...(retry !== undefined && { retry: true, run: retryName(retry) }),
     },
     assigned: {
@@ -137,9 +138,10 @@ function introduce(
 function toPrepare(
   { owner }: Desired,
   before: Assignment | undefined,
-  { member, item }: SiteState,
+  site: SiteState,
   facts: BundleFacts,
 ): Assignment | undefined {
+  const { member, item } = site;
   const progress = owner?.run.spec.prepare && facts.runs.get(owner.run.id)?.run.sites.get(member.id);
   if (owner === undefined || progress === undefined) return undefined;
   const { run } = owner;
@@ -155,6 +157,7 @@ function toPrepare(
     ...itemFor(run.id, run.target, member.record, member, facts),
     mode: "prepare",
     run: name,
+    ...(mayGoDown(run, site, facts.history) && { back: true }),
     ...((hadFailed || (progress.retriedAt ?? progress.askedAgain) !== undefined) && { retry: true }),
   };
   return before !== undefined && equalJson(before, next) ? before : next;

@@ -6,6 +6,7 @@ import {
   shortenDigest,
 } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
+import { ownValue } from "../../shared/own-value.ts";
 import { earliestStart } from "../../shared/verify/bundle.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Target } from "../common/waves/plan.ts";
@@ -111,21 +112,32 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
 
   // An agent keeps only the newest record and those that it has used.
   const hasBegunIt = own !== undefined && !isAskedAgain && hasBegun(item, own);
-  const highest = facts.history.rollouts.get(run.rollout)?.highest ?? target.pair;
   const revision: Revision = {
     target,
-    record: hasBegunIt ? own.record : member.record,
+    record: hasBegunIt ? own.record : ((isAskedAgain ? null : takenUnreported(owner, site)) ?? member.record),
     run: run.id,
     mayStart: true,
-    // A site may have committed a higher version of this rollout without a report that shows it.
-    mayGoDown:
-      compareVersionOrder(highest, target.pair) > 0 ||
-      compareVersionOrder(item?.marks?.[0] ?? target.pair, target.pair) > 0,
+    mayGoDown: mayGoDown(run, site, facts.history),
     retry,
     startBefore: hasBegunIt || closesAt === Number.POSITIVE_INFINITY ? undefined : closesAt,
   };
   if (request !== undefined || hasBegunIt) return revision;
   return placeInPace(run, undefined, revision, site, facts, takePlace) ?? revision;
+}
+
+/** A site may have committed a higher version of this rollout without a report that shows it. */
+export function mayGoDown({ rollout, target }: Run, { item }: SiteState, { rollouts }: History): boolean {
+  const isHigher = (pair = target.pair) => compareVersionOrder(pair, target.pair) > 0;
+  return isHigher(rollouts.get(rollout)?.highest) || isHigher(item?.marks?.[0]);
+}
+
+/**
+ * The record with which a site took the version of a completed run, if its report came only after
+ * it had lost the assignment. It keeps that record, as the other sites keep theirs.
+ */
+function takenUnreported({ run, version }: RunFacts, { member, item }: SiteState): number | null {
+  if (run.stage.kind !== "completed" || item === undefined || versionKey(item) !== version) return null;
+  return ownValue(run.plan.had, member.id) === undefined ? item.record : null;
 }
 
 /** Why the run cannot have the site at all; null if it can. */

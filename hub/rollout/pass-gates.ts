@@ -88,6 +88,9 @@ function judgeWaves(run: Run, current: number, counts: SiteCounts, isBlocked: bo
   const wave = run.plan.waves[current];
   if (wave === undefined) return { kind: "pass" };
   const verdict = waveGate({ ...wave, index: current, soakSeconds: soakOf(run, wave) }, counts, run.spec);
+  // The last wave protects no further site, so it may be left without sites.
+  const isLast = current > 0 && current === run.plan.waves.length - 1;
+  if (isLast && verdict.kind === "pause" && verdict.because.kind === "nobody") return { kind: "pass" };
   return isBlocked && !(verdict.kind === "pause" && isFailure(verdict.because)) ? null : verdict;
 }
 

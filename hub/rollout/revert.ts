@@ -38,7 +38,12 @@ export function withRevert(run: Run, scope: Scope, facts: BundleFacts, fleet: Fl
 
 function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: BundleFacts): Run {
   const { abort: _, ...revived } = run;
-  return { ...(run.superseded === undefined ? revived : run), revert: { ...scope, jobs, at: now, term: hub.term } };
+  return {
+    ...(run.superseded === undefined ? revived : run),
+    // The sites that the run has just started take no place from those that go back.
+    ...(run.given !== undefined && run.revert === undefined && { given: [] }),
+    revert: { ...scope, jobs, at: now, term: hub.term },
+  };
 }
 
 /**

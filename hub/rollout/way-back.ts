@@ -13,7 +13,7 @@ import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, contentOf, isFromBackup, lastRunOf, targetOf } from "./bundle-facts.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import { isAutomatic, type Run } from "./run.ts";
-import { rolloutOf } from "./run-id.ts";
+import { rolloutOf, runNumber } from "./run-id.ts";
 import { hasAcknowledged, holdOfBundle, type SiteState } from "./sites/evidence.ts";
 
 /** Where the revert of `run` sends a site, or why the site stays and needs a person. */
@@ -45,13 +45,18 @@ export function wayBack(site: SiteState, facts: BundleFacts): WayBack | null {
   if (found.kind === "stays") return found;
   const { rollout, revert } = found.run;
   const last = lastRunOf(facts, rollout);
-  const hasAbortedReturn = last?.back === true && last.abort !== undefined && last.confirmedIn === undefined;
-  if (revert?.isAborted === true || hasAbortedReturn) {
+  if (revert?.isAborted === true || isHaltedByReturn(found.run, last, facts)) {
     const why = `the rollback was aborted; to go on with it, run \`skerry rollout revert ${rollout}\``;
     return reverted === undefined ? null : { run: found.run, kind: "stays", code: "record", why };
   }
   const term = Math.max(revert?.term ?? 0, last?.confirmedIn ?? 0);
   return { ...found, waits: isFromBackup(term, rollout, facts) ? { reason: "blocked" } : whyNotNow(site, facts) };
+}
+
+/** `abort` of a return halts the revert of the run that it has replaced, and no earlier one. */
+function isHaltedByReturn({ id, rollout }: AnyRun, last: Run | undefined, { history }: BundleFacts): boolean {
+  if (last?.back !== true || last.abort === undefined || last.confirmedIn !== undefined) return false;
+  return runNumber(id) + 1 >= (history.rollouts.get(rollout)?.sameVersionSince ?? 0);
 }
 
 function whyNotNow({ member, bundle, sent }: SiteState, { hub }: BundleFacts): Wait | null {

@@ -306,4 +306,27 @@ export const CASES: readonly Case[] = [
     sequence: "two bundles, pause: release, wait, slow loses its disk, abort",
     ends: { slow: "v3 (not healthy) > v2", canary: "v3", frail: "v3", mute: "v3", late: "nothing", others: "v2" },
   },
+  {
+    name: "a site that reports late keeps its password after the run has completed",
+    sequence: "ready, pause: with windows, release, wait, window closes, secret set",
+    ends: { offline: "v2 > v3@2", held: "v2 > v3@2", others: "v3" },
+    shows: /the newest values are not at canary/,
+  },
+  {
+    name: "a run completes when the file no longer selects the sites of its last wave",
+    sequence: "ready, pause: release, sites close",
+    ends: { frail: "v2", offline: "v2", last: "v2", others: "v3" },
+    shows: /pos v3 completed/,
+  },
+  {
+    name: "sites prepare a lower version when the file goes down to it",
+    sequence: "ready, pause: with prepare, release, pause, release, wait, wait, wait, git revert",
+    ends: { others: "v3" },
+  },
+  {
+    name: "the abort of a return does not halt an earlier rollback",
+    sequence: "completed, pause: revert, wait, release, wait, wait, release, git revert, abort",
+    // The last report of `mute` shows v3, so it is sent back whenever no run admits it.
+    ends: { offline: "v3 > v2", held: "v3 > v2", mute: "v2", late: "nothing", others: "v4" },
+  },
 ];

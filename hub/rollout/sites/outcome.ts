@@ -19,6 +19,7 @@ import {
   isDownloading,
   isFresh,
   isSent,
+  isUpdating,
   refusalCode,
   type SiteState,
 } from "./evidence.ts";
@@ -99,6 +100,10 @@ function evaluate(before: SiteProgress, site: SiteState, desired: Desired, conte
   if (own !== undefined && (isReinstalling || (hasBegun(item, own) && hasAcknowledged(member.site, own)))) {
     return followAssignment(before, own, site, context);
   }
+  // An update with values that newer ones have replaced keeps its place in the pace until it ends.
+  if (sent === undefined && finishesUpdateOf(run, site)) {
+    return { outcome: item?.state === "applying" ? "applying" : "verifying", code: null };
+  }
   // A failure still counts after the site has lost its assignment. A site that timed out without
   // beginning gets the whole deadline again after a pause.
   if (before.outcome === "timedOut" && waits.reason === "blocked") return { outcome: "timedOut", code: before.code };
@@ -116,6 +121,12 @@ function evaluate(before: SiteProgress, site: SiteState, desired: Desired, conte
   const ready = readiness(before.assignedAt === null ? before : { ...before, outcome: "pending" }, site, context);
   const waiting = verdictOfWait(waits);
   return ready.outcome === "ready" && waiting !== PENDING ? waiting : ready;
+}
+
+function finishesUpdateOf({ id }: Run, { item, sent }: SiteState): boolean {
+  return (
+    sent?.run === id && sent.kind === undefined && item !== undefined && isUpdating(item) && isReportOf(item, sent)
+  );
 }
 
 function takenBy({ owner }: Desired): Wait {

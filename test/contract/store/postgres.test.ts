@@ -62,7 +62,11 @@ describe.runIf(hasPostgres)("PostgreSQL", () => {
     await writer.commit("first", { runs: [run("r1")] });
     await writer.release();
     await before.close();
-    await server.sql("DROP TABLE archive; DROP INDEX events_by_age; UPDATE programs SET schema = 8", url);
+    await server.sql(
+      `DROP TABLE archive; DROP INDEX events_by_age; ALTER TABLE meta DROP COLUMN requests;
+       UPDATE programs SET schema = 8`,
+      url,
+    );
     const store = await open();
     expect(await store.load()).toMatchObject({ runs: [run("r1")], archive: [] });
     await (await writerOf(store)).commit("second", { archive: [archived("r1")] });

@@ -37,9 +37,8 @@ export function judgePauses({ intent, now }: Past, wish: Wish): string | null {
   if (pause !== undefined) return `4: a version passes ${pause.until === null ? "the pause of the fleet" : "a freeze"}`;
   if (wish.pauses.has("restore")) return "4: a restored hub starts a version before a person resumes";
   if (wish.pauses.size > 0) return "4: a version passes the pause of a run";
-  return wish.badFile !== null && !wish.badFile.isPassed && wish.completedAt === null
-    ? "4: a run goes on without a valid file"
-    : null;
+  const needsFile = wish.end === null && wish.completedAt === null;
+  return needsFile && wish.badFile !== null && !wish.badFile.isPassed ? "4: a run goes on without a valid file" : null;
 }
 
 /**
@@ -109,7 +108,9 @@ function judgeWaves(past: Past, wish: Wish, step: Step): string | null {
   const { file } = wish;
   const { site, held, earlier } = step;
   const from = earlier.at(-1);
-  if (wish.completedAt !== null && isSame(from, held) && from?.hasFailed === false) {
+  // The hub cannot know what a site has taken of which it has heard nothing since.
+  const isUnheard = from?.isUnreported === true && held.isUnreported;
+  if (wish.completedAt !== null && isSame(from, held) && from?.hasFailed === false && !isUnheard) {
     const signed = past.deeds("new record").find((deed) => deed.site === site && deed.number === held.record);
     if (signed !== undefined && signed.at > wish.completedAt) return "8: a new record reaches a site without a run";
   }

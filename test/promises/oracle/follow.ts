@@ -216,14 +216,8 @@ function revert(past: Past, wish: Wish, isByPerson: boolean): void {
   Object.assign(wish, { end: "revert", pauses: new Set([...wish.pauses].filter((pause) => pause === "restore")) });
   if (brings === "nothing") {
     // The rollback that the file has asked for is owed again, also after an abort or a restore.
-    for (const rollback of past.intent.rollbacks)
-      if (
-        isByPerson &&
-        rollback.rollout === wish.rollout &&
-        rollback.force !== "allowed" &&
-        rollback.at >= wish.askedAt
-      )
-        Object.assign(rollback, { force: "owed", waitsForResume: false });
+    for (const rollback of isByPerson ? rollbacksOfRun(past, wish) : [])
+      if (rollback.force !== "allowed") Object.assign(rollback, { force: "owed", waitsForResume: false });
     return;
   }
   if (brings !== "version") {
@@ -265,11 +259,18 @@ function takeBack({ intent, now }: Past, wish: Wish, details: Partial<Rollback>)
   intent.stops.push({ release, by: "revert", at: now, isSure: force === "owed" && !isOfRecords });
 }
 
-/** It ends the run, and the rollbacks of its rollout that the run stands for. */
-function abort({ intent, now }: Past, wish: Wish): void {
-  for (const rollback of intent.rollbacks)
-    if (rollback.rollout === wish.rollout && rollback.force === "owed" && rollback.at >= wish.askedAt)
-      rollback.force = "aborted";
+/** A run stands for the rollback of its own release, and of the releases that its file has left. */
+function rollbacksOfRun({ intent }: Past, wish: Wish): Rollback[] {
+  const ofRollout = intent.rollbacks.filter(({ rollout }) => rollout === wish.rollout);
+  const left = ofRollout.filter(({ at, force }) => at >= wish.askedAt && force !== "allowed");
+  const releases = [wish.file, ...left.map(({ release }) => release)];
+  return ofRollout.filter(({ release }) => releases.some((each) => isSame(each, release)));
+}
+
+/** It ends the run, and the rollbacks that the run stands for. */
+function abort(past: Past, wish: Wish): void {
+  const { intent, now } = past;
+  for (const rollback of rollbacksOfRun(past, wish)) if (rollback.force === "owed") rollback.force = "aborted";
   intent.stops.push({ release: wish.file, by: "abort", at: now, isSure: true });
   Object.assign(wish, { end: "abort", pauses: new Set() });
 }

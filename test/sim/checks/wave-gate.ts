@@ -21,6 +21,8 @@ export function checkGate(checker: Facts, before: ObservedRun, run: ObservedRun,
 function checkWave(checker: Facts, run: ObservedRun, wave: number, now: number): void {
   const found = tally(checker, run, wave, now);
   const { reachable, countedAtLeast, countedAtMost, held, failed, succeeded, offline } = found;
+  // The last of several waves protects no further site, so it may be left without sites.
+  if (wave > 0 && wave === run.plan.waves.length - 1 && reachable === 0) return;
   const success = run.plan.waves[wave]?.success ?? "100%";
   const words = JSON.stringify({ ...found, of: run.sites.get(found.others[0] ?? "") });
   if (countedAtMost < Math.max(1, minCount(run.spec.quorum, reachable)))
