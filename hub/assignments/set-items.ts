@@ -193,6 +193,6 @@ export function preparationsOf({ items, term, number }: AssignmentSet): FleetMem
   const preparations = items.filter(({ mode }) => mode === "prepare");
   if (preparations.length === 0) return undefined;
   return Object.fromEntries(
-    preparations.map(({ bundle, run, digest }) => [bundle, { run, digest, set: [term, number] }]),
+    preparations.map(({ bundle, run, digest, record }) => [bundle, { run, digest, record, set: [term, number] }]),
   );
 }

@@ -222,10 +222,10 @@ function convertAssignment(
 /** Pins, and redeploys that a site has not done yet, were marks on its assignment. */
 function askedOf({ assigned }: SiteAssignment, targets: ReadonlyMap<string, Target>, meta: Meta): Pick<Site, "asked"> {
   const entries = Object.entries<OldAssigned>(assigned).flatMap(([bundle, old]): [string, Asked][] => {
-    const { run, record, keptFrom: from, alone } = old;
+    const { run, record, at, keptFrom: from, alone } = old;
     const target = targets.get(versionKey(old));
     const term = meta.term - (meta.restored === null ? 0 : 1);
-    if (from !== undefined && target !== undefined) return [[bundle, { pin: { run, from, target, record, term } }]];
+    if (from !== undefined && target !== undefined) return [[bundle, { pin: { run, from, target, record, at, term } }]];
     return alone ? [[bundle, { again: { run, version: versionKey(old), record } }]] : [];
   });
   return entries.length === 0 ? {} : { asked: Object.fromEntries(entries) };

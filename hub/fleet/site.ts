@@ -55,6 +55,7 @@ export interface Pin {
   from: string;
   target: Target;
   record: number;
+  at: number;
   /** The term of the hub. After a restore, a pin of an earlier term waits for a person. */
   term: number;
 }
@@ -106,6 +107,7 @@ export interface Prepares {
   /** The name under which the site was asked. Each retry has a name of its own. */
   run: string;
   digest: string;
+  record: number;
   /** The site's newest assignment set. */
   set: readonly [term: number, number: number];
 }

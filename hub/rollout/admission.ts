@@ -112,9 +112,10 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
 
   // An agent keeps only the newest record and those that it has used.
   const hasBegunIt = own !== undefined && !isAskedAgain && hasBegun(item, own);
+  const taken = own === undefined && !isAskedAgain ? takenUnreported(owner, site) : null;
   const revision: Revision = {
     target,
-    record: hasBegunIt ? own.record : ((isAskedAgain ? null : takenUnreported(owner, site)) ?? member.record),
+    record: hasBegunIt ? own.record : (taken ?? member.record),
     run: run.id,
     mayStart: true,
     mayGoDown: mayGoDown(run, site, facts.history),

@@ -5,7 +5,8 @@ import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Pin } from "../fleet/site.ts";
 import { admission, ownerOf, placeInPace, type TakePlace, type Wait } from "./admission.ts";
 import { isOfFleet } from "./blockers.ts";
-import { type BundleFacts, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
+import { type BundleFacts, contentOf, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
+import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
 import { rolloutOf, runNumber } from "./run-id.ts";
 import { holdOfBundle, isUpdating, requestFor, type SiteState } from "./sites/evidence.ts";
@@ -29,7 +30,7 @@ const PINNED: Wait = { reason: "pinned" };
 /** The first rule that matches decides. `takePlace` says whether the pace of a run has room. */
 export function desiredVersion(site: SiteState, facts: BundleFacts, takePlace: TakePlace): Desired {
   const owner = ownerOf(site, facts);
-  const pin = activePin(site, owner, facts);
+  const pin = activePin(site, facts);
   if (pin !== undefined) {
     const revision = pinnedRevision(pin, site, facts);
     if (revision !== null) return { reason: "pinned", revision, owner, waits: PINNED, wayBack: null };
@@ -59,15 +60,17 @@ export function desiredVersion(site: SiteState, facts: BundleFacts, takePlace: T
   return { reason: "going-back", revision, owner, waits: admitted, wayBack: way };
 }
 
-/** A pin ends when the file names another version, or another rollout brings one. */
-export function activePin({ asked }: SiteState, owner: RunFacts | undefined, facts: BundleFacts): Pin | undefined {
+/** A pin ends when the file names another version, or another rollout begins to bring one. */
+export function activePin({ member, asked }: SiteState, { history, runs }: BundleFacts): Pin | undefined {
   const pin = asked?.pin;
   if (pin === undefined) return undefined;
   const rollout = rolloutOf(pin.run);
-  const isSameFile = runNumber(pin.run) >= (facts.history.rollouts.get(rollout)?.sameVersionSince ?? 0);
-  return isSameFile && (owner === undefined || owner.run.rollout === rollout || owner.version === pin.from)
-    ? pin
-    : undefined;
+  const isSameFile = runNumber(pin.run) >= (history.rollouts.get(rollout)?.sameVersionSince ?? 0);
+  const isTakenOver = [...runs.values()].some(
+    ({ run, version }) =>
+      run.rollout !== rollout && version !== pin.from && (run.begunAt ?? 0) > pin.at && run.sites.has(member.id),
+  );
+  return isSameFile && !isTakenOver ? pin : undefined;
 }
 
 /** Null while a hold or a restore keeps the site where it is. */
@@ -121,12 +124,17 @@ export function whyNoRedeploy(site: SiteState, owner: RunFacts | undefined, { hu
 const OWN_PAUSES: ReadonlySet<string> = new Set(["person", "gate", "file"]);
 
 /**
- * A machine that has lost its disk, or replaces another, gets the last good version of its site.
+ * A machine that has lost its disk, or replaces another, gets the last good version of its site. It
+ * gets the reverted one on which the site stayed only if another bundle there requires that.
  */
 function forEmptyMachine(site: SiteState, facts: BundleFacts): Revision | null {
   const { member, bundle, sent } = site;
-  const commit = commitsOf(member.site, bundle).findLast((each) => !isRevertedAt(each, site, facts));
-  if (commit === undefined || sent === undefined) return null;
+  const commits = commitsOf(member.site, bundle);
+  const good = commits.findLast((each) => !isRevertedAt(each, site, facts));
+  if (good === undefined || sent === undefined) return null;
+  const content = contentOf(good.digest, facts.hub);
+  const isTooOld = content !== undefined && unmetRequirementAt(member, content, facts.hub)?.neededBy !== undefined;
+  const commit = (isTooOld ? commits.at(-1) : undefined) ?? good;
   const target = targetOf(commit, sent, facts);
   const isRefused = target === undefined || ineligibleReason(member, target) !== null;
   const isHeld = holdOfBundle(member.site, bundle) !== null || isFromBackup(0, rolloutOf(sent.run), facts);

@@ -4,22 +4,34 @@ import { UPDATING } from "./sites/site-progress.ts";
 
 const MINUTE_MS = 60_000;
 
+export interface CountedRun {
+  run: Run;
+  counts: SiteCounts;
+}
+
 /**
- * How many more sites may begin now. Offline sites use no slot: a region without power does not
- * stop the rollout.
+ * How many more sites of a run may begin now. `others` are the runs of the same rollout that move
+ * sites, such as an earlier rollback, and use up places too. Offline sites use no place: a region
+ * without power does not stop the rollout.
  */
-export function freeSlots(run: Run, counts: SiteCounts, now: number): number {
+export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: number): number {
+  const { run, counts } = own;
   const { pace } = run.spec;
   if (pace === undefined) return Number.POSITIVE_INFINITY;
   const { concurrent = Number.POSITIVE_INFINITY, perMinute = Number.POSITIVE_INFINITY, ramp } = pace;
-  // The sites that a reverted run still brings forward take no place from those that go back.
-  const updating = counts.count(null, [...UPDATING, "preparing"], [run.revert === undefined ? "out" : "back"]);
   const done = counts.count(null, [run.revert === undefined ? "succeeded" : "reverted"]);
   // A preparation changes nothing at a site, so it does not need others that succeeded before.
   const isRamped = ramp !== undefined && run.stage.kind !== "preparing";
   const rampLimit = isRamped ? Math.max(1, Math.ceil(ramp * done)) : Number.POSITIVE_INFINITY;
-  const thisMinute = perMinute - recentAssignments(run, now).length;
-  return Math.max(0, Math.min(Math.min(concurrent, rampLimit) - updating, thisMinute));
+  const all = [own, ...others];
+  const updating = all.reduce((sum, each) => sum + sitesOnTheirWay(each), 0);
+  const started = all.reduce((sum, each) => sum + recentAssignments(each.run, now).length, 0);
+  return Math.max(0, Math.min(rampLimit - sitesOnTheirWay(own), concurrent - updating, perMinute - started));
+}
+
+/** The sites that a reverted run still brings forward take no place from those that go back. */
+function sitesOnTheirWay({ run, counts }: CountedRun): number {
+  return counts.count(null, [...UPDATING, "preparing"], [run.revert === undefined ? "out" : "back"]);
 }
 
 export function recordAssignments(run: Run, count: number, now: number): Run {

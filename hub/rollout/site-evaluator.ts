@@ -60,14 +60,18 @@ export class SiteEvaluator {
     }
     // Sites that have ended or are offline make room for others, so they are evaluated first.
     this.#evaluateSites(facts, runs, sites, (run) => run.spec.pace === undefined);
-    for (const seen of this.#mayStart ? runs : []) {
+    // The newest run comes first, so that a fix does not wait for the end of a long rollback.
+    for (const seen of this.#mayStart ? runs.toReversed() : []) {
       if (seen.run.spec.pace !== undefined) this.#startWaitingSites(facts, runs, seen);
     }
   }
 
   #startWaitingSites(facts: BundleFacts, runs: readonly RunFacts[], seen: RunFacts): void {
     const counts = this.#countsOf(seen.run);
-    const free = freeSlots(seen.run, counts, facts.now);
+    const others = runs
+      .filter(({ run }) => run.rollout === seen.run.rollout && run.id !== seen.run.id)
+      .map(({ run }) => ({ run, counts: this.#countsOf(run) }));
+    const free = freeSlots({ run: seen.run, counts }, others, facts.now);
     let started = 0;
     function* sites(): Generator<string> {
       for (const index of waitingSites(seen, counts)) {

@@ -94,7 +94,8 @@ function laterFailures(status: RunView["because"], waves: readonly WaveView[]): 
   const failed = [...FAILURES].reduce((sum, outcome) => sum + (counts[outcome] ?? 0), 0);
   const ended = failed + (counts.succeeded ?? 0);
   const isSame = failed === why.failed.length && (why.kind === "cannotPass" || ended === why.ended);
-  return isSame ? "" : `; by now ${failed} of ${ended} failed`;
+  // A run that has inherited its pause has no results of its own yet.
+  return isSame || ended === 0 ? "" : `; by now ${failed} of ${ended} failed`;
 }
 
 /** The sites of the run that have its bundle with values which a newer site record has replaced. */

@@ -3,6 +3,7 @@ import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-ty
 import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import type { SiteDetails, SiteRow } from "../common/contract/site.ts";
+import { commitsOf } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { ConnectionChange, StoredEvent } from "../store/store.ts";
 import { connectionSpans } from "./connection-spans.ts";
@@ -36,6 +37,8 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
       ...bundle,
       lastFailure: lastFailure(events, bundle.bundle, versions, member),
       ...withoutLogs(bundle, facts),
+      ...(bundle.state === "committed" &&
+        commitsOf(member.site, bundle.bundle).length === 1 && { isFirstVersion: true }),
       history: pastVersions(events, bundle.bundle, versions),
       diff: preparedDiff(bundle.bundle, member, runs),
     })),

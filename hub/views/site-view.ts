@@ -1,5 +1,5 @@
 import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
-import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { SiteConnection } from "../broker/bus.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
@@ -133,9 +133,13 @@ function blockedView({ site, assigned }: FleetMember, bundle: string): BundleVie
   return isAssigned || itemOf(site, bundle) !== undefined ? blocked : undefined;
 }
 
-function aheadOf(bundle: string, member: FleetMember, runs: readonly RunSnapshot[]): BundleView["ahead"] {
-  const ahead = runs.findLast(
-    ({ run }) => run.target.bundle === bundle && run.sites.get(member.id)?.outcome === "ahead",
-  );
+/** A run also counts a site as `ahead` that another rollout has given an older version. */
+function aheadOf(bundle: string, { id, site }: FleetMember, runs: readonly RunSnapshot[]): BundleView["ahead"] {
+  const ahead = runs.findLast(({ run: { target, sites } }) => {
+    if (target.bundle !== bundle || sites.get(id)?.outcome !== "ahead") return false;
+    const item = itemOf(site, bundle);
+    const known = item && runs.find(({ run }) => run.target.digest.startsWith(item.digest));
+    return compareVersionOrder(known?.run.target.pair ?? item?.marks?.[0] ?? target.pair, target.pair) > 0;
+  });
   return ahead === undefined ? null : { version: ahead.run.target.version, run: ahead.run.id };
 }

@@ -329,4 +329,21 @@ export const CASES: readonly Case[] = [
     // The last report of `mute` shows v3, so it is sent back whenever no run admits it.
     ends: { offline: "v3 > v2", held: "v3 > v2", mute: "v2", late: "nothing", others: "v4" },
   },
+  {
+    name: "a pin that another rollout has ended does not come back",
+    sequence: "completed, pause: fleet pause, release north, release, revert slow, fleet resume",
+    ends: { others: "v5" },
+  },
+  {
+    name: "a site with a newer version from another rollout is named",
+    sequence: "half way, pause: pause, comment, release north, wait, wait, resume",
+    ends: { slow: "v4", others: "v3" },
+    shows: /slow .*runs a newer version than v3 of pos-4/,
+  },
+  {
+    name: "a site that gets a new record during a pause has the whole deadline to prepare",
+    sequence:
+      "ready, pause: with prepare, release, release, pause, site redeploy, wait, wait, wait, wait, wait, resume",
+    ends: { canary: "v4@2", others: "v4" },
+  },
 ];

@@ -131,6 +131,9 @@ const waits = (facts: RunFacts) => {
   if (hasHold(site, facts.bundle)) return isHeld(facts);
   return `waits for ${isOpen ? "its turn in " : ""}wave ${wave} of ${run}, which brings ${version}; now ${status}`;
 };
+const atRest = ({ bundle, site }: RunFacts) =>
+  reasonByAssignment(bundle, site) ??
+  (bundle.ahead && `runs a newer version than ${bundle.ahead.version} of ${bundle.ahead.run}`);
 const failed = ({ version, cause }: RunFacts) => failedWith(version, cause);
 const downloads = ({ version, bundle: { images } }: RunFacts): string | null =>
   images?.state === "downloading" ? `downloads the images of ${version}: ${images.message}` : null;
@@ -150,7 +153,7 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
     (bundle.state === "committed" || bundle.state === "reverted") && !isHealthy(bundle)
       ? describeHealth(bundle)
       : `has installed ${version}, and is not healthy yet${detail(bundle.waitingOn)}`,
-  succeeded: ({ bundle, site }) => reasonByAssignment(bundle, site),
+  succeeded: atRest,
   failed,
   reverted: failed,
   timedOut: ({ version, cause }) => `was not healthy with ${version} in time${detail(cause)}`,
@@ -160,7 +163,7 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
     blocked === undefined && !isSigned
       ? `waits for the next window of ${run}, which brings ${version}`
       : `has not started ${version}${detail(cause)}`,
-  ahead: ({ version, run }) => `runs a newer version than ${version} of ${run}`,
+  ahead: atRest,
   skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
 };

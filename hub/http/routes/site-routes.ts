@@ -9,10 +9,7 @@ import {
   siteDetails as detailsSchema,
   siteList as listSchema,
   siteObjectList as objectsSchema,
-  type SiteDetails,
 } from "../../common/contract/site.ts";
-import { commitsOf } from "../../fleet/commits.ts";
-import type { FleetMember } from "../../fleet/site.ts";
 import { isFinal } from "../../rollout/run.ts";
 import { knownVersions } from "../../views/known-versions.ts";
 import { siteDetails } from "../../views/site-details.ts";
@@ -20,8 +17,6 @@ import { siteList, siteRows } from "../../views/site-list.ts";
 import { siteObjectList } from "../../views/site-objects.ts";
 import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
-
-type BundleDetails = SiteDetails["bundles"][number];
 
 /** More would take long to read, and show versions of years ago. */
 const MAX_EVENTS = 1000;
@@ -108,25 +103,10 @@ export function addSiteRoutes(app: Hono): void {
     const changes = await hub.connectionChanges(id);
     const runs = snapshot.runs.filter(({ run }) => !isFinal(run));
     const { bundles, now } = snapshot;
-    const details = siteDetails(row, {
-      member,
-      events,
-      versions: knownVersions(snapshot),
-      bundles,
-      runs,
-      changes,
-      now,
-    });
-    return { ...details, bundles: details.bundles.map((bundle) => withFirstVersion(bundle, member)) };
+    return siteDetails(row, { member, events, versions: knownVersions(snapshot), bundles, runs, changes, now });
   });
   addReadRoute(app, OBJECTS, async ({ seen: { hub }, parameters: { id = "" } }) => {
     const isKnown = hub.read().members.some((site) => site.id === id);
     return isKnown ? siteObjectList(id, await hub.objects(id)) : problemResponse("not-found", `there is no site ${id}`);
   });
-}
-
-/** The history in the details cannot tell this, because it ends with the oldest stored event. */
-function withFirstVersion(details: BundleDetails, { site }: FleetMember): BundleDetails {
-  const isFirst = details.state === "committed" && commitsOf(site, details.bundle).length === 1;
-  return isFirst ? { ...details, isFirstVersion: true } : details;
 }

@@ -41,7 +41,10 @@ export function readiness(
   if (isReady(run, before, site)) return { outcome: "ready", code: null };
   const hasGivenUp = before.notReady === true && before.code === NO_ANSWER;
   if (context.isBlocked) {
-    return KEPT_WHILE_PAUSED.has(before.outcome) || hasGivenUp ? before : { outcome: "pending", code: null };
+    // A site cannot answer for a newer record until it is asked again, with a new deadline.
+    const isAsked = (ownValue(member.prepares, run.target.bundle)?.record ?? member.record) >= member.record;
+    const isKept = isAsked && (KEPT_WHILE_PAUSED.has(before.outcome) || hasGivenUp);
+    return isKept ? before : { outcome: "pending", code: null };
   }
   if (holdOfBundle(member.site, run.target.bundle) !== null) return { outcome: "held", code: null };
   if (isDownloading(member.site, run.target.digest)) {

@@ -26,7 +26,7 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const refuse = (why: string) => new AppError("usage", `${member.id} cannot go back with ${bundle}: ${why}`);
   if (item === undefined) throw refuse("it does not run this bundle");
   const owner = ownerOf(site, facts);
-  if (activePin(site, owner, facts) !== undefined) throw refuse("it was sent back already");
+  if (activePin(site, facts) !== undefined) throw refuse("it was sent back already");
   if (sent !== undefined && versionKey(sent) !== versionKey(item)) {
     throw refuse("it does not run the version that it is assigned");
   }
@@ -46,7 +46,7 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const { target, record } = found;
   const warning = found.isMigrated ? "; warning: old programs now run on data that noReturn has migrated" : "";
   return {
-    asked: { pin: { run: run.id, from: versionKey(from), target, record, term: facts.hub.term } },
+    asked: { pin: { run: run.id, from: versionKey(from), target, record, at: facts.now, term: facts.hub.term } },
     words: `${bundle} goes back from ${from.version} to ${target.version} with site record ${record}${warning}`,
   };
 }
@@ -58,7 +58,7 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
 export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: BundleFacts): Answer | null {
   const { member, bundle, item, sent } = site;
   const { id, record } = member;
-  if (verb === "retry" && activePin(site, ownerOf(site, facts), facts) !== undefined) {
+  if (verb === "retry" && activePin(site, facts) !== undefined) {
     return { asked: {}, words: `${bundle} follows its rollout again` };
   }
   if (sent === undefined) return null;

@@ -4,6 +4,7 @@ import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import type { Report } from "../../../shared/messages/report.ts";
+import { digestOf } from "../rollout/samples.ts";
 import { inPhase, NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 function viewOf(member: FleetMember, runs: readonly Run[] = []) {
@@ -77,9 +78,27 @@ describe("the view of a site", () => {
 
   it("names the run that it is ahead of, until that run ends", () => {
     const ahead = runOf({ "s-1": [0, "ahead"] });
-    expect(viewOf(siteOf("s-1"), [ahead]).bundles[0]?.ahead).toEqual({ version: "1.2.0", run: "pos-2" });
+    const newer = siteOf("s-1", {
+      digest: digestOf(3).slice(0, 32),
+      marks: [
+        [1, 3],
+        [1, 1],
+      ],
+    });
+    expect(viewOf(newer, [ahead]).bundles[0]?.ahead).toEqual({ version: "1.2.0", run: "pos-2" });
     const over = { ...ahead, ...inPhase({ kind: "superseded", by: "pos-3", at: NOW }) };
-    expect(viewOf(siteOf("s-1"), [over]).bundles[0]?.ahead).toBeNull();
-    expect(viewOf(siteOf("s-1"), [runOf({ "s-1": [0, "succeeded"] })]).bundles[0]?.ahead).toBeNull();
+    expect(viewOf(newer, [over]).bundles[0]?.ahead).toBeNull();
+    expect(viewOf(newer, [runOf({ "s-1": [0, "succeeded"] })]).bundles[0]?.ahead).toBeNull();
+  });
+
+  it("is not ahead where another rollout has given it an older version", () => {
+    const older = siteOf("s-1", {
+      digest: digestOf(1).slice(0, 32),
+      marks: [
+        [1, 1],
+        [1, 1],
+      ],
+    });
+    expect(viewOf(older, [runOf({ "s-1": [0, "ahead"] })]).bundles[0]?.ahead).toBeNull();
   });
 });

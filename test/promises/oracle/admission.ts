@@ -48,7 +48,11 @@ export function judgePauses({ intent, now }: Past, wish: Wish): string | null {
 function judgeOwner(past: Past, wish: Wish, { site, earlier }: Step): string | null {
   const { intent } = past;
   if (!past.selects(wish.file, site)) return "2: a site gets the version of a file that does not select it";
-  if (intent.isAhead(wish, earlier.findLast(isCommitted)) && intent.isAhead(wish, earlier.at(-1)))
+  // A hub that has lost its records may still take a site down from a version of the same rollout.
+  const wasNamed = (held: Held | undefined) =>
+    past.deeds("commit").some(({ rollout, file }) => rollout === wish.rollout && file.version === held?.version);
+  const isOfOthers = (held: Held | undefined) => intent.isAhead(wish, held) && !wasNamed(held);
+  if (isOfOthers(earlier.findLast(isCommitted)) && isOfOthers(earlier.at(-1)))
     return "2: a site loses a newer version from another rollout";
   for (const rival of past.rivals(wish, site)) {
     if (rival.end !== null || rival.badFile !== null || rival.beganAt === null) continue;
@@ -62,7 +66,9 @@ function judgeOwner(past: Past, wish: Wish, { site, earlier }: Step): string | n
 /** The one shortcut. A release that was stopped has lost it until it completes again. */
 function isWayBackToProven({ intent }: Past, wish: Wish, { site, held, earlier }: Step): boolean {
   const from = earlier.at(-1);
-  if (isSame(from, held) || intent.stopsOf(held).some(({ isSure }) => isSure)) return false;
+  if (intent.stopsOf(held).some(({ isSure }) => isSure)) return false;
+  // A newer record may come with a return, but newer values have not proved themselves.
+  if (isSame(from, held) && from?.secret !== held.secret) return false;
   const hasCompleted = intent.completionsOf(held).some(({ file }) => file.sites.includes(site));
   const hasCommitted = earlier.some((each) => isCommitted(each) && isSame(each, held));
   return from !== undefined && isEarlier(held, from) ? hasCompleted || hasCommitted : wish.isDown && hasCompleted;
@@ -90,7 +96,8 @@ function judgeAfter(past: Past, wish: Wish): string | null {
   const isStaged = intent.completions.some(
     ({ rollout, file, at }) => rollout === after && file.version === version && at + AFTER_MS <= now + ROUNDING_MS,
   );
-  return isStaged && !isTakenBackInStaging(past, wish) ? null : "3: production takes what staging has not proved";
+  const isTakenBack = isTakenBackInStaging(past, wish) && wish.passesStaging !== true;
+  return isStaged && !isTakenBack ? null : "3: production takes what staging has not proved";
 }
 
 export function isTakenBackInStaging({ intent }: Past, { file }: Wish): boolean {
@@ -115,7 +122,7 @@ function judgeWaves(past: Past, wish: Wish, step: Step): string | null {
     if (signed !== undefined && signed.at > wish.completedAt) return "8: a new record reaches a site without a run";
   }
   // A late site joins the next wave that has not opened, and that can be the first one.
-  const joinedAt = past.lastAt(site, "join");
+  const joinedAt = past.selectedSince(site);
   const isInFirstWave = site === CANARY.site || (wish.plannedAt < joinedAt && joinedAt < (wish.openedAt ?? 0));
   if (file.soakMs === undefined || isInFirstWave) return null;
   if (file.needsApproval && !wish.isApproved && wish.completedAt === null)
@@ -127,7 +134,7 @@ function judgeWaves(past: Past, wish: Wish, step: Step): string | null {
     if (isNew && !canary.some((each) => isCommitted(each) && each.secret >= held.secret))
       return "8: new values reach a site before the first wave";
   }
-  return site === LAST && file.sites.some((each) => holdsUpLastWave(past, wish, each))
+  return site === LAST && joinedAt <= wish.plannedAt && file.sites.some((each) => holdsUpLastWave(past, wish, each))
     ? "3: the last wave opens, and a site of the wave before is not healthy"
     : null;
 }

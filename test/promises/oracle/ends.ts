@@ -57,6 +57,8 @@ function* judgeLostDisk(past: Past, site: string, history: readonly Held[]): Gen
   const last = history.at(-1);
   const isRestored = [...past.intent.wishes.values()].some(({ pauses }) => pauses.has("restore"));
   if (last === undefined || past.lastAt(site, "lose disk") < 0 || isRestored) return;
+  // A new hub gives a site only what one of its runs admits it to.
+  if (past.deeds("new hub").some(({ at }) => at > last.at)) return;
   const { text, versions } = siteRow(past.facts.shown, site);
   if (!versions.has(last.bundle) && wayBack(past, site, history, { isByPerson: false, from: undefined }).isSure)
     yield { kind: "4: a site that has lost its disk gets no version", detail: text };

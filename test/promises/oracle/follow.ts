@@ -1,4 +1,5 @@
 /** What each deed means for the intent of people, according to the manual. */
+import { isTakenBackInStaging } from "./admission.ts";
 import {
   type Commit,
   type DatedDeed,
@@ -81,7 +82,7 @@ function goDown(past: Past, wish: Wish, files: readonly RolloutFile[], file: Rol
   for (const each of passed) {
     const isReplaced = each === files.at(-1);
     const sites = new Set([...each.sites, ...(isSame(each, wish.file) ? wish.listed : [])]);
-    takeBack(past, wish, { release: each, sites, force: isReplaced ? "owed" : "allowed", pace: file.pace });
+    takeBack(past, wish, { release: each, sites, force: isReplaced ? "owed" : "allowed" });
   }
 }
 
@@ -168,12 +169,15 @@ function command(past: Past, { did, rollout, isLimited }: RunCommand): void {
  * It ends one kind of pause, and never another one with it. Only a role without limits is the first
  * to go on after a restore, or lets a run pass a pause of the fleet.
  */
-function resume({ intent, now }: Past, wish: Wish, isLimited: boolean): void {
+function resume(past: Past, wish: Wish, isLimited: boolean): void {
+  const { intent, now } = past;
   if (wish.pauses.delete("person") || wish.pauses.delete("failure")) return;
   if (wish.pauses.has("restore")) return isLimited && intent.isRestored ? undefined : endRestore(intent, [wish]);
   const holding = firstKindOf(intent.fleetPausesAt(now).filter((pause) => !wish.passes.has(pause)));
   if (!isLimited) for (const pause of holding) wish.passes.set(pause, now);
-  if (holding.length === 0 && wish.badFile !== null) wish.badFile.isPassed = true;
+  if (holding.length > 0) return;
+  if (wish.badFile !== null && !wish.badFile.isPassed) wish.badFile.isPassed = true;
+  else if (wish.beganAt !== null && isTakenBackInStaging(past, wish)) wish.passesStaging = true;
 }
 
 /** Pauses without dates end before freezes do. */
@@ -300,9 +304,11 @@ function watch(past: Past, rollout: string, line: string): void {
 function begin(past: Past, wish: Wish): void {
   wish.beganAt = past.now;
   if (wish.file.bundle !== "pos") return;
-  for (const site of wish.file.sites)
-    if (past.rivals(wish, site).some(({ file, beganAt }) => beganAt !== null && !isSame(file, wish.file)))
-      past.intent.pins.delete(site);
+  const isOtherVersion = (rival: Wish) => {
+    const begun = rival.beganAt === null ? rival.previous : rival;
+    return begun !== null && !isSame(begun.file, wish.file);
+  };
+  for (const site of wish.file.sites) if (past.rivals(wish, site).some(isOtherVersion)) past.intent.pins.delete(site);
 }
 
 /** A stopped release has proved itself when a run that was allowed to pass the stop completes. */
@@ -313,7 +319,11 @@ function complete({ intent, now }: Past, wish: Wish): void {
   intent.completions.push({ rollout, file, at: now });
   const isOfFile = ({ release }: { release: Release }) => isSame(release, file);
   intent.stops = intent.stops.filter((stop) => !isOfFile(stop));
-  for (const { sites } of intent.rollbacks.filter(isOfFile)) for (const site of file.sites) sites.delete(site);
+  // The stop ends for all rollouts, so no site has to go back any more.
+  for (const rollback of intent.rollbacks.filter(isOfFile)) {
+    rollback.force = "allowed";
+    for (const site of file.sites) rollback.sites.delete(site);
+  }
 }
 
 /** The hub knows what it knew at the backup, and reads the newest files from Git. */
@@ -329,8 +339,9 @@ function restore(past: Past, { refusals }: Restore, backup: DatedDeed | undefine
     const file = files.at(-1);
     const known = intent.files.get(rollout)?.at(-1);
     if (file === undefined) continue;
-    if (file !== known) commit(past, { did: "commit", rollout, file, refusal: refusals[rollout] ?? null });
-    if (lost.wishes.get(rollout)?.badFile?.refused === null) deleteFile(past, rollout);
+    const last = past.deeds("commit", "delete").findLast((deed) => deed.rollout === rollout);
+    if (last?.did === "delete") deleteFile(past, rollout);
+    else if (file !== known) commit(past, { did: "commit", rollout, file, refusal: refusals[rollout] ?? null });
   }
   for (const { pauses } of intent.wishes.values()) pauses.add("restore");
   for (const each of [...intent.rollbacks, ...intent.pins.values()]) each.waitsForResume = true;

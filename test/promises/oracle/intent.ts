@@ -30,6 +30,8 @@ export interface Wish {
   badFile: { refused: RolloutFile | null; isPassed?: true } | null;
   /** The pauses of the fleet that a person has let the rollout pass, and when. */
   passes: Map<FleetPause, number>;
+  /** The run had begun when staging took its version back, and a person has resumed it. */
+  passesStaging?: true;
   isApproved: boolean;
   /** A completed run serves its sites until the next run begins. */
   previous: Wish | null;

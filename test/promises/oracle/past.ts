@@ -41,6 +41,13 @@ export class Past {
     return sites.includes(site) && this.deeds("new record").findLast((deed) => deed.site === site)?.isClosed !== true;
   }
 
+  /** When the site joined, or when a new record last ended the time in which it was closed. */
+  selectedSince(site: string): number {
+    const records = this.deeds("new record").filter((deed) => deed.site === site);
+    const opening = records.findLast(({ isClosed }, index) => !isClosed && records[index - 1]?.isClosed === true);
+    return opening?.at ?? this.lastAt(site, "join");
+  }
+
   /** The sites that the file selects, and that have joined. */
   selected(file: RolloutFile): string[] {
     return file.sites.filter((site) => this.facts.clusters.get(file.bundle)?.has(site) && this.selects(file, site));
@@ -105,7 +112,7 @@ export class Past {
     const committed = history.filter(isCommitted);
     const [last, previous] = committed.toReversed();
     if (last === undefined || last.version === version) return false;
-    if (previous?.version === version && floorOf(last) !== last.version) return false;
+    if (previous?.version === version && !committed.some((held) => floorOf(held) === last.version)) return false;
     return committed.some((held) => isOlder(version, floorOf(held)));
   }
 }

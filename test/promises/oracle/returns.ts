@@ -19,9 +19,12 @@ export function rollbacksOf(past: Past, site: string, history: readonly Held[]):
   const tookAt = tookAtOf(history);
   const isNewRecord = last.record > (history.at(-2)?.record ?? 0);
   const cameBackAlone = history.findLast(({ at }) => at < tookAt)?.hasFailed === true;
-  return past.intent.rollbacks.filter(({ release, sites, since, at, liftedAt, isOfRecords }) => {
+  const wasUnreported = history.some(({ at, isUnreported }) => at === tookAt && isUnreported);
+  return past.intent.rollbacks.filter(({ release, sites, since, at, liftedAt, isOfRecords, force }) => {
     if (!isSame(release, last) || !sites.has(site)) return false;
     if (isOfRecords) return tookAt < since && since <= last.at && last.at <= at + IN_FLIGHT_MS && isNewRecord;
+    // The hub cannot tell when a site has taken what it did not report.
+    if (wasUnreported && force === "allowed" && liftedAt === null && tookAt < since) return true;
     const then = history.filter((held) => held.at <= at);
     const hadIt = isSame(then.at(-1), last) && tookAtOf(then) < since;
     return !hadIt && tookAt >= since && (liftedAt === null || tookAt < liftedAt || cameBackAlone);

@@ -1,7 +1,7 @@
 /** Somebody must have wanted each step of a cluster. */
 import { judgeAdmission, judgePauses, type Step } from "./admission.ts";
 import { type Held, IN_FLIGHT_MS, isCommitted, isSame, type RolloutFile, SUSPENDED_MS } from "./facts.ts";
-import type { Wish } from "./intent.ts";
+import type { Rollback, Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 import { rollbacksOf, wayBack } from "./returns.ts";
 
@@ -28,7 +28,7 @@ export function judgeStep(past: Past, step: Step): Ruling {
   if (pinned !== null) return pinned;
   const rulings = [
     ...judgeReturns(past, step),
-    ...runsOf(past, held).flatMap((wish) => [judgeRun(past, wish, step), ...judgeRedeploy(past, wish, step)]),
+    ...runsOf(past, held).flatMap((wish) => [...judgeRedeploy(past, wish, step), judgeRun(past, wish, step)]),
     ...judgeNewSite(past, step),
   ];
   return rulings.find((ruling) => "lane" in ruling) ?? rulings[0] ?? { kind: whyUnwanted(past, step) };
@@ -64,15 +64,27 @@ function judgeReturns(past: Past, { site, held, earlier }: Step): Ruling[] {
   // The hub acts on the last report, and the site may have gone on since.
   const histories = heard.length < earlier.length ? [earlier, heard] : [earlier];
   return histories.flatMap((history) =>
-    rollbacksOf(past, site, history).flatMap(({ isByPerson, isOfRecords, waitsForResume, at, pace }): Ruling[] => {
+    rollbacksOf(past, site, history).flatMap((rollback): Ruling[] => {
+      const { isByPerson, isOfRecords, waitsForResume } = rollback;
       const to = isOfRecords
         ? history.slice(-1)
         : wayBack(past, site, history, { isByPerson, from: history.at(-1) }).to;
       if (!to.some((each) => isSame(each, held)) || (isOfRecords && !isSame(from, held))) return [];
       if (waitsForResume) return [{ kind: "4: a restored hub sends a site back before a person resumes" }];
-      return [{ lane: { name: `the rollback at ${at}`, pace } }];
+      return [{ lane: laneOfRollback(past, rollback) }];
     }),
   );
+}
+
+/** A rollback shares its places with the newer run of its rollout. */
+function laneOfRollback({ intent }: Past, { rollout, at, pace }: Rollback): Lane {
+  const wish = intent.wishes.get(rollout);
+  const isShared = wish !== undefined && wish.end === null && wish.plannedAt >= at && pace !== undefined;
+  return { name: isShared ? laneOf(wish).name : `the rollback at ${at}`, pace };
+}
+
+function laneOf({ rollout, plannedAt, file }: Wish): Lane {
+  return { name: `${rollout} at ${plannedAt}`, pace: file.pace };
 }
 
 /** The runs that could give this release to a site. */
@@ -84,10 +96,10 @@ function runsOf({ intent }: Past, held: Held): Wish[] {
 
 function judgeRun(past: Past, wish: Wish, step: Step): Ruling {
   const kind = judgeAdmission(past, wish, step);
-  return kind === null ? { lane: { name: `${wish.rollout} at ${wish.plannedAt}`, pace: wish.file.pace } } : { kind };
+  return kind === null ? { lane: laneOf(wish) } : { kind };
 }
 
-/** `site redeploy` gives one site its newest record, outside of the waves. */
+/** `site redeploy` gives one site its newest record, outside of the waves and the pace. */
 function judgeRedeploy(past: Past, wish: Wish, step: Step): Ruling[] {
   if (!isAskedRedeploy(past, step)) return [];
   const kind = judgePauses(past, wish);

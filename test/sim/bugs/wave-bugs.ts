@@ -53,8 +53,8 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     functions: {
       "hub/rollout/pace.ts freeSlots":
         (real: typeof pace.freeSlots): typeof pace.freeSlots =>
-        (run, counts, now) =>
-          real(run, counts, now) + (run.spec.pace?.perMinute === undefined ? 1 : 0),
+        (own, others, now) =>
+          real(own, others, now) + (own.run.spec.pace?.perMinute === undefined ? 1 : 0),
     },
   },
   {
