@@ -9,7 +9,6 @@ import {
   type RunView,
   returnView,
   rolloutList,
-  runView,
 } from "../hub/common/contract/fleet.ts";
 import { type FleetExport, fleetExport } from "../hub/common/contract/fleet-export.ts";
 import {
@@ -30,6 +29,8 @@ import {
   problem,
   type SiteVerbAnswer,
   siteVerbAnswer,
+  type VerbAnswer,
+  verbAnswer,
 } from "../hub/common/contract/verb.ts";
 import { webAddressOf } from "../shared/documents/root.ts";
 import { validate } from "../shared/documents/validate.ts";
@@ -176,8 +177,8 @@ export class HubClient {
     return this.#request(returnView, `/api/v1/rollouts/${rollout}/runs/${id}/return`);
   }
 
-  runVerb({ id, rollout }: Pick<RunView, "id" | "rollout">, verb: string, body: object): Promise<RunView> {
-    return this.#post(runView, `/api/v1/rollouts/${rollout}/runs/${id}/${verb}`, body);
+  runVerb({ id, rollout }: Pick<RunView, "id" | "rollout">, verb: string, body: object): Promise<VerbAnswer> {
+    return this.#post(verbAnswer, `/api/v1/rollouts/${rollout}/runs/${id}/${verb}`, body);
   }
 
   runSiteVerb(site: string, verb: SiteVerb | "revert", body: object): Promise<SiteVerbAnswer> {

@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import type { FleetVerbAnswer } from "../../hub/common/contract/verb.ts";
 import { freezesEndedByResume, freezeText, pauseText } from "../../hub/common/texts/freeze-text.ts";
+import { REPEATED_REQUEST } from "../../hub/common/texts/verb-effect.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { FleetVerb } from "../../shared/run-verbs.ts";
 import type { CliContext } from "../context.ts";
@@ -47,6 +48,7 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
     return context.setExitCode(1);
   }
   const answer = await hub.runFleetVerb(verb, body).catch(explainOldHub);
+  if (answer.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
   if (isFreeze && answer.now !== undefined && Math.abs(Date.parse(answer.now) - context.now) > MAX_CLOCK_DIFFERENCE_MS)
     context.printNotes("warning", [`a freeze follows the clock of the hub, which differs from yours: ${answer.now}`]);
   if (output === "json") context.printJson(answer);
@@ -67,9 +69,9 @@ async function mayEndFreezes(context: CliContext, hub: HubClient): Promise<boole
 }
 
 function answerLines(answer: FleetVerbAnswer, isFreeze: boolean): string[] {
-  const { verb, runs, left, paused, freezes = [], cancelled } = answer;
+  const { verb, runs, left, paused, freezes = [], cancelled, isRepeated } = answer;
   const isStillPaused = verb === "resume" && paused != null;
-  const isSilent = runs.length === 0 && (isFreeze || isStillPaused);
+  const isSilent = runs.length === 0 && (isFreeze || isStillPaused || isRepeated === true);
   return [
     ...(isSilent ? [] : [`${verb}d: ${runs.join(", ") || "no rollout was under way"}`]),
     ...(verb === "pause" && !isFreeze ? ["new rollouts start paused, until `skerry fleet resume`"] : []),

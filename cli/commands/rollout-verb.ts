@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { migrationWarning } from "../../hub/common/texts/verb-effect.ts";
+import { migrationWarning, REPEATED_REQUEST } from "../../hub/common/texts/verb-effect.ts";
 import { VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
@@ -45,6 +45,7 @@ export function rolloutVerbCommands(context: CliContext): Command[] {
       if (migrated !== undefined) context.printNotes("warning", [migrationWarning(migrated)]);
       const body = { reason, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
       const changed = await client.runVerb(run, verb, body);
+      if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
       if (output === "json") context.printJson(changed);
       else context.print(runLine(changed));
     });

@@ -24,6 +24,7 @@ import type {
   FleetCommand,
   FleetCommandResult,
   HubPort,
+  Repeatable,
   RunCommand,
   SiteCommand,
   Snapshot,
@@ -194,11 +195,12 @@ export class Engine implements HubPort, BusEvents {
     this.turnInBackground(() => this.commit("breach", { notices: this.refusals.violation(client, words) }));
   }
 
-  act(command: RunCommand): Promise<Run> {
+  act(command: RunCommand): Promise<Run & Repeatable> {
     return this.command(async () => {
       this.checkLimits(command);
       const { input, more, result } = planCommand(command, this.state, this.options.clock.now());
-      if (input !== null) await this.decide(input, more);
+      if (input === null) return { ...result(), isRepeated: true };
+      await this.decide(input, more);
       return result();
     });
   }
@@ -221,7 +223,8 @@ export class Engine implements HubPort, BusEvents {
   actOnFleet(command: FleetCommand): Promise<FleetCommandResult> {
     return this.command(async () => {
       const { change, result } = planFleetCommand(command, this.state, this.options.clock.now());
-      if (change !== null) await this.decide(change.input, change.more);
+      if (change === null) return { ...result(), isRepeated: true };
+      await this.decide(change.input, change.more);
       return result();
     });
   }

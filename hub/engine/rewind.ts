@@ -54,18 +54,18 @@ function moveAll({ meta, runs, sites, assignments }: TimedState, move: Move, now
     // The dates of a freeze are those that a person gave, so they stay.
     meta: update(meta, "paused", (paused) => moveKeys(paused, ["at"], move)),
     runs: changed(runs, (run) => moveRun(run, move, now)),
-    sites: changed(sites, (site) =>
-      update(moveKeys(site, ["heardAt"], move), "report", (report) => moveKeys(report, ["at"], move)),
-    ),
+    sites: changed(sites, (site) => moveSite(site, move)),
     assignments: changed(assignments, (assignment) =>
-      update(assignment, "assigned", (assigned) =>
-        Object.keys(assigned).reduce(
-          (all, bundle) => update(all, bundle, (one) => moveKeys(one, ["at"], move)),
-          assigned,
-        ),
-      ),
+      update(assignment, "assigned", (assigned) => updateEach(assigned, (one) => moveKeys(one, ["at"], move))),
     ),
   };
+}
+
+function moveSite(before: Site, move: Move): Site {
+  const site = update(moveKeys(before, ["heardAt"], move), "report", (report) => moveKeys(report, ["at"], move));
+  return update(site, "asked", (asked) =>
+    updateEach(asked, (one) => update(one, "pin", (pin) => moveKeys(pin, ["at"], move))),
+  );
 }
 
 function moveRun(before: Run, move: Move, now: number): Run {
@@ -97,6 +97,10 @@ function update<T, K extends keyof T>(object: T, key: K, change: (value: NonNull
   const value = object[key];
   const next = value === undefined || value === null ? value : change(value);
   return next === value ? object : { ...object, [key]: next };
+}
+
+function updateEach<T>(record: Readonly<Record<string, T>>, change: (value: T) => T): Readonly<Record<string, T>> {
+  return Object.keys(record).reduce((all, key) => update(all, key, change), record);
 }
 
 function changed<T>(items: readonly T[], change: (item: T) => T): T[] {

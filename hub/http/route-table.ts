@@ -2,7 +2,7 @@ import * as z from "zod/mini";
 import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Action } from "../../shared/user-roles.ts";
-import { fleetView, returnView, runView } from "../common/contract/fleet.ts";
+import { fleetView, returnView } from "../common/contract/fleet.ts";
 import { fleetExport } from "../common/contract/fleet-export.ts";
 import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../common/contract/images.ts";
 import { joinBatchView, joinList, newJoinBatch } from "../common/contract/joins.ts";
@@ -17,6 +17,7 @@ import {
   siteRevertRequest,
   siteVerbAnswer,
   siteVerbRequest,
+  verbAnswer,
   verbRequest,
 } from "../common/contract/verb.ts";
 import type { ReadRoute } from "./api-route.ts";
@@ -129,7 +130,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
     path: `${runPath}/{verb}`,
     summary: "Pause, resume, approve or otherwise change a run",
     body: verbRequest,
-    answer: runView,
+    answer: verbAnswer,
     verbs: Object.keys(VERBS) as Verb[],
   },
   {

@@ -124,7 +124,12 @@ export interface FleetCommand {
   origin?: Origin;
 }
 
-export interface FleetCommandResult {
+export interface Repeatable {
+  /** The command was carried out before, so it has changed nothing now. */
+  isRepeated?: true;
+}
+
+export interface FleetCommandResult extends Repeatable {
   /** The runs that it paused or resumed. */
   runs: string[];
   /** Runs that stay paused, for a reason of their own. */
@@ -164,7 +169,7 @@ export interface HubPort {
    * Carries out a command, and resolves with its run once that is stored. Throws `not-found` for an
    * unknown run, and `usage` with the reason where the run does not allow the verb.
    */
-  act(command: RunCommand): Promise<Run>;
+  act(command: RunCommand): Promise<Run & Repeatable>;
   /** Resolves with what was done, in words. Throws `not-found`, and `usage` with the reason. */
   actOnSite(command: SiteCommand): Promise<string>;
   /** Throws `usage` with the reason. */

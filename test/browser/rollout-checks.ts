@@ -173,6 +173,23 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "the dialog says so if the hub had the same request before",
+    run: async (stage) => {
+      stage.hub.show({ ...rolling(Date.now()), paused: { at: Date.now(), by: [{ who: "bob", reason: "tills" }] } });
+      const page = await stage.open();
+      const json = { verb: "resume", runs: [], left: [], isRepeated: true };
+      await page.route("**/api/v1/fleet/resume", (route) => route.fulfill({ json }));
+      const dialog = page.getByRole("dialog");
+      await page.getByRole("button", { name: "Resume all" }).click();
+      await dialog.getByLabel("Reason").fill("go on");
+      await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
+      await dialog.getByRole("button", { name: "Resume" }).click();
+      await dialog.getByRole("alert").getByText("give another reason").waitFor();
+      await stage.shot(page, "repeated-request", false);
+      stage.hub.show({ paused: undefined } as object);
+    },
+  },
+  {
     what: "a role with limits has no button that gets past a pause of the fleet",
     run: async (stage) => {
       const paused = { at: Date.now(), by: [{ who: "ada", reason: "a bad certificate" }] };

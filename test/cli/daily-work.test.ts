@@ -169,6 +169,21 @@ test("stop everything", async () => {
   });
 });
 
+test("the same request changes nothing the second time, and the answer says so", async () => {
+  const warning = expect.stringMatching(/^warning: nothing was changed, because you sent this request before; /);
+  const resume = (...what: string[]) => fleet.skerry(...what, "--reason", "go on", "--who", "ada");
+  await answer("fleet pause --reason tills --who bob");
+  await answer("rollout pause pos --reason prices --who bob");
+  expect(await resume("rollout", "resume", "pos")).toMatchObject({ code: 0, err: [] });
+  expect(await resume("rollout", "resume", "pos")).toEqual({
+    code: 0,
+    out: [expect.stringMatching(/paused: by bob .*: tills/)],
+    err: [warning],
+  });
+  expect(await resume("fleet", "resume")).toEqual({ code: 0, out: ["resumed: pos-2"], err: [] });
+  expect(await resume("fleet", "resume")).toEqual({ code: 0, out: [], err: [warning] });
+});
+
 test("plan a freeze, and cancel it", async () => {
   const plan = "fleet pause --from 2026-12-20 --until 2027-01-04T06:00+01:00 --reason holidays --who bob";
   const freeze = "from 2026-12-20T00:00:00Z until 2027-01-04T05:00:00Z, by bob (by the hub's token): holidays";

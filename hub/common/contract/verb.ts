@@ -46,6 +46,12 @@ export const verbRequest = z.strictObject({
   site: z.optional(siteId),
 });
 
+/** The hub had this request already, and has changed nothing. Hubs before 0.5.0 leave it out. */
+const isRepeated = z.optional(z.literal(true));
+
+/** The run as it is after the request. */
+export const verbAnswer = z.extend(runView, { isRepeated });
+
 export const PROBLEMS = [
   "bad-request", // the query or the body is not valid
   "unauthorized", // no token, or an unknown one
@@ -74,6 +80,7 @@ export const problem = z.object({
 
 export type ProblemCode = (typeof PROBLEMS)[number];
 export type MeView = z.infer<typeof meView>;
+export type VerbAnswer = z.infer<typeof verbAnswer>;
 export type SiteVerbAnswer = z.infer<typeof siteVerbAnswer>;
 export type Problem = z.infer<typeof problem>;
 
@@ -95,6 +102,7 @@ export const fleetVerbAnswer = z.object({
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
   /** The freezes that `resume` ended. Hubs before 0.5.0 leave it out. */
   cancelled: z.optional(z.array(freezeDates)),
+  isRepeated,
   /** The hub's clock, and the pauses after the command. Hubs before 0.4.0 leave them out. */
   now: z.optional(timestamp),
   ...fleetPauseView.shape,

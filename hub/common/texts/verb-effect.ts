@@ -4,6 +4,10 @@ import type { FleetView, RunView } from "../contract/fleet.ts";
 import { nextWave } from "./gate-text.ts";
 import { formatCount } from "./labels.ts";
 
+/** For the answer to a request that the hub had already. */
+export const REPEATED_REQUEST =
+  "nothing was changed, because you sent this request before; to send it once more, give another reason";
+
 const FAILED: readonly SiteOutcome[] = ["failed", "reverted", "timedOut"];
 /** These have not got the version yet. */
 const WITHOUT: readonly SiteOutcome[] = ["pending", "preparing", "ready"];

@@ -3,7 +3,7 @@ import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isVerbAllowed, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import type { RunView } from "../../common/contract/fleet.ts";
-import { verbRequest } from "../../common/contract/verb.ts";
+import { type VerbAnswer, verbRequest } from "../../common/contract/verb.ts";
 import { runViews } from "../../views/fleet-view.ts";
 import type { HubPort } from "../../views/snapshot.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
@@ -37,7 +37,8 @@ export async function handleRunVerb(context: Context, { log }: Pick<ApiOptions, 
     const approver = verb === "approve" && caller.kind === "person" && { aliases: caller.aliases };
     const run = await hub.act({ run: id, verb, ...request, who, ...approver, origin: originOf(context) });
     log.info({ run: id, verb, who, reason: request.reason }, `${verb} of ${id} by ${who}: ${request.reason}`);
-    return context.json(await viewOf(hub, name, run.id), 200, { "cache-control": "no-store" });
+    const answer: VerbAnswer = { ...(await viewOf(hub, name, run.id)), ...(run.isRepeated && { isRepeated: true }) };
+    return context.json(answer, 200, { "cache-control": "no-store" });
   } catch (error) {
     if (error instanceof AppError && error.code === "usage")
       return conflict(error.message, await viewOf(hub, name, id));

@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { SiteVerbAnswer } from "../../common/contract/verb.ts";
+import type { SiteVerbAnswer, VerbAnswer } from "../../common/contract/verb.ts";
 import { type Refusal, refusalOf } from "../state/hub-answer.ts";
 import { me } from "../state/person.ts";
 
@@ -10,6 +10,11 @@ const result = signal<string | null>(null);
 const sending = signal(false);
 /** Of somebody who is not signed in. Remembered until the page is closed. */
 const person = signal({ who: "", token: "" });
+
+const REPEATED = {
+  detail: "Nothing was changed, because you sent this request before.",
+  fix: "To send it once more, give another reason.",
+};
 
 export function clearResult(): void {
   problem.value = null;
@@ -109,6 +114,7 @@ async function submit(
     });
     if (!response.ok) problem.value = await refusalOf(response);
     else if (showsResult) result.value = ((await response.json()) as SiteVerbAnswer).words;
+    else if (((await response.json()) as Pick<VerbAnswer, "isRepeated">).isRepeated) problem.value = REPEATED;
     else close();
   } catch {
     problem.value = {
