@@ -4,7 +4,7 @@ import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { JobRecord } from "../store/store.ts";
 import { failed } from "./conditions.ts";
 
-/** The annotation of a Job with the digest of its version, for a site that has lost its disk. */
+/** The annotation of a Job that names its version, for a site that has lost its disk. */
 export const STARTED_BY = "skerry.dev/started-by";
 
 /**

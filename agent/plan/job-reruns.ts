@@ -18,8 +18,10 @@ export function withReruns(
     const name = formatRef(ref);
     const last = jobs.records.findLast(({ object }) => formatRef(object) === name)?.secretValues;
     if (last !== undefined) return last === secretValues ? [] : [name];
-    // An older agent ran the Job, or the site has lost its records. The hash covers the values.
-    const isSameVersion = state?.committed?.digest === desired.digest;
+    // A site that has lost its disk cannot tell with which values the Job has run.
+    if (state?.committed == null) return jobs.run ? [] : [name];
+    // An older agent ran the Job. The hash covers the values.
+    const isSameVersion = state.committed.digest === desired.digest;
     return isSameVersion && (committed?.get(name) ?? hash) !== hash ? [name] : [];
   });
   if (reruns.length === 0) return jobs;

@@ -66,15 +66,22 @@ function startJob(context: ObjectContext, input: PlanInput): Step | WaitingObjec
   const { ref } = wanted;
   const { bundle, digest } = input.desired;
   if (observed !== undefined && observed.bundle !== bundle) return applyStep(context, input);
-  if (observed !== undefined && (row !== undefined || (observed.startedBy ?? digest) !== digest))
+  const starter = starterOf(wanted, digest);
+  if (observed !== undefined && (row !== undefined || (observed.startedBy ?? starter) !== starter))
     return { do: "delete", stage: stageOf(ref), ref, uid: observed.uid, because: "predecessor" };
   // A Job without an inventory row was started before the site lost its disk. Starting it again
   // adopts it.
   return startStep(wanted, digest);
 }
 
-function startStep({ ref, object, hash }: ObjectContext["wanted"], digest: string): Step {
-  const annotations = { ...objectAt(object.metadata, "annotations"), [STARTED_BY]: digest };
+/** A Job that was started with other secret values does not stand for one with these. */
+function starterOf({ secretValues }: ObjectContext["wanted"], digest: string): string {
+  return secretValues === undefined ? digest : `${digest}/${secretValues}`;
+}
+
+function startStep(wanted: ObjectContext["wanted"], digest: string): Step {
+  const { ref, object, hash } = wanted;
+  const annotations = { ...objectAt(object.metadata, "annotations"), [STARTED_BY]: starterOf(wanted, digest) };
   const marked = { ...object, metadata: { ...object.metadata, annotations } };
   return { do: "start", stage: stageOf(ref), ref, object: marked, hash };
 }

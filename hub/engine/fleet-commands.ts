@@ -1,8 +1,10 @@
 import { AppError } from "../../shared/errors.ts";
 import type { PauseEntry } from "../fleet/pause-entry.ts";
 import { isRepeated, withRequest } from "../fleet/requests.ts";
-import { hasPause, isFinal, type Run, withoutPauses } from "../rollout/run.ts";
+import { factsOfBundle } from "../rollout/bundle-facts.ts";
+import { hasPause, isFinal, type Run } from "../rollout/run.ts";
 import { describePause } from "../rollout/run-status.ts";
+import { withoutRestorePause } from "../rollout/start-run.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, Freeze, Meta } from "../store/store.ts";
 import { entryOf, isInEffect, isSameEntry } from "../views/fleet-pause.ts";
@@ -12,7 +14,7 @@ import { type DecisionInput, hasResumed } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
 import { describeDates, freezesAt, pausesAt, withFreeze } from "./freezes.ts";
 
-type State = Pick<EngineState, "runs" | "rollouts" | "rolloutFiles" | "meta">;
+type State = Pick<EngineState, "runs" | "rollouts" | "rolloutFiles" | "meta" | "members" | "hubFacts">;
 
 export interface PlannedFleetCommand {
   /** Null where the command was carried out before, and is repeated because its answer was lost. */
@@ -113,7 +115,10 @@ function afterResume({ freeze: time }: FleetCommand, state: State, now: number):
   if (time === undefined && frozen.length < by.length) return { meta: withPauses(meta, frozen, freezes, now) };
   const restored = [...state.runs.values()].filter((run) => hasPause(run, "restore") && !isFinal(run));
   if (time === undefined && (meta.restored !== null || restored.length > 0)) {
-    return { meta: endRestore(state).meta ?? meta, runs: restored.map((run) => withoutPauses(run, "restore")) };
+    const runs = restored.map((run) =>
+      withoutRestorePause(run, factsOfBundle(run.target.bundle, state.hubFacts(), now), state.members),
+    );
+    return { meta: endRestore(state).meta ?? meta, runs };
   }
   if (time === undefined && paused === undefined) {
     const ofRuns = "see `skerry rollout ls` for paused rollouts, and resume each with `skerry rollout resume NAME`";

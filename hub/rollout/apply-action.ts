@@ -4,9 +4,10 @@ import { withApproval } from "./approvals.ts";
 import type { Blocker } from "./blockers.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { scopeOfPerson, withRevert } from "./revert.ts";
-import { enterWave, openWave, type Run, withoutPauses, withPause } from "./run.ts";
+import { enterWave, hasPause, openWave, type Run, withoutPauses, withPause } from "./run.ts";
 import { nextRetry, siteState } from "./sites/evidence.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
+import { withoutRestorePause } from "./start-run.ts";
 import { canRetry, type RunAction } from "./verb-rules.ts";
 
 export interface Applied {
@@ -23,6 +24,9 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
   const { now } = facts;
   const because = { kind: "person", who, reason } as const;
   const blockers = facts.runs.get(id)?.blockers ?? [];
+  // `promote` and `retry` answer the pause of a gate. Without one, they do what `resume` does.
+  const pastItsGate = () =>
+    hasPause(run, "gate") ? withoutPauses(run, "gate") : withoutFirstBlocker(run, blockers, facts, fleet);
   switch (action.verb) {
     case "pause": {
       if (run.pauses?.some((pause) => equalJson(pause.because, because))) return { run, news: null };
@@ -30,14 +34,14 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
       return { run: withPause(run, { kind: "person", because }), news: isShown ? null : `${id} paused` };
     }
     case "resume":
-      return { run: withoutFirstBlocker(run, blockers), news: `${id} resumed` };
+      return { run: withoutFirstBlocker(run, blockers, facts, fleet), news: `${id} resumed` };
     case "approve": {
       const approved = withApproval(run, action, now);
       const wave = action.wave === undefined ? "the first wave" : `wave ${action.wave}`;
       return { run: approved, news: approved === run ? null : `${id}: ${wave} approved` };
     }
     case "promote":
-      return { run: enterWave(pastItsGate(run, blockers), (openWave(run) ?? -1) + 1, now), news: `${id} promoted` };
+      return { run: enterWave(pastItsGate(), (openWave(run) ?? -1) + 1, now), news: `${id} promoted` };
     case "skip": {
       const before = run.sites.get(site);
       if (before === undefined || before.outcome === "skipped") return { run, news: null };
@@ -48,7 +52,7 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
       const failed = [...run.sites].filter(([, progress]) => canRetry(progress));
       const sites = run.sites.with(failed.map(([each, progress]) => [each, retried(progress, each, facts, fleet)]));
       const news = `${id}: retry of ${failed.map(([each]) => each).join(", ")}`;
-      return { run: { ...pastItsGate(run, blockers), sites }, news };
+      return { run: { ...pastItsGate(), sites }, news };
     }
     case "revert":
       if (run.back && run.revert === undefined)
@@ -71,18 +75,13 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
 }
 
 /** Ends the blockers of the first kind that pauses the run. Each other kind has its own end. */
-function withoutFirstBlocker(run: Run, blockers: readonly Blocker[]): Run {
+function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: BundleFacts, fleet: Fleet): Run {
   const kind = blockers.find((blocker) => "because" in blocker && blocker.kind !== "stopped")?.kind;
   if (kind === undefined) return run;
-  if (kind === "person" || kind === "gate" || kind === "restore") return withoutPauses(run, kind);
+  if (kind === "restore") return withoutRestorePause(run, facts, fleet);
+  if (kind === "person" || kind === "gate") return withoutPauses(run, kind);
   const ids = blockers.filter((blocker) => blocker.kind === kind).map(({ id }) => id);
   return { ...run, passes: [...(run.passes ?? []), ...ids] };
-}
-
-/** `promote` and `retry` answer the pause of a gate. Without one, they do what `resume` does. */
-function pastItsGate(run: Run, blockers: readonly Blocker[]): Run {
-  const gate = blockers.filter(({ kind }) => kind === "gate");
-  return withoutFirstBlocker(run, gate.length > 0 ? gate : blockers);
 }
 
 function retried(

@@ -2,12 +2,12 @@ import { createPlan } from "../common/waves/create-plan.ts";
 import { jobsOfDowngrades } from "../common/waves/finished-jobs.ts";
 import type { Plan, Target } from "../common/waves/plan.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
-import type { FleetMember } from "../fleet/site.ts";
+import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { hasProved } from "./admission.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { goesBack } from "./file-change.ts";
 import { completionsOf } from "./history.ts";
-import { isFinal, type Pause, type Run } from "./run.ts";
+import { isFinal, type Pause, type Run, withoutPauses } from "./run.ts";
 import { siteState } from "./sites/evidence.ts";
 import { ProgressMap } from "./sites/progress-map.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
@@ -107,6 +107,28 @@ function repeatedFor(
   const hasNewRecord = Object.entries(had ?? {}).some(([site, record]) => members.get(site)?.record !== record);
   // Only `start` gives a reason.
   return reason !== undefined && hasNewRecord ? "records" : "sites";
+}
+
+/**
+ * The run when a person ends its pause after a restore. A hub that has lost its database planned it
+ * before any site had reported. If all sites have turned out to run its version, it brings only
+ * their newer records, and so a revert takes back only these.
+ */
+export function withoutRestorePause(paused: Run, { history }: BundleFacts, fleet: Fleet): Run {
+  const run = withoutPauses(paused, "restore");
+  const { rollout, target, stage, plan } = run;
+  const isFirst = history.rollouts.get(rollout)?.versions.size === 1 && plan.had === undefined;
+  if (!isFirst || stage.kind === "completed" || run.revert !== undefined) return run;
+  const sites = [...run.sites].flatMap(([id]) => {
+    const member = fleet.get(id);
+    return member === undefined ? [] : [{ member, commit: commitsOf(member.site, target.bundle).at(-1) }];
+  });
+  const hasOtherVersion = sites.some(({ commit }) => commit && versionKey(commit) !== versionKey(target));
+  const hasNewRecord = sites.some(({ member, commit }) => (commit?.record ?? member.record) < member.record);
+  if (hasOtherVersion || !hasNewRecord) return run;
+  // Nothing is known of the other sites, so a revert leaves them as they are.
+  const had = Object.fromEntries(sites.map(({ member, commit }) => [member.id, commit?.record ?? member.record]));
+  return { ...run, repeats: "records", plan: { ...plan, had } };
 }
 
 export function initialProgress({ waves }: Plan, startedAt: number): ProgressMap {

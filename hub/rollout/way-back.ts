@@ -214,7 +214,7 @@ function olderRecord(
   const [record, progress] = [ownValue(run.plan.had, member.id), run.sites.get(member.id)];
   if (record === undefined || asked?.again?.run === run.id || versionKey(item) !== versionKey(run.target)) return null;
   if (scope !== "changed" && scope !== progress?.wave) return null;
-  if (item.record === record && (sent.record === record || !hasAcknowledged(member.site, sent))) return null;
+  if (item.record <= record && (sent.record <= record || !hasAcknowledged(member.site, sent))) return null;
   // The site's refusal is gone with the assignment that it refused, so the run remembers it.
   const isRefused = refusesRecord(site) || (progress?.returnTo === null && progress.code === "floor");
   if (!isRefused && !isReplaced(record, site)) {

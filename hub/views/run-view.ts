@@ -7,7 +7,7 @@ import type { Preview } from "../preview/preview.ts";
 import { approvalsFor } from "../rollout/approvals.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../rollout/archived-run.ts";
 import { finalStatus, phaseSince } from "../rollout/phase.ts";
-import { isFinal, type Run } from "../rollout/run.ts";
+import { hasPause, isFinal, type Run } from "../rollout/run.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import { siteState, valuesSince } from "../rollout/sites/evidence.ts";
 import { FAILURES } from "../rollout/sites/site-progress.ts";
@@ -15,6 +15,7 @@ import { failureReasons } from "./failure-reasons.ts";
 import { failureTraits } from "./failure-traits.ts";
 import { type NoteOf, siteNotes, withNotes } from "./site-notes.ts";
 import type { RunSnapshot } from "./snapshot.ts";
+import { getsOtherValuesOnResume } from "./version-traits.ts";
 
 export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, FleetMember>): RunView {
   const { run, openWave, verbs, preview } = snapshot;
@@ -31,7 +32,11 @@ export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, Flee
     waves,
     left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
     because: status,
-    words: describeStatus(status) + laterFailures(status, waves) + describeOlderValues(run, olderValues),
+    words:
+      describeStatus(status) +
+      laterFailures(status, waves) +
+      describeOlderValues(run, olderValues) +
+      warningBeforeResume(run, members),
     reasons: failureReasons(run, members),
     ...(inCommon.length > 0 && { inCommon }),
     ...(olderValues.length > 0 && { olderValues }),
@@ -116,6 +121,15 @@ function describeOlderValues({ phase, rollout }: Run, sites: readonly string[]):
     return "";
   const fix = phase.kind === "completed" ? `; \`skerry rollout start ${rollout}\` brings them` : "";
   return `; the newest values are not at ${listFirst(sites, 3)}${fix}`;
+}
+
+/** Git still has the values of a reverted rotation, and a new hub does not know of the revert. */
+function warningBeforeResume(run: Run, members: ReadonlyMap<string, FleetMember>): string {
+  if (!hasPause(run, "restore") || isFinal(run)) return "";
+  const sites = [...members.values()].filter((member) => getsOtherValuesOnResume(run, member)).map(({ id }) => id);
+  if (sites.length === 0) return "";
+  const check = `\`skerry secret revert ${run.target.bundle} --dry-run\` compares the secret ones`;
+  return `; resume gives ${listFirst(sites.toSorted(), 3)} newer site records, which may have other values: ${check}`;
 }
 
 function suspendedSites({ sites, target }: Run, members: ReadonlyMap<string, FleetMember>) {

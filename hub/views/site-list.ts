@@ -12,7 +12,7 @@ import { conditionContext, type SiteCondition, siteCondition } from "./site-cond
 import { revertedReasons, siteReasons } from "./site-reasons.ts";
 import { siteContext, siteView } from "./site-view.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { digestsWith, outdatedReason } from "./version-traits.ts";
+import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "./version-traits.ts";
 
 export interface SiteQuery {
   selector: LabelSelector;
@@ -79,7 +79,11 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
     return {
       ...view,
       bundles: view.bundles.map((bundle) => {
-        const reasons = [reasonOf(bundle, view), leftBehind(member, bundle)].filter((reason) => reason !== null);
+        const getsOtherValues = context.runs.some(
+          ({ run }) => run.target.bundle === bundle.bundle && getsOtherValuesOnResume(run, member),
+        );
+        const warning = getsOtherValues ? `then gets site record ${member.record}, which may have other values` : null;
+        const reasons = [reasonOf(bundle, view), warning, leftBehind(member, bundle)].filter((each) => each !== null);
         const why = reasons.join("; ") || (view.cause?.code === "not-reverted" ? null : reverted(member, bundle));
         return { ...bundle, why: why ?? outdatedReason(member, bundle, readsLabels) };
       }),

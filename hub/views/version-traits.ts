@@ -3,6 +3,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import { hasPause, type Run } from "../rollout/run.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -38,6 +39,23 @@ export function removedBundles(snapshot: Pick<Snapshot, "bundles" | "runs" | "me
 }
 
 /**
+ * Records below this number may have other values for the bundle than the newest one. A hub that
+ * has not seen the earlier records cannot tell.
+ */
+export function valuesMayDifferBefore(member: FleetMember, bundle: string): number {
+  const hasValues = [member.sets, member.recordFloors].some((byBundle) => Object.hasOwn(byBundle ?? {}, bundle));
+  return ownValue(member.site.valuesSince, bundle) ?? (hasValues ? member.record : 0);
+}
+
+/** Whether a restored hub may give this site other values as soon as a person resumes the run. */
+export function getsOtherValuesOnResume(run: Run, member: FleetMember): boolean {
+  const { bundle } = run.target;
+  if (!hasPause(run, "restore") || run.stage.kind === "completed" || run.revert !== undefined) return false;
+  const record = run.sites.has(member.id) ? itemOf(member.site, bundle)?.record : undefined;
+  return record !== undefined && record < valuesMayDifferBefore(member, bundle);
+}
+
+/**
  * A site keeps the objects that it rendered with an older record. Null where the version reads
  * nothing of a record, or where the hub has seen that its values are still the same.
  */
@@ -46,9 +64,7 @@ export function outdatedReason(
   { bundle, digest, record, wanted }: BundleView,
   readsLabels: ReadonlySet<string>,
 ): string | null {
-  const hasValues = [member.sets, member.recordFloors].some((byBundle) => Object.hasOwn(byBundle ?? {}, bundle));
-  const changedIn = ownValue(member.site.valuesSince, bundle) ?? (hasValues ? member.record : 0);
-  const since = readsLabels.has(digest ?? "") ? member.record : changedIn;
+  const since = readsLabels.has(digest ?? "") ? member.record : valuesMayDifferBefore(member, bundle);
   if (member.retired === true || record === null || record >= since) return null;
   const cure = wanted?.record === member.record ? "it is assigned again" : `run \`skerry site redeploy ${member.id}\``;
   return `may be out of date: rendered with site record ${record}, not ${member.record}; ${cure}`;

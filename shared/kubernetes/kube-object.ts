@@ -109,7 +109,7 @@ export interface ObservedObject extends Fingerprint {
   podRevision?: string;
   /** Of a workload: it starts no Pod in place of one that is still being deleted. */
   waitsForOldPods?: true;
-  /** Of a Job: the digest of the version that started it. Agents before 0.5.0 did not note it. */
+  /** Of a Job: the version and secret values that started it. Older agents did not note it. */
   startedBy?: string;
   /** The `caBundle` of each of its webhooks, by name. */
   caBundles?: Readonly<Record<string, string>>;

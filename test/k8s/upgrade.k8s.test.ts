@@ -9,7 +9,7 @@ import { type AgentFleet, type ClusterSite, startAgentFleet } from "./agent-flee
 import { sitesOfThisRun } from "./sites.ts";
 
 const MINUTE = 60_000;
-const RELEASED = "0.3.0";
+const RELEASED = "0.4.0";
 const undo = new Undo();
 
 afterEach(() => undo.all(), 5 * MINUTE);

@@ -44,8 +44,9 @@ test("a bad version goes back offline, after garbage collection ran while no Pod
   // It never becomes ready, and crashes once the name of a Service resolves.
   const script = "until nslookup -type=a crash.shop.svc.cluster.local; do sleep 1; done; exit 1";
   const bad = await registry.pushApp("till:2.0.0", { script });
+  // A restarted kubelet can show a Pod as ready until its first probe, so `holdFor` is long.
   await fleet.release("app-till", "2.0.0", till(bad), {
-    bundle: { ...bundle, health: { holdFor: "2s", deadline: "1h" } },
+    bundle: { ...bundle, health: { holdFor: "5m", deadline: "1h" } },
   });
   await eventually(async () => {
     const running = {

@@ -68,7 +68,21 @@ test("garbage collection deletes an image that no container uses, and Services h
 test("a password is rotated with the link cut half way, and only the cluster has it", async () => {
   const script = "echo -n $PASSWORD > /www/index.html && exec httpd -f -p 8080 -h /www";
   const image = await registry.pushApp("db:1.0.0", { script });
-  const manifests = `${webApp("db", image, { container: { envFrom: [{ secretRef: { name: "db" } }] } })}---
+  const envFrom = [{ secretRef: { name: "db" } }];
+  const job = (name: string): string => {
+    const spec = { restartPolicy: "Never", containers: [{ name, image, command: ["true"], envFrom }] };
+    const metadata = { name, namespace: "shop" };
+    return JSON.stringify({ apiVersion: "batch/v1", kind: "Job", metadata, spec: { template: { spec } } });
+  };
+  const runsOf = async (name: string): Promise<number> => {
+    const selector = `--field-selector=involvedObject.name=${name},reason=SuccessfulCreate`;
+    return (await node.kubectl("-n", "shop", "get", "events", selector, "-o", "name")).match(/^event/gm)?.length ?? 0;
+  };
+  const manifests = `${webApp("db", image, { container: { envFrom } })}---
+${job("make-user")}
+---
+${job("migrate")}
+---
 { apiVersion: v1, kind: Secret, metadata: { name: db, namespace: shop }, stringData: { PASSWORD: "\${PASSWORD}" } }
 `;
   const rotate = async () => {
@@ -77,7 +91,8 @@ test("a password is rotated with the link cut half way, and only the cluster has
   };
   const untilCompleted = () => fleet.skerry("rollout", "watch", "app-db", "--for", "5m");
   const first = await rotate();
-  const bundle = { secretVariables: ["PASSWORD"], health: { holdFor: "6s", deadline: "5m" } };
+  const rerunOnSecretChange = { "make-user": true, migrate: false };
+  const bundle = { secretVariables: ["PASSWORD"], rerunOnSecretChange, health: { holdFor: "6s", deadline: "5m" } };
   await shop.deploy("app-db", "1.0.0", manifests, { bundle });
   await shop.untilAnswers("db", first);
   await untilCompleted();
@@ -92,6 +107,7 @@ test("a password is rotated with the link cut half way, and only the cluster has
   expect(await untilCompleted()).toContain("completed");
   await fleet.skerry("rollout", "revert", "app-db", "--reason", "the server is not ready");
   await shop.untilAnswers("db", first);
+  await eventually(async () => expect([await runsOf("make-user"), await runsOf("migrate")]).toEqual([3, 1]));
 
   const texts = [first, second].flatMap((text) => ["-e", text, "-e", Buffer.from(text).toString("base64")]);
   const search =

@@ -346,4 +346,15 @@ export const CASES: readonly Case[] = [
       "ready, pause: with prepare, release, release, pause, site redeploy, wait, wait, wait, wait, wait, resume",
     ends: { canary: "v4@2", others: "v4" },
   },
+  {
+    name: "a new hub says that its sites would get other values",
+    sequence: "completed, pause: sites return, secret set, new hub",
+    ends: { others: "v3" },
+    shows: /resume gives canary, frail, held and 5 more newer site records.*canary .*then gets site record 2/s,
+  },
+  {
+    name: "a revert takes back only the new values that a new hub has brought",
+    sequence: "completed, pause: sites return, secret set, new hub, fleet resume, wait, wait, revert",
+    ends: { others: "v3 > v3@2 > v3" },
+  },
 ];

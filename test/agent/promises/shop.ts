@@ -1,5 +1,7 @@
 import { setImmediate as tick } from "node:timers/promises";
 import type { AgentStore } from "../../../agent/store/store.ts";
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Assignment } from "../../../shared/messages/assignment.ts";
@@ -22,8 +24,17 @@ const ROOT = {
 
 export type Shop = Awaited<ReturnType<typeof openShop>>;
 
-/** A site with the phased bundle, all that can happen to it, and the judge of its writes. */
-export async function openShop({ noReturn = true, backoffLimit = 0 } = {}) {
+interface ShopOptions {
+  noReturn?: boolean;
+  backoffLimit?: number;
+  /** Left out: the phased bundle. */
+  bundle?: { objectsOf(seq: number): KubeObject[]; rules: Partial<BundleManifest> };
+}
+
+/** A site with one bundle, all that can happen to it, and the judge of the order of its writes. */
+export async function openShop({ noReturn = true, backoffLimit = 0, bundle }: ShopOptions = {}) {
+  const contentOf = (seq: number) =>
+    [bundle?.objectsOf(seq) ?? objectsOf(seq, backoffLimit), bundle?.rules ?? rulesOf(noReturn)] as const;
   const life = mortal();
   /** Only the agent's own writes count towards its kill, not those that store a version for it. */
   let isRunning = false;
@@ -40,6 +51,7 @@ export async function openShop({ noReturn = true, backoffLimit = 0 } = {}) {
   const judge = new Judge(noReturn);
   lab.store.subscribe((change) => judge.read(change));
   const released = new Set<number>();
+  const records: Partial<SiteRecord>[] = [];
   const downNodes: string[] = [];
   let assigned: [seq: number, item: Partial<Assignment>] | null = null;
 
@@ -50,7 +62,7 @@ export async function openShop({ noReturn = true, backoffLimit = 0 } = {}) {
   const assign = (seq: number, item: Partial<Assignment> = {}): void => {
     released.add(seq);
     assigned = [seq, item];
-    site.assign(seq, objectsOf(seq, backoffLimit), rulesOf(noReturn), item);
+    site.assign(seq, ...contentOf(seq), item);
   };
   const restart = (): void => {
     life.dieAfter(Number.POSITIVE_INFINITY);
@@ -63,7 +75,8 @@ export async function openShop({ noReturn = true, backoffLimit = 0 } = {}) {
     const store = inMemoryAgentStore(journal);
     restore(store);
     site = await siteOn(kube, { journal, store, root: ROOT });
-    for (const seq of released) site.shelve(seq, objectsOf(seq, backoffLimit), rulesOf(noReturn));
+    for (const seq of released) site.shelve(seq, ...contentOf(seq));
+    for (const record of records) site.record(record);
     if (assigned !== null) assign(...assigned);
     tellDownNodes();
   };
@@ -116,6 +129,10 @@ export async function openShop({ noReturn = true, backoffLimit = 0 } = {}) {
     state: () => site.state(),
     assigned: () => assigned,
     assign,
+    giveRecord: (record: Partial<SiteRecord>): void => {
+      records.push(record);
+      site.record(record);
+    },
     settle,
     endPods,
     pass,

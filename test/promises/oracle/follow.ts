@@ -172,7 +172,7 @@ function command(past: Past, { did, rollout, isLimited }: RunCommand): void {
 function resume(past: Past, wish: Wish, isLimited: boolean): void {
   const { intent, now } = past;
   if (wish.pauses.delete("person") || wish.pauses.delete("failure")) return;
-  if (wish.pauses.has("restore")) return isLimited && intent.isRestored ? undefined : endRestore(intent, [wish]);
+  if (wish.pauses.has("restore")) return isLimited && intent.isRestored ? undefined : endRestore(past, [wish]);
   const holding = firstKindOf(intent.fleetPausesAt(now).filter((pause) => !wish.passes.has(pause)));
   if (!isLimited) for (const pause of holding) wish.passes.set(pause, now);
   if (holding.length > 0) return;
@@ -187,18 +187,24 @@ function firstKindOf(pauses: FleetPause[]): FleetPause[] {
 }
 
 /** It ends the pauses without dates, or else the pause after a restore, or else the freezes. */
-function resumeFleet({ intent, now }: Past): void {
+function resumeFleet(past: Past): void {
+  const { intent, now } = past;
   const wishes = [...intent.wishes.values()];
   const ended = firstKindOf(intent.fleetPausesAt(now));
   const isRestored = intent.isRestored || wishes.some(({ pauses }) => pauses.has("restore"));
-  if (isRestored && ended[0]?.until !== null) return endRestore(intent, wishes);
+  if (isRestored && ended[0]?.until !== null) return endRestore(past, wishes);
   intent.fleetPauses = intent.fleetPauses.filter((pause) => !ended.includes(pause));
 }
 
-function endRestore(intent: Intent, wishes: readonly Wish[]): void {
+function endRestore(past: Past, wishes: readonly Wish[]): void {
+  const { intent } = past;
   intent.isRestored = false;
-  for (const { rollout, pauses, listed } of wishes) {
-    pauses.delete("restore");
+  for (const wish of wishes) {
+    const { rollout, pauses, listed, file } = wish;
+    const hasVersion = (site: string) => isSame(past.history(site, file.bundle).at(-1), file);
+    const heard = past.selected(file).filter((site) => site !== "offline" && site !== "mute");
+    if (pauses.delete("restore") && wish.mayBeOfRecords && past.hasNewerRecords(file) && heard.every(hasVersion))
+      wish.brings = "either";
     for (const rollback of intent.rollbacks) if (rollback.rollout === rollout) rollback.waitsForResume = false;
     for (const [site, pin] of intent.pins) if (listed.has(site)) pin.waitsForResume = false;
   }
@@ -343,6 +349,9 @@ function restore(past: Past, { refusals }: Restore, backup: DatedDeed | undefine
     if (last?.did === "delete") deleteFile(past, rollout);
     else if (file !== known) commit(past, { did: "commit", rollout, file, refusal: refusals[rollout] ?? null });
   }
-  for (const { pauses } of intent.wishes.values()) pauses.add("restore");
+  for (const wish of intent.wishes.values()) {
+    wish.pauses.add("restore");
+    if (backup === undefined) wish.mayBeOfRecords = true;
+  }
   for (const each of [...intent.rollbacks, ...intent.pins.values()]) each.waitsForResume = true;
 }

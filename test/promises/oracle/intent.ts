@@ -32,6 +32,8 @@ export interface Wish {
   passes: Map<FleetPause, number>;
   /** The run had begun when staging took its version back, and a person has resumed it. */
   passesStaging?: true;
+  /** A new hub has planned the run, before any site had reported. */
+  mayBeOfRecords?: true;
   isApproved: boolean;
   /** A completed run serves its sites until the next run begins. */
   previous: Wish | null;
