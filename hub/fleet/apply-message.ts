@@ -79,7 +79,11 @@ function refusalOf({ kind, bundle, digest, code, words }: SiteEvent): Refusal[] 
   return isExplanation ? [{ bundle, digest, words }] : [];
 }
 
-function isStillReported({ bundle, digest }: Refusal, { refused = [], prepared = [], items }: Report): boolean {
+function isStillReported({ bundle, digest }: Refusal, report: Report): boolean {
+  const { refused = [], prepared = [], blocked = [], items } = report;
+  // A refusal can pause the run. The site then says only that its assignment has ended.
+  if (blocked.some((each) => each.reason === "ended" && each.bundle === bundle && (each.digest ?? digest) === digest))
+    return true;
   const isSame = (entry: { bundle: string; digest: string }) => entry.bundle === bundle && entry.digest === digest;
   const isFailed = items.some((item) => item.bundle === bundle && item.failed?.digest === digest);
   return isFailed || refused.some(isSame) || prepared.some((entry) => isSame(entry) && entry.code !== undefined);

@@ -151,11 +151,11 @@ function noWayBack({ member, context }: Facts): Finding {
   return null;
 }
 
-function failedVersion({ member, items }: Facts): Finding {
+function failedVersion({ member, items, context }: Facts): Finding {
   const failed =
     wantedRefusals(member)[0] ??
     items.find(({ state }) => state === "failed" || state === "stuck") ??
-    failedAssignment(member);
+    failedAssignment(member, context);
   if (failed === undefined) return null;
   const { bundle, digest } = failed;
   const words =
@@ -167,14 +167,22 @@ function failedVersion({ member, items }: Facts): Finding {
 }
 
 /** A failure counts while the site should still run that revision, and does not. */
-function failedAssignment({ site, assigned }: FleetMember): { bundle: string; digest: string } | undefined {
+function failedAssignment(
+  { id, site, assigned }: FleetMember,
+  { runs }: ConditionContext,
+): { bundle: string; digest: string } | undefined {
   for (const [bundle, wanted] of Object.entries(assigned)) {
     const item = itemOf(site, bundle);
     if (item !== undefined && isReportOf(item, wanted)) continue;
     const obstacle = obstacleOf(site, bundle, wanted);
     // A site that is ahead runs what a person gave it.
     const refuses = obstacle?.kind === "refuses" && obstacle.reason !== "ahead";
-    if (refuses || failureOf(item, wanted) !== null) return { bundle, digest: shortenDigest(wanted.digest) };
+    // During a pause the site no longer names its refusal, but the run remembers it.
+    const hasRefused =
+      obstacle?.reason === "ended" &&
+      runs.some(({ run }) => run.id === wanted.run && run.sites.get(id)?.outcome === "failed");
+    if (refuses || hasRefused || failureOf(item, wanted) !== null)
+      return { bundle, digest: shortenDigest(wanted.digest) };
   }
   return undefined;
 }

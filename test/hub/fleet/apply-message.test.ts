@@ -119,6 +119,12 @@ describe("explanations of refusals", () => {
     expect(after([refusedEvent(1, 1), naming(1, 1), naming(2)])).not.toHaveProperty("refusals");
   });
 
+  it("are kept while the site says only that the assignment of their version has ended", () => {
+    const blocked = [{ bundle: "pos", digest: digest(1), reason: "ended" as const }];
+    const ended: SiteMessage = { kind: "report", body: { ...body(2), blocked } };
+    expect(after([refusedEvent(1, 1), refusedEvent(2, 2), naming(1, 1, 2), ended]).refusals).toEqual([refusal(1)]);
+  });
+
   it("are the newest ones, for as many versions as a report can name", () => {
     const event = { ...refusal(1), number: 2, at: AT, kind: "refused", words: "new" } as const;
     const again: SiteMessage = { kind: "event", body: { boot: FIRST, events: [event] } };

@@ -11,6 +11,7 @@ import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { samplesOf } from "../metrics/samples.ts";
+import { digestOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 const TIMES = { offline: 1, stuck: 1, backup: 1, certificate: 1 };
@@ -63,6 +64,19 @@ test.each<[code: string, condition: string, text: string, Partial<Snapshot>]>([
   expect(attentionItems(fleet, [])).toMatchObject([{ reason: named }]);
   expect(samplesOf(fleetMetrics(snapshot)).get(`skerry_hub_sites_not_healthy{cause="${code}"}`)).toBe(1);
   expect(problemsOf(snapshot, HUB, TIMES).stuck.get("s-1")?.words).toEqual(named);
+});
+
+test("a site whose refusal has paused its run stays failed, with its own words", () => {
+  const { site, ...member } = siteOf("s-1", { digest: digestOf(1).slice(0, 32) }, { assigned: 2, run: "pos-2" });
+  const version = { bundle: "pos", digest: digestOf(2).slice(0, 32) };
+  const report = site.report && {
+    ...site.report,
+    body: { ...site.report.body, blocked: [{ ...version, reason: "ended" as const }] },
+  };
+  const refusals = [{ ...version, words: "the registry refuses it" }];
+  const members = [{ ...member, site: { ...site, report, refusals } }];
+  const { sites } = fleetView(snapshotOf({ members, runs: [seen(runOf({ "s-1": [0, "failed"] }))] }));
+  expect(sites).toMatchObject([{ condition: "failed", cause: { message: "the registry refuses it" } }]);
 });
 
 test("a site that the store knows as online is healthy only with a connection", () => {
