@@ -81,7 +81,10 @@ async function playThreeRuns(stage: FleetStage): Promise<void> {
   await hub.program.stop();
 }
 
-/** Each copy has a version of its own, and a row for each site. */
+/**
+ * Each copy has a version of its own, and a row for each site. The number of a run gives its order,
+ * so the copies have fractions between 0 and 1, which put them before the runs that were played.
+ */
 function copyFirstRun(file: string, copies: number): void {
   const database = new Database(file);
   if (database.prepare("SELECT id FROM archive").pluck().get() !== "pos-1") throw new Error("pos-1 is not archived");
@@ -91,7 +94,7 @@ function copyFirstRun(file: string, copies: number): void {
     PRAGMA journal_mode = DELETE;
     CREATE TEMP TABLE copies AS
       WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < ${copies})
-      SELECT n, 'pos-' || (10000 + n) AS name, (${copies} + 1 - n) * 86400000 AS age FROM numbers;
+      SELECT n, printf('pos-0.%06d', n) AS name, (${copies} + 1 - n) * 86400000 AS age FROM numbers;
     CREATE TEMP TABLE model AS SELECT site, body FROM run_sites WHERE run = 'pos-1' ORDER BY site;
     INSERT INTO runs SELECT name, started_at - age, ${body}, plan FROM copies, runs WHERE id = 'pos-1';
     INSERT INTO archive SELECT name, ${body} FROM copies, archive WHERE id = 'pos-1';

@@ -139,7 +139,10 @@ export class SimulatedFleet {
 /** MB that are reachable. */
 function usedMemory(): number {
   setFlagsFromString("--expose-gc");
-  (runInNewContext("gc") as () => void)();
+  const collect = runInNewContext("gc") as () => void;
+  // Buffers are freed in the background, and only the next collection waits for that.
+  collect();
+  collect();
   const { heapUsed, external } = process.memoryUsage();
   return (heapUsed + external) / 1e6;
 }
