@@ -218,7 +218,7 @@ test("`fleet resume` continues what a restore paused, also a completed run whose
   expect(await resume()).toEqual({ runs: ["pos-1"], left: [] });
   await lab.pass(5);
   expect(phases()).toEqual([["pos-1", "completed"]]);
-  expect(await resume()).toEqual({ runs: [], left: [] });
+  expect(await resume()).toEqual({ runs: [], left: [], isRepeated: true });
   const other = lab.hub.actOnFleet({ verb: "resume", who: "lee", reason: "restored" });
   await expect(other).rejects.toThrow("the fleet is not paused");
 });
