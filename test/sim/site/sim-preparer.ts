@@ -21,8 +21,8 @@ interface Deps {
   versions: ReadonlyMap<string, Version>;
   boot: string;
   record(): VerifiedSiteRecord;
-  /** Whether the downloaded version was refused. */
   clusterOf(bundle: string): SimCluster;
+  /** Whether the downloaded version was refused. */
   isForged(digest: string): boolean;
   /** The version to prepare. */
   wanted(bundle: string, set: AssignmentSet): DesiredState | null;
