@@ -37,7 +37,18 @@ const CHANGES: Readonly<Record<string, (member: FleetMember, now: number) => Fle
   },
   "s-0008": (member, now) => running(member, { flags: ["key-left"] }, now),
   "s-0009": (member, now) => running(member, { flags: ["epoch"] }, now),
-  "s-0012": (member, now) => running(member, { digest: short(3) }, now),
+  "s-0012": (member, now) =>
+    running(
+      member,
+      {
+        digest: short(3),
+        marks: [
+          [1, 3],
+          [1, 1],
+        ],
+      },
+      now,
+    ),
   // A failure of a retired site does not matter.
   "s-0014": (member, now) => ({
     ...running(member, { state: "stuck" }, now),
