@@ -42,7 +42,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "reports from before the assignment count",
-    breaks: ["gate", "withdrawn", "stopped"],
+    breaks: ["gate", "withdrawn", "stopped", "evidence"],
     functions: {
       "hub/rollout/sites/evidence.ts hasAcknowledged": (): typeof evidence.hasAcknowledged => () => true,
     },
