@@ -16,10 +16,9 @@ import {
   waveGate,
 } from "./gates/wave-gate.ts";
 import { stopsOf } from "./history.ts";
-import { isFailure } from "./phase.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
 import { mostCommonVersion, withRevert } from "./revert.ts";
-import { enterWave, hasPause, type Revert, type Run, withPause } from "./run.ts";
+import { enterWave, hasPause, isFailure, type Revert, type Run, withPause } from "./run.ts";
 import { preparesFirst } from "./sites/readiness.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 import { UPDATING } from "./sites/site-progress.ts";

@@ -1,6 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
-import { type Milestones, openWave, type Phase, type Run } from "./run.ts";
+import type { RunStatus } from "../common/contract/run-status.ts";
+import { isFailure, type Milestones, openWave, type Phase, type Run } from "./run.ts";
 
 const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
 
@@ -31,11 +31,6 @@ function phaseOf(run: Run, status: RunStatus, now: number): Phase {
   const isJudged = status.kind in STEPS && !("returning" in status);
   const lastStep = phase.kind === "rolling" && phase.wave === wave ? phase.step : "opening";
   return { kind: "rolling", wave, step: isJudged ? STEPS[status.kind as keyof typeof STEPS] : lastStep, since: now };
-}
-
-/** These show that the version does not work. Others say that too few sites can be seen. */
-export function isFailure({ kind }: PauseReason): boolean {
-  return kind === "failures" || kind === "cannotPass";
 }
 
 function milestoneOf(phase: Phase): keyof Milestones | null {

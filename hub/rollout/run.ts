@@ -145,9 +145,14 @@ export function isUnderWay(run: Run): boolean {
   return run.stage.kind === "preparing" || run.stage.kind === "rolling";
 }
 
+/** These show that the version does not work. Others say that too few sites can be seen. */
+export function isFailure({ kind }: PauseReason): boolean {
+  return kind === "failures" || kind === "cannotPass";
+}
+
 /** Whether `revertAll` or `revertWave` has made the revert. */
 export function isAutomatic({ because }: Pick<Revert, "because">): boolean {
-  return because.kind === "failures" || because.kind === "cannotPass";
+  return isFailure(because);
 }
 
 export function hasPause({ pauses }: Pick<Run, "pauses">, kind: Pause["kind"]): boolean {

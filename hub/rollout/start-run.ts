@@ -4,7 +4,7 @@ import type { Plan, Target } from "../common/waves/plan.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { hasProved } from "./admission.ts";
-import type { BundleFacts } from "./bundle-facts.ts";
+import { type BundleFacts, lastRunOf } from "./bundle-facts.ts";
 import { goesBack } from "./file-change.ts";
 import { completionsOf } from "./history.ts";
 import { isFinal, type Pause, type Run, withoutPauses } from "./run.ts";
@@ -32,7 +32,7 @@ export function startRun(
   const { rollout, spec, target } = order;
   const { history, now } = facts;
   const version = versionKey(target);
-  const last = facts.current.find(({ run }) => run.rollout === rollout)?.run;
+  const last = lastRunOf(facts, rollout);
   const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
   // The next run with the same version continues the change of a run that has not finished.
   const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
