@@ -1,4 +1,4 @@
-/** Exponential backoff. */
+/** The settings of an exponential backoff. */
 export interface Backoff {
   firstMs: number;
   maxMs: number;
@@ -10,10 +10,13 @@ export interface Backoff {
 }
 
 const RANDOM_SHARE = { none: 0, half: 0.5, full: 1 } as const;
-/** More would overflow, and make a first delay of 0 `NaN`. */
+/** More doublings could overflow to Infinity, which would turn a first delay of 0 into `NaN`. */
 const MOST_DOUBLINGS = 64;
 
-/** The delay before a retry, in ms. `retries`: how many came before it. `random`: from 0 to 1. */
+/**
+ * Returns the delay before a retry, in ms. `retries` is the number of earlier retries, and `random`
+ * is a number from 0 to 1.
+ */
 export function backoffMs({ firstMs, maxMs, jitter }: Backoff, retries: number, random = 1): number {
   const ceiling = Math.min(maxMs, firstMs * 2 ** Math.min(retries, MOST_DOUBLINGS));
   const spread = ceiling * RANDOM_SHARE[jitter];

@@ -1,11 +1,11 @@
-/** The most similar known word, if at most half of it has to change. */
+/** Returns the most similar known word, unless it differs in more than half of its letters. */
 export function closestMatch(word: string, known: readonly string[]): string | undefined {
   const scored = known.map((key) => ({ key, edits: editDistance(word.toLowerCase(), key.toLowerCase()) }));
   const [best] = scored.toSorted((a, b) => a.edits - b.edits);
   return best !== undefined && best.edits <= best.key.length / 2 ? best.key : undefined;
 }
 
-/** The Levenshtein distance, with two swapped letters as one edit. */
+/** Computes the Levenshtein distance, but counts two swapped letters as one edit. */
 export function editDistance(a: string, b: string): number {
   let [before, row]: number[][] = [[], Array.from({ length: b.length + 1 }, (_, index) => index)];
   for (const [i, letter] of [...a].entries()) {

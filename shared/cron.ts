@@ -1,4 +1,4 @@
-/** A line of Vixie cron, see crontab(5). */
+/** A parsed schedule in the syntax of Vixie cron. See crontab(5). */
 export interface Cron {
   minutes: readonly number[];
   hours: readonly number[];
@@ -34,7 +34,7 @@ const ALIASES: Readonly<Record<string, string>> = {
   "@hourly": "0 * * * *",
 };
 
-/** Returns the reason where the text is not valid. */
+/** Returns an error message if the text is not a valid schedule. */
 export function parseCron(text: string): Cron | string {
   const line = text.trim().toLowerCase();
   const words = (ALIASES[line] ?? line).split(/\s+/);
@@ -48,7 +48,8 @@ export function parseCron(text: string): Cron | string {
   const [minutes = [], hours = [], days = [], months = [], weekdays = []] = sets;
   const onDay = new Set(days);
   const onWeekday = new Set(weekdays.map((day) => day % 7));
-  // As in Vixie cron: if both days are restricted, one of them is enough.
+  // As in Vixie cron, if both the day of the month and the day of the week are restricted, a date
+  // has to match only one of them.
   const either = !words[2]?.startsWith("*") && !words[4]?.startsWith("*");
   return {
     minutes,
@@ -64,7 +65,7 @@ function describeField({ fieldName, min, max, names }: Field): string {
   return `${fieldName}: use numbers from ${min} to ${max}${named}, ranges, lists or steps`;
 }
 
-/** In ascending order; null where the text is not valid. */
+/** Returns the field's values in ascending order, or null if the text is not valid. */
 function parseField(text: string, { min, max, names }: Field): number[] | null {
   const values = new Set<number>();
   for (const part of text.split(",")) {
@@ -89,9 +90,9 @@ const DAY_MS = 86_400_000;
 const MAX_CLOCK_CHANGE_MS = 3 * 3_600_000;
 
 /**
- * The last time, at or before `now`, at which the line was due in a time zone; null where that is
- * more than `lookBackMs` ago. A time in an hour that the clocks skip is due at the end of that
- * hour. A time that comes twice is due the first time.
+ * Returns the last time, at or before `now`, at which the schedule was due in a time zone, or null
+ * if that was more than `lookBackMs` ago. A time in an hour that the clocks skip is due at the end
+ * of that hour. A time that occurs twice is due the first time.
  */
 export function lastOccurrence(cron: Cron, zone: string, now: number, lookBackMs: number): number | null {
   const clock = zoneClock(zone);
@@ -104,7 +105,8 @@ export function lastOccurrence(cron: Cron, zone: string, now: number, lookBackMs
     for (const hour of cron.hours.toReversed()) {
       for (const minute of cron.minutes.toReversed()) {
         const toLocal = day + hour * 3_600_000 + minute * 60_000;
-        // Clock changes are much smaller than this, so the slower conversion is not needed.
+        // No clock change is larger than this margin, so times outside the margin can be ruled out
+        // without the slow conversion.
         if (toLocal > here + MAX_CLOCK_CHANGE_MS) continue;
         if (toLocal < here - lookBackMs - MAX_CLOCK_CHANGE_MS) return null;
         const due = clock.toInstant(toLocal);
@@ -115,7 +117,10 @@ export function lastOccurrence(cron: Cron, zone: string, now: number, lookBackMs
   return null;
 }
 
-/** Local times are numbers as from `Date.UTC`, with the date and time of the local clock. */
+/**
+ * Converts between instants and local times. A local time is the number that `Date.UTC` returns for
+ * the date and time on the local clock.
+ */
 interface ZoneClock {
   local(at: number): number;
   toInstant(local: number): number;
@@ -132,7 +137,8 @@ function zoneClock(zone: string): ZoneClock {
   return {
     local,
     toInstant: (wanted) => {
-      // Any change of the clocks lies between these two.
+      // If the clocks change near the wanted time, these are the offsets before and after the
+      // change.
       const [before, after] = [offset(wanted - DAY_MS), offset(wanted + DAY_MS)];
       const fitting = [wanted - before, wanted - after].filter((at) => local(at) === wanted);
       if (fitting.length > 0) return Math.min(...fitting);
@@ -162,7 +168,7 @@ export function isTimeZone(zone: string): boolean {
   }
 }
 
-/** Formats are slow to create, and there are few time zones. */
+/** Formats are cached because they are slow to create, and there are few time zones. */
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function dateFormat(timeZone: string): Intl.DateTimeFormat {

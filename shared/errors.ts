@@ -1,10 +1,10 @@
 /**
- * The error class for everything that a person or program can act on. `code` is stable, for
- * programs; the message is for people. As in benbjohnson/wtf `error.go` and sigstore-js
- * `verify/src/error.ts`.
+ * Defines `AppError`, the class of every error that a person or program can act on. Its `code` is
+ * stable and meant for programs, and its message is for people. The design follows benbjohnson/wtf
+ * `error.go` and sigstore-js `verify/src/error.ts`.
  */
 
-/** The content itself is wrong, so trying again does not help. */
+/** These codes mean that the content itself is wrong, so a retry does not help. */
 export const REFUSAL_CODES = [
   "too-large", // a document, file or packet above its limit
   "malformed", // not in the expected format: invalid JSON, base64 or framing
@@ -21,7 +21,7 @@ export const REFUSAL_CODES = [
   "rollback", // older than the committed version, without permission to go back
   "floor", // below the minimum version that the owners set
   "equivocation", // two contents with the same version order
-  "claimed", // another bundle of the site has this object
+  "claimed", // another bundle of the site owns this object
   "requires", // a required bundle is missing or too old
   "future", // created later than the synchronised clock
   "digest", // the bytes do not have the signed hash or size
@@ -35,17 +35,17 @@ export const REFUSAL_CODES = [
   "patch", // the overlay cannot be applied
 ] as const;
 
-/** Something else failed, so it is tried again. */
+/** These codes mean that something other than the content failed, so a retry may help. */
 export const FAILURE_CODES = [
   "unreachable", // no connection, an interrupted one, or a timeout
-  "not-found", // the server does not have it
+  "not-found", // the server does not have the requested item
   "kube", // an error of the Kubernetes API, see KubeError
   "unhealthy", // applied, but not healthy before the deadline
   "storage", // the local database or disk
   "config", // the program's own configuration
   "usage", // wrong usage of a command
-  "busy", // another process is using it
-  "fenced", // another hub has taken over, so this one may not write
+  "busy", // another process is using the file or database
+  "fenced", // another hub has taken over, so this hub may not write
   "internal", // a bug
 ] as const;
 
@@ -55,12 +55,12 @@ export type ErrorCode = RefusalCode | FailureCode;
 export const ERROR_CODES = [...REFUSAL_CODES, ...FAILURE_CODES] as const;
 
 export interface ErrorDetails {
-  /** For example `rollouts/pos.yaml:7` or `bundle.json /scope/0/sites`. */
+  /** The location of the problem, such as `rollouts/pos.yaml:7` or `bundle.json /scope/0/sites`. */
   where?: string | undefined;
-  /** What to do about it, as an instruction. */
+  /** Tells the user how to solve the problem, as an instruction. */
   fix?: string | undefined;
   cause?: unknown;
-  /** The single errors, where this one stands for several. */
+  /** The individual errors, if this error summarises several. */
   errors?: readonly AppError[];
 }
 
@@ -87,18 +87,18 @@ export function isRefusal(error: unknown): error is AppError & { code: RefusalCo
   return error instanceof AppError && refusalCodes.has(error.code);
 }
 
-/** The single errors that an error stands for. */
+/** Flattens an error that summarises several into the individual errors. */
 export function allErrorsIn(error: unknown): unknown[] {
   if (error instanceof AggregateError) return error.errors.flatMap(allErrorsIn);
   return error instanceof AppError && error.errors.length > 0 ? [...error.errors] : [error];
 }
 
-/** Of anything that was thrown. */
+/** Accepts any thrown value, not only an `Error`. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** One line: `code: message (where); fix`. */
+/** Formats an error on one line, as `code: message (where); fix`. */
 export function formatError(error: unknown): string {
   if (!(error instanceof AppError)) return `internal: ${messageOf(error)}`;
   const where = error.where === undefined ? "" : ` (${error.where})`;

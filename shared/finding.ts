@@ -1,11 +1,11 @@
 import { plainText } from "./plain-text.ts";
 
-/** One line of a `doctor`: something that a program needs, and whether it is there. */
+/** The result of one check by a `doctor` command, which tests what a program needs to run. */
 export interface Finding {
   check: string;
   isOk: boolean;
   message: string;
-  /** What to do; null where all is well. */
+  /** Tells the user what to do. It is null if the check passed. */
   fix: string | null;
 }
 

@@ -1,4 +1,4 @@
-/** `2 h 5 min`, `40 s`. */
+/** Formats a duration for people, such as `2 h 5 min` or `40 s`. */
 export function formatDuration(seconds: number): string {
   const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);

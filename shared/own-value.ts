@@ -1,6 +1,6 @@
 /**
- * The entry for a name that others choose. `record[name]` would also find what every object
- * inherits, and `constructor` is a valid name of a bundle, a site and a label.
+ * Looks up a name that comes from outside the program. `record[name]` would also find inherited
+ * properties, and `constructor` is a valid name for a bundle, a site and a label.
  */
 export function ownValue<T>(record: Readonly<Record<string, T>> | undefined, name: string): T | undefined {
   return record !== undefined && Object.hasOwn(record, name) ? record[name] : undefined;

@@ -1,18 +1,21 @@
-/** Interfaces to the environment. Only the wiring has them: pure code gets values such as `now`. */
+/**
+ * Interfaces to the environment. Only the code that connects a program's parts uses them. Pure
+ * functions receive values such as `now` instead.
+ */
 
 export interface Clock {
   /** Milliseconds since 1970. */
   now(): number;
-  /** Milliseconds that only increase, from an arbitrary start. */
+  /** Milliseconds since an arbitrary start. The value never decreases. */
   monotonic(): number;
   /** Calls `run` once after `ms`, unless the returned function cancels it. */
   after(ms: number, run: () => void): () => void;
 }
 
-/** Uniform in [0, 1). */
+/** Returns a number that is uniformly distributed in [0, 1). */
 export type Random = () => number;
 
-/** As in pino. */
+/** A logger with the same method signatures as pino. */
 export interface Log {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;
@@ -21,8 +24,8 @@ export interface Log {
 }
 
 /**
- * Called before, during and after each effect, such as a transaction or a request. The fault tests
- * kill the process at these points; production passes `noJournal`.
+ * A hook that is called before, during and after each side effect, such as a transaction or a
+ * request. The fault tests kill the process at these points. Production code passes `noJournal`.
  */
 export type Journal = (effect: string, place: "before" | "between" | "after") => void;
 

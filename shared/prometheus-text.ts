@@ -1,4 +1,4 @@
-/** Prometheus' text format, version 0.0.4. */
+/** The content type of Prometheus' text format. */
 
 export const PROMETHEUS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -15,9 +15,9 @@ export function metricsOf(
 }
 
 export interface Histogram {
-  /** Upper limits of the buckets, ascending. */
+  /** The upper limits of the buckets, in ascending order. */
   limits: readonly number[];
-  /** Values in each bucket; the last one has those above all limits. */
+  /** The number of values in each bucket. The last bucket counts the values above all limits. */
   counts: readonly number[];
   sum: number;
 }

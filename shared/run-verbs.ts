@@ -1,6 +1,6 @@
 /**
- * The verbs for rollout runs, and when they are allowed. Engine, API, command line and web page
- * share this table.
+ * Defines the commands (verbs) for a rollout's run, and the phases in which each is allowed. The
+ * engine, the API, the command line and the web UI share this table.
  */
 
 export const RUN_PHASES = [
@@ -25,20 +25,25 @@ export const VERBS = {
   promote: ["preparing", "rolling", "paused"],
   /** Takes one site out of the run. */
   skip: ["planned", "preparing", "rolling", "paused"],
-  /** Tries failed sites again, and asks sites again that were not ready. */
+  /** Retries failed sites, and asks sites that were not ready to prepare again. */
   retry: ["preparing", "rolling", "paused", "completed"],
-  /** Returns every site to its previous version, also those that an automatic rollback has left. */
+  /**
+   * Returns every site to its previous version, including the sites that an automatic rollback did
+   * not cover.
+   */
   revert: RUN_PHASES,
-  /** Stops the run. Sites keep what they have. */
+  /** Stops the run. Each site keeps the version that it has. */
   abort: ["planned", "preparing", "rolling", "paused", "reverting"],
-  /** Starts a new run with the same version. The last run has ended, or a stop has paused it. */
+  /**
+   * Starts a new run with the same version, after the last run has ended or a stop has paused it.
+   */
   start: ["paused", "completed", "reverted", "aborted"],
 } as const satisfies Record<string, readonly RunPhase[]>;
 export type Verb = keyof typeof VERBS;
-/** The verbs for an existing run. */
+/** The verbs that act on an existing run. */
 export type RunVerb = Exclude<Verb, "start">;
 
-/** The verbs for one site. */
+/** The verbs that act on one site. */
 export const SITE_VERBS = [
   // Polls the sources now.
   "sync",
@@ -52,11 +57,11 @@ export const SITE_VERBS = [
 ] as const;
 export type SiteVerb = (typeof SITE_VERBS)[number];
 
-/** The verbs for all rollouts at the same time. */
+/** The verbs that act on all rollouts at once. */
 export const FLEET_VERBS = ["pause", "resume"] as const satisfies Verb[];
 export type FleetVerb = (typeof FLEET_VERBS)[number];
 
-/** These verbs are for the open wave, and must name it. */
+/** These verbs act on the open wave, and the request must name that wave. */
 export const WAVE_VERBS: ReadonlySet<Verb> = new Set<Verb>(["approve", "promote"]);
 
 export function isVerbAllowed(verb: Verb, phase: RunPhase): boolean {
@@ -64,7 +69,7 @@ export function isVerbAllowed(verb: Verb, phase: RunPhase): boolean {
   return phases.includes(phase);
 }
 
-/** In the order of the table. */
+/** Returns the verbs in the order in which `VERBS` lists them. */
 export function allowedVerbs(phase: RunPhase): Verb[] {
   return (Object.keys(VERBS) as Verb[]).filter((verb) => isVerbAllowed(verb, phase));
 }

@@ -1,9 +1,9 @@
-/** Semantic Versioning 2.0.0 (https://semver.org), for `requires` and `minAgent`. */
+/** Implements Semantic Versioning 2.0.0 (https://semver.org), for `requires` and `minAgent`. */
 
 export interface Semver {
-  /** major, minor, patch */
+  /** The major, minor and patch numbers. */
   release: readonly [string, string, string];
-  /** Empty for a release. */
+  /** The pre-release identifiers. The list is empty for a normal release. */
   prerelease: readonly string[];
 }
 
@@ -13,7 +13,7 @@ const SEMVER = new RegExp(
   `^${NUMBER}\\.${NUMBER}\\.${NUMBER}(?:-(${IDENTIFIER}(?:\\.${IDENTIFIER})*))?(?:\\+[0-9A-Za-z-]+(?:\\.[0-9A-Za-z-]+)*)?$`,
 );
 
-/** null where the text is not a semantic version, such as `1.2` or `2026-11`. */
+/** Returns null if the text is not a semantic version, for example `1.2` or `2026-11`. */
 export function parseSemver(text: string): Semver | null {
   const match = SEMVER.exec(text);
   if (match === null) return null;
@@ -21,14 +21,14 @@ export function parseSemver(text: string): Semver | null {
   return { release: [major, minor, patch], prerelease: pre?.split(".") ?? [] };
 }
 
-/** Also accepts a leading `v`. */
+/** Works like `parseSemver`, but also accepts a leading `v`. */
 export function parseBundleVersion(text: string): Semver | null {
   return parseSemver(text.replace(/^v(?=\d)/, ""));
 }
 
 /**
- * Precedence by section 11: build metadata does not count, and a pre-release comes before its
- * release.
+ * Orders versions as in section 11 of the specification: build metadata is ignored, and a
+ * pre-release comes before its release.
  */
 export function compareSemver(a: Semver, b: Semver): number {
   for (const [index, part] of a.release.entries()) {

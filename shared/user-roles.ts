@@ -1,6 +1,6 @@
 import type { SiteVerb, Verb } from "./run-verbs.ts";
 
-/** Roles of a token. Reading needs none, except for logs. */
+/** The roles that a token can have. Reading needs no particular role, except for logs. */
 export const USER_ROLES = [
   "viewer",
   "operator", // all verbs except approve
@@ -10,8 +10,8 @@ export const USER_ROLES = [
 export type UserRole = (typeof USER_ROLES)[number];
 
 /**
- * What needs a role. `join` stands for join files, `logs` for reading the logs of a site, and
- * `images` for changing those in the hub's mirror. `suspend` includes its end.
+ * The actions that need a role. `join` is managing join files, `logs` is reading a site's logs, and
+ * `images` is changing the images in the hub's mirror. `suspend` includes ending a suspension.
  */
 export type Action = Verb | SiteVerb | "join" | "logs" | "restart" | "suspend" | "images";
 

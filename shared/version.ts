@@ -1,2 +1,2 @@
-/** Of the programs, as package.json has it. A bundle's `minAgent` is compared with it. */
+/** The version of the programs, as in package.json. A bundle's `minAgent` is compared with it. */
 export const VERSION = "0.5.0";

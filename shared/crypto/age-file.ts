@@ -1,5 +1,5 @@
 /**
- * Files of age v1 (https://age-encryption.org/v1) for X25519 recipients, see
+ * Encrypts and decrypts age v1 files (https://age-encryption.org/v1) for X25519 recipients. See
  * docs/decisions/0010-age-by-ourselves.md.
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
@@ -15,7 +15,7 @@ const TAG_BYTES = 16;
 const CHUNK_BYTES = 64 * 1024;
 const NO_NONCE = Buffer.alloc(12);
 
-/** Encrypts for one recipient or several, armored. `random` gives so many secret bytes. */
+/** Returns an armored file for one or more recipients. `random` supplies secret random bytes. */
 export function ageEncrypt(
   plaintext: Uint8Array,
   recipients: string | readonly string[],
@@ -47,8 +47,8 @@ export function ageEncrypt(
 }
 
 /**
- * Decrypts an armored file. Throws `key` where it is for other identities, `signature` where it was
- * changed, `malformed` or `too-large`.
+ * Decrypts an armored file. Throws `key` if the file is for other identities, `signature` if it was
+ * changed, and otherwise `malformed` or `too-large`.
  */
 export function ageDecrypt(armored: string, identities: readonly AgeIdentity[]): Buffer {
   return ageDecryptBinary(dearmor(LABEL, armored.endsWith("\n") ? armored : `${armored}\n`, "age file"), identities);
@@ -164,7 +164,7 @@ function deriveKey(secret: Uint8Array, salt: Uint8Array, info: string): Buffer {
   return Buffer.from(hkdfSync("sha256", secret, salt, info, 32));
 }
 
-/** An 11-byte counter, and a byte that marks the last chunk. */
+/** The nonce is an 11-byte counter, followed by a byte that marks the last chunk. */
 function chunkNonce(counter: number, last: boolean): Buffer {
   const nonce = Buffer.alloc(12);
   nonce.writeUIntBE(counter, 5, 6);
@@ -177,7 +177,7 @@ function encryptChunk(key: Uint8Array, nonce: Uint8Array, plaintext: Uint8Array)
   return Buffer.concat([cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
 }
 
-/** null where the data was changed. */
+/** Returns null if the key is wrong or the data was changed. */
 function decryptChunk(key: Uint8Array, nonce: Uint8Array, sealed: Uint8Array): Buffer | null {
   if (sealed.length < TAG_BYTES) return null;
   const decipher = createDecipheriv("chacha20-poly1305", key, nonce, { authTagLength: TAG_BYTES });
@@ -194,7 +194,7 @@ function unpaddedBase64(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("base64").replaceAll("=", "");
 }
 
-/** Accepts only the canonical form without padding; null for anything else. */
+/** Returns null for anything but canonical base64 without padding. */
 function parseUnpaddedBase64(text: string): Buffer | null {
   const bytes = Buffer.from(text, "base64");
   return unpaddedBase64(bytes) === text ? bytes : null;

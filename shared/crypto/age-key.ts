@@ -1,4 +1,4 @@
-/** X25519 keys of age (https://age-encryption.org/v1). */
+/** Reads and writes the X25519 keys of age (https://age-encryption.org/v1). */
 
 import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject, randomBytes } from "node:crypto";
 import { bech32 } from "@scure/base";
@@ -12,7 +12,7 @@ const SPKI_X25519 = Buffer.from("302a300506032b656e032100", "hex");
 export interface AgeIdentity {
   /** The public key, `age1...`. */
   recipient: string;
-  /** 32 bytes. */
+  /** The private key, which has 32 bytes. */
   secret: Uint8Array;
 }
 
@@ -24,12 +24,15 @@ export function generateAgeIdentity(): AgeIdentity {
   return ageIdentityFrom(randomBytes(32));
 }
 
-/** A key file as `age-keygen` writes it, without the date. */
+/** Formats a key file as `age-keygen` writes it, but without the date. */
 export function formatAgeIdentity({ recipient, secret }: AgeIdentity): string {
   return `# public key: ${recipient}\n${bech32.encodeFromBytes(SECRET_PREFIX, secret).toUpperCase()}\n`;
 }
 
-/** Reads a key file with one key. Throws `malformed` or `key`, without showing the text. */
+/**
+ * Parses a key file that contains one key. Throws `malformed` or `key`, and never quotes the text,
+ * which is secret.
+ */
 export function parseAgeIdentity(text: string): AgeIdentity {
   const lines = text.split(/\r?\n/).filter((line) => line !== "" && !line.startsWith("#"));
   const [line] = lines;
@@ -46,7 +49,7 @@ export function parseAgeIdentity(text: string): AgeIdentity {
   return ageIdentityFrom(decodeKey(SECRET_PREFIX, line.toLowerCase(), "the age key"));
 }
 
-/** Throws `malformed` or `key`. */
+/** Decodes an `age1...` recipient into its raw public key. Throws `malformed` or `key`. */
 export function recipientKey(recipient: string): Uint8Array {
   return decodeKey(PUBLIC_PREFIX, recipient, "the age recipient");
 }
@@ -56,7 +59,10 @@ export function x25519PublicKey(secret: Uint8Array): Uint8Array {
   return spki.subarray(SPKI_X25519.length);
 }
 
-/** The Diffie-Hellman secret (RFC 7748). Throws `malformed` for a key that makes it all zeros. */
+/**
+ * Computes the Diffie-Hellman secret (RFC 7748). Throws `malformed` if the public key would make
+ * the secret all zeros.
+ */
 export function sharedSecret(secret: Uint8Array, point: Uint8Array): Uint8Array {
   const publicKey = createPublicKey({ key: Buffer.concat([SPKI_X25519, point]), format: "der", type: "spki" });
   try {
@@ -70,7 +76,10 @@ function privateKey(secret: Uint8Array): KeyObject {
   return createPrivateKey({ key: Buffer.concat([PKCS8_X25519, secret]), format: "der", type: "pkcs8" });
 }
 
-/** Bech32 in lower case. The errors of the library would show the text, which may be secret. */
+/**
+ * Decodes lower-case Bech32. The library's throwing functions are avoided because their errors
+ * quote the text, which may be secret.
+ */
 function decodeKey(prefix: string, text: string, name: string): Buffer {
   if (!text.startsWith(`${prefix}1`)) throw new AppError("malformed", `${name} does not begin with ${prefix}1`);
   const decoded = bech32.decodeUnsafe(text, false);

@@ -1,10 +1,13 @@
-/** OpenSSH's text form of signatures and private keys: base64 between a header and a footer. */
+/**
+ * Reads and writes OpenSSH's text form of signatures and private keys, which is base64 between a
+ * header and a footer.
+ */
 import { AppError } from "../errors.ts";
 import { strictBase64 } from "./ssh-wire.ts";
 
-/** As OpenSSH. */
+/** The line width that OpenSSH writes. */
 const COLUMNS = 70;
-/** Others, such as Go's `pem`, use other widths; PEM allows at most 76. */
+/** Other writers, such as Go's `pem`, use other widths. PEM allows at most 76 columns. */
 const MAX_COLUMNS = 76;
 const MAX_CHARS = 16 * 1024;
 

@@ -3,19 +3,19 @@ import { bootNonce } from "../documents/schema-types.ts";
 import type { PrivateKey, PublicKey } from "./ssh-public-key.ts";
 import { signedData } from "./sshsig.ts";
 
-/** How a site says at CONNECT that it is the one: the password of MQTT. */
+/** The fields that a site signs to prove its identity. The proof is sent as the MQTT password. */
 export interface ConnectProof {
   fleet: string;
   site: string;
-  /** The address of the hub in the root that the site holds: another hub can do nothing with it. */
+  /** The hub's address in the site's root. It makes the proof useless to any other hub. */
   hub: string;
   boot: string;
-  /** Rises with every connection. */
+  /** A counter that increases with every connection. */
   number: number;
 }
 
 const NAMESPACE = "skerry-connect@v1";
-/** The first word names the form, so that a later version can use another one. */
+/** The leading `1` is the format version, so that a later release can change the format. */
 const PASSWORD = /^1 (\d{1,15}) (\S{1,64}) (\S{1,300}) ([\w-]{86})$/;
 
 export function connectPassword(proof: ConnectProof, key: PrivateKey): string {
@@ -23,7 +23,7 @@ export function connectPassword(proof: ConnectProof, key: PrivateKey): string {
   return `1 ${proof.number} ${proof.boot} ${proof.hub} ${signature}`;
 }
 
-/** What the password proves by one of these keys; null where it proves nothing. */
+/** Returns the proof in the password, or null unless one of the keys signed it. */
 export function verifyConnectPassword(
   password: string,
   { fleet, site, keys }: { fleet: string; site: string; keys: readonly PublicKey[] },

@@ -1,7 +1,8 @@
 /**
- * Signatures by supply chain tools and key services: a DSSE envelope (secure-systems-lab DSSE
- * 1.0.2) with an in-toto statement, which has the hash of the document. The statement must
- * authorise this kind of document: the same key may also sign scan results.
+ * Verifies signatures from supply chain tools and key services. Such a signature is a DSSE envelope
+ * (secure-systems-lab DSSE 1.0.2) with an in-toto statement that contains the document's hash. The
+ * statement must authorise this kind of document, because the same key may also sign other things,
+ * such as scan results.
  */
 import { constants, type VerifyKeyObjectInput, verify } from "node:crypto";
 import * as z from "zod/mini";
@@ -15,20 +16,20 @@ import { strictBase64 } from "./ssh-wire.ts";
 export const PAYLOAD_TYPE = "application/vnd.in-toto+json";
 export const PREDICATE_TYPE = "https://skerry.dev/authorise/v1";
 
-/** The same as for SSH signatures. */
+/** SSH signatures have the same size limit. */
 const MAX_CHARS = 16 * 1024;
 /** Limits the work, since each signature is tried with each key. */
 const MAX_SIGNATURES = 8;
 
-// The envelope and the statement may have other keys, as their specifications require. The
-// predicate is ours, and may not.
+// The envelope and the statement may have additional fields, as their specifications require.
+// Skerry defines the predicate, and allows no additional fields in it.
 const envelope = z.object({
   payloadType: z.literal(PAYLOAD_TYPE),
   payload: z.string(),
   signatures: z.array(z.object({ sig: z.string() })).check(z.minLength(1), z.maxLength(MAX_SIGNATURES)),
 });
 const statement = z.object({
-  // cosign still writes the older version, which has the same keys.
+  // cosign still writes v0.1, which has the same fields.
   _type: z.enum(["https://in-toto.io/Statement/v1", "https://in-toto.io/Statement/v0.1"]),
   subject: z.array(z.object({ digest: z.record(z.string(), z.string()) })),
   predicateType: z.string(),
@@ -36,17 +37,18 @@ const statement = z.object({
 });
 const predicate = z.strictObject({ kind: z.string() });
 
-/** The signed bytes, in DSSE's pre-authentication encoding. */
+/** Returns the bytes that are signed, in DSSE's pre-authentication encoding. */
 export function preAuthentication(payloadType: string, payload: Uint8Array): Uint8Array {
   const head = `DSSEv1 ${Buffer.byteLength(payloadType)} ${payloadType} ${payload.byteLength} `;
   return Buffer.concat([Buffer.from(head), payload]);
 }
 
 /**
- * The keys among `candidates` that signed this document as one of this kind (`skerry-bundle@v1`).
- * An envelope does not name its signer, so an invalid signature looks like one by another key, and
- * is ignored. Keys of security tokens cannot sign envelopes. Throws `too-large`, `malformed`,
- * `schema`, and `signature` where a candidate signed something else.
+ * Returns the keys among `candidates` that signed the document as this `kind`, such as
+ * `skerry-bundle@v1`. An envelope does not name its signer, so an invalid signature looks like a
+ * signature by an unknown key, and is ignored. Keys in security tokens cannot sign envelopes.
+ * Throws `too-large`, `malformed` or `schema`, and `signature` if a candidate signed something
+ * else.
  */
 export function verifyDsse(
   document: Uint8Array,
@@ -100,9 +102,9 @@ function requireAuthorization(payload: Uint8Array, document: Uint8Array, kind: s
 }
 
 /**
- * What cosign and the key services make with each kind of key: ed25519 over the bytes; ECDSA in DER
- * with the hash of the curve's size; RSA with SHA-256, PKCS #1 v1.5 or PSS with a salt as long as
- * the hash.
+ * Accepts the schemes that cosign and key services use for each type of key: ed25519 over the plain
+ * bytes; ECDSA in DER, with the hash that matches the curve's size; and RSA with SHA-256, as PKCS
+ * #1 v1.5 or as PSS with a salt as long as the hash.
  */
 function isValidSignature(data: Uint8Array, signature: Buffer, key: SoftwareKey): boolean {
   const { keyObject: object } = key;
@@ -120,7 +122,7 @@ function isValidSignature(data: Uint8Array, signature: Buffer, key: SoftwareKey)
   }
 }
 
-/** OpenSSL throws on some broken signatures where it should answer no. */
+/** OpenSSL throws for some malformed signatures instead of returning false. */
 function opensslVerify(hash: string | null, data: Uint8Array, key: VerifyKeyObjectInput, signature: Buffer): boolean {
   try {
     return verify(hash, data, key, signature);

@@ -9,20 +9,23 @@ import type { PrivateKey } from "./ssh-public-key.ts";
 import { signedData } from "./sshsig.ts";
 
 /**
- * Two keys derive from the secret of a join file. The site sends the first to the hub, which stores
- * only its hash. With the second it authenticates its own keys to the operator. The hub never has
- * the second one, so it cannot replace a key.
+ * Two keys are derived from the secret in a join file. The first is this token: the site sends it
+ * to the hub, which stores only its hash. With the second key, the site authenticates its public
+ * keys to the operator. The hub never gets the second key, so it cannot replace a site's keys.
  */
 export function joinToken(secret: string): string {
   return derive(secret, "skerry-join-hub@v1").toString("base64url");
 }
 
-/** What the hub stores of a token. */
+/** The hub stores this hash instead of the token. */
 export function joinTokenHash(token: string): string {
   return sha256Hex(Buffer.from(token));
 }
 
-/** `key`: the private `reportKey` of the statement. `secret`: of the join file, if there is one. */
+/**
+ * Signs a join request. `key` is the private key for the statement's `reportKey`. `secret` comes
+ * from the join file, if the site has one.
+ */
 export function joinRequestFor(statement: JoinStatement, key: PrivateKey, secret?: string): JoinRequest {
   const text = canonicalJson(statement);
   const signature = sign(null, signedBytes(text), key.keyObject).toString("base64url");
@@ -30,8 +33,8 @@ export function joinRequestFor(statement: JoinStatement, key: PrivateKey, secret
 }
 
 /**
- * Throws `signature` if the request was not made with this secret, and what `parseStatement`
- * throws.
+ * Throws `signature` if the request was not made with this secret. Also throws the errors of
+ * `parseStatement`.
  */
 export function openJoinRequest(request: JoinRequest, secret: string): JoinStatement {
   const [expected, given] = [Buffer.from(macOf(request.statement, secret)), Buffer.from(request.mac ?? "")];
@@ -42,8 +45,8 @@ export function openJoinRequest(request: JoinRequest, secret: string): JoinState
 }
 
 /**
- * The sender has the private key; everything else is only a claim. Throws `malformed`, `schema`,
- * `too-large`, `signature`.
+ * Proves only that the sender has the private report key. Nothing else in the statement is
+ * verified. Throws `malformed`, `schema`, `too-large` or `signature`.
  */
 export function parseStatement({ statement: text, signature }: JoinRequest): JoinStatement {
   const where = "join request";

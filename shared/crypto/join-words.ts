@@ -7,8 +7,8 @@ const WORDS = 8;
 const BITS_OF_A_WORD = 11;
 
 /**
- * Eight words for people to compare, at the machine and at the operator's, where a site joins
- * without a join file. If anything between the two replaced a key, the words differ.
+ * Returns eight words that people compare when a site joins without a join file. The machine and
+ * the operator each compute them, and they differ if anything in between replaced a key.
  */
 export function joinWords({ fleet, root, site, reportKey, box }: JoinStatement & { site: string }): string {
   const text = canonicalJson({ fleet, root, site, reportKey, box });

@@ -1,16 +1,16 @@
 import { AppError } from "../errors.ts";
 
-/** Each string of a JSON text, and the colon after it where it is a key. */
+/** Matches each string in a JSON text, and the colon after it if the string is a key. */
 const STRING_LITERAL = /("(?:[^"\\]|\\.)*")([ \t\n\r]*:)?/gs;
 
 /**
- * JSON that others wrote, in any layout, in which no key stands twice: readers disagree on which of
- * the two counts, and a signature under it would mean one thing to one and another to the next.
- * Throws `malformed`.
+ * Parses JSON from other tools, in any layout, and rejects duplicate keys. Parsers disagree on
+ * which duplicate wins, so signed JSON with duplicates could mean different things to different
+ * readers. Throws `malformed`.
  *
- * The objects are read with a number in place of each key: so JSON.parse drops none, and none comes
- * near a fault of V8, which reads a key that ends in an escape as `\` once it has met an object
- * with a key that ends so (nodejs/node#63785).
+ * Each key is replaced by a number before parsing, so that JSON.parse drops no duplicates. This
+ * also avoids a bug in V8, which reads a key that ends in an escape as `\` once it has seen an
+ * object with a key that ends that way (nodejs/node#63785).
  */
 export function parseJsonUniqueKeys(text: string, name: string): unknown {
   const keys: string[] = [];
@@ -25,7 +25,7 @@ export function parseJsonUniqueKeys(text: string, name: string): unknown {
   }
 }
 
-/** Without recursion: the nesting is the writer's to choose. */
+/** Avoids recursion, because the author of the JSON decides how deep it nests. */
 function restoreKeys(numbered: unknown, keys: readonly string[], name: string): unknown {
   const wrapper = [numbered];
   const pending: object[] = [wrapper];
@@ -33,7 +33,7 @@ function restoreKeys(numbered: unknown, keys: readonly string[], name: string): 
     for (const [at, item] of Object.entries(parent) as [string, unknown][]) {
       if (typeof item !== "object" || item === null) continue;
       const value = Array.isArray(item) ? item : restoreObjectKeys(item, keys, name);
-      // Not by assignment: a key may be `__proto__`.
+      // A plain assignment would go wrong for the key `__proto__`.
       Object.defineProperty(parent, at, { value });
       pending.push(value);
     }

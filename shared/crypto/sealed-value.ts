@@ -1,17 +1,20 @@
-/** The value of a secret variable, encrypted for the box key of one site. */
+/** Encrypts the value of a secret variable for the box key of one site, and decrypts it. */
 import { createHmac } from "node:crypto";
 import { AppError } from "../errors.ts";
 import { ageDecrypt, ageEncrypt } from "./age-file.ts";
 import type { AgeIdentity } from "./age-key.ts";
 
-/** It is encrypted together with the value, so a ciphertext is of no use in another place. */
+/**
+ * Identifies where a value is used. It is encrypted together with the value, so that the ciphertext
+ * is useless for any other site, bundle or variable.
+ */
 export interface ValuePlace {
   site: string;
   bundle: string;
   name: string;
 }
 
-/** Spaces fill the plaintext to a multiple of this, so that it hides the length of a password. */
+/** The plaintext is padded with spaces to a multiple of this size, to hide a password's length. */
 const BLOCK = 64;
 
 function prefixOf({ site, bundle, name }: ValuePlace): string {
@@ -23,8 +26,9 @@ export function padded(json: string): Buffer {
 }
 
 /**
- * `seed` is secret and random. All keys of the age file derive from it, the box and the plaintext.
- * So a second signer comes to the same bytes, and need not trust a ciphertext that it cannot open.
+ * `seed` must be secret and random. All keys of the age file are derived from the seed, the box key
+ * and the plaintext. A second signer can therefore reproduce the same bytes, and does not have to
+ * trust a ciphertext that they cannot decrypt.
  */
 export function sealValue(value: string, place: ValuePlace, box: string, seed: Uint8Array): string {
   const plaintext = padded(prefixOf(place) + JSON.stringify(value));
@@ -34,7 +38,7 @@ export function sealValue(value: string, place: ValuePlace, box: string, seed: U
   return ageEncrypt(plaintext, box, derive);
 }
 
-/** Throws as `ageDecrypt`, and `record` for a value of another place. */
+/** Throws the errors of `ageDecrypt`, and `record` if the value was sealed for another place. */
 export function openValue(sealed: string, place: ValuePlace, box: AgeIdentity): string {
   const text = ageDecrypt(sealed, [box]).toString();
   const prefix = prefixOf(place);
@@ -43,7 +47,7 @@ export function openValue(sealed: string, place: ValuePlace, box: AgeIdentity): 
     const value: unknown = JSON.parse(text.slice(prefix.length));
     if (typeof value === "string") return value;
   } catch {
-    // The error of JSON.parse quotes the text.
+    // The error from JSON.parse is dropped because it quotes the secret text.
   }
   throw new AppError("malformed", "the value is not text");
 }

@@ -12,28 +12,29 @@ import { signedData } from "./sshsig.ts";
 import { verifyInBackground } from "./verify-in-background.ts";
 
 /**
- * `mosquitto_sub` shows `plain` readably. `deflate` uses it too where compression does not make the
- * body smaller.
+ * `plain` is readable in `mosquitto_sub`. `deflate` falls back to `plain` if compression does not
+ * make the body smaller.
  */
 export type FrameFormat = "plain" | "deflate";
 
 const PLAIN = 0;
 const DEFLATE = 1;
 const SIGNATURE_BYTES = 64;
-/** What a message has in addition to its body. */
+/** The number of bytes that a signed message has in addition to its body. */
 export const FRAME_OVERHEAD = 1 + SIGNATURE_BYTES;
 const DICTIONARY = Buffer.from(compressionDictionary(1));
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /**
- * Most messages are short. A compressor with less memory then gives the same bytes, and costs half:
- * its window has room for the dictionary and such a message, and its buffer for all symbols of it.
+ * Most messages are short. For them, a compressor with less memory produces the same bytes at half
+ * the cost, because its window still holds the dictionary and the message, and its buffer holds all
+ * of the message's symbols.
  */
 const SHORT_BYTES = 2_000;
 const SHORT = { windowBits: 13, memLevel: 5, chunkSize: 1_024 };
 
 export interface FrameToEncode {
   topic: string;
-  /** Depends on the kind of topic, such as `skerry-report@v1`. */
+  /** The signature namespace for this kind of topic, such as `skerry-report@v1`. */
   namespace: string;
   json: string;
   format: FrameFormat;
@@ -45,7 +46,7 @@ export interface FrameToVerify {
   topic: string;
   namespace: string;
   bytes: Uint8Array;
-  /** Limits on the message and on its inflated body. */
+  /** The size limits for the message and for its inflated body. */
   maxBytes: number;
   maxInflated: number;
   /** The sender's ed25519 keys. */
@@ -74,7 +75,7 @@ export function openFrame(frame: FrameToVerify): OpenedFrame {
   );
 }
 
-/** As `openFrame`, but another thread checks the signature. */
+/** Works like `openFrame`, but verifies the signature in another thread. */
 export async function openFrameInBackground(frame: FrameToVerify): Promise<OpenedFrame> {
   const parts = partsOf(frame);
   let signer: PublicKey | undefined;
@@ -93,7 +94,7 @@ interface FrameParts {
   format: number;
   signature: Uint8Array;
   body: Uint8Array;
-  /** What the signature covers. */
+  /** The bytes that the signature covers. */
   signed: Uint8Array;
 }
 
@@ -125,8 +126,8 @@ function decode(
 }
 
 /**
- * A message without a signature of its own, since its content is signed: the format byte and the
- * body.
+ * Encodes a message as only the format byte and the body. It is for content that carries its own
+ * signatures.
  */
 export function encodeUnsigned(json: string, format: FrameFormat): Uint8Array {
   const [byte, body] = compress(json, format);
@@ -146,7 +147,7 @@ export function openUnsigned({
   return parseJson(decompress(byte, bytes.subarray(1), maxInflated, topic), topic);
 }
 
-/** Parses an OpenSSH line. Throws `key` for anything but ed25519. */
+/** Parses an OpenSSH public key line. Throws `key` unless the key is ed25519. */
 export function parseWireKey(line: string): PublicKey {
   const key = parsePublicKey(line);
   ed25519ToRaw(key);
@@ -169,7 +170,8 @@ function requireMaxSize(bytes: Uint8Array, maxBytes: number, topic: string): voi
 }
 
 function signedBytes(topic: string, namespace: string, format: number, body: Uint8Array): Uint8Array {
-  // With a NUL, the end of the topic could pass for the format and the body. MQTT forbids it too.
+  // If a topic could contain NUL, its end could be mistaken for the format and the body. MQTT
+  // forbids NUL in topics too.
   if (topic.includes("\0")) throw new AppError("malformed", "a topic cannot contain a NUL");
   return signedData(namespace, "sha512", Buffer.concat([Buffer.from(topic), Buffer.of(0, format), body]));
 }

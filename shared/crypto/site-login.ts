@@ -3,13 +3,14 @@ import type { PrivateKey, PublicKey } from "./ssh-public-key.ts";
 import { signedData } from "./sshsig.ts";
 
 /**
- * How a site opens the mirror of its hub: the hub answers 401 with a nonce, and the site signs it
- * with its report key. There is no password to store, and no clock to compare.
+ * The fields that a site signs to log in to its hub's mirror. The hub answers 401 with a nonce, and
+ * the site signs the nonce with its report key. This needs no stored password and no synchronised
+ * clock.
  */
 export interface SiteLoginProof {
   fleet: string;
   site: string;
-  /** The host name in the address: another server can do nothing with the signature. */
+  /** The host name in the mirror's address. It makes the signature useless to any other server. */
   host: string;
   nonce: string;
 }
@@ -18,23 +19,29 @@ const NAMESPACE = "skerry-mirror@v1";
 const CHALLENGE = /\bSkerry nonce="([\w.-]{1,100})"/;
 const AUTHORIZATION = /^Skerry site="([\w.-]{1,63})", nonce="([\w.-]{1,100})", signature="([\w-]{86})"$/;
 
-/** A value of the header `WWW-Authenticate`. */
+/** Returns the value for the `WWW-Authenticate` header. */
 export function siteChallenge(nonce: string): string {
   return `Skerry nonce="${nonce}"`;
 }
 
-/** The nonce in the header `WWW-Authenticate`; null where the server asks for something else. */
+/**
+ * Returns the nonce in a `WWW-Authenticate` header, or null if the server asks for another kind of
+ * login.
+ */
 export function challengeNonce(header: string | undefined): string | null {
   return CHALLENGE.exec(header ?? "")?.[1] ?? null;
 }
 
-/** The header `Authorization`. */
+/** Returns the value for the `Authorization` header. */
 export function siteAuthorization(proof: SiteLoginProof, key: PrivateKey): string {
   const signature = sign(null, signedBytes(proof), key.keyObject).toString("base64url");
   return `Skerry site="${proof.site}", nonce="${proof.nonce}", signature="${signature}"`;
 }
 
-/** What the header claims; `isSignedBy` checks it. Null for another kind of login. */
+/**
+ * Parses an `Authorization` header, or returns null for another kind of login. The proof is not
+ * verified until the caller calls `isSignedBy`.
+ */
 export function readSiteAuthorization(
   header: string | undefined,
   { fleet, host }: Pick<SiteLoginProof, "fleet" | "host">,

@@ -1,4 +1,6 @@
-/** Private keys without a passphrase, in OpenSSH's format (PROTOCOL.key) or as PKCS#8 PEM. */
+/**
+ * Reads private keys that have no passphrase, in OpenSSH's format (PROTOCOL.key) or as PKCS#8 PEM.
+ */
 import { createPrivateKey, type JsonWebKey, type KeyObject, randomBytes } from "node:crypto";
 import { AppError } from "../errors.ts";
 import { armor, dearmor } from "./armor.ts";
@@ -16,7 +18,7 @@ import { SshReader, sshString, sshUint32 } from "./ssh-wire.ts";
 
 const LABEL = "OPENSSH PRIVATE KEY";
 const MAGIC = "openssh-key-v1\0";
-/** The private part is padded to this size where there is no cipher. */
+/** The private part of an unencrypted key is padded to a multiple of this size. */
 const BLOCK = 8;
 const PKCS8_ED25519 = Buffer.from("302e020100300506032b657004220420", "hex");
 
@@ -40,18 +42,19 @@ export function generateEd25519(): PrivateKey {
   return ed25519FromSeed(randomBytes(32));
 }
 
-/** From a seed of 32 bytes (RFC 8032). */
+/** Derives the key from a seed of 32 bytes (RFC 8032). */
 export function ed25519FromSeed(seed: Uint8Array): PrivateKey {
   if (seed.length !== 32) throw new AppError("key", `the seed of an ed25519 key has 32 bytes, not ${seed.length}`);
   const der = Buffer.concat([PKCS8_ED25519, seed]);
   return withPublicKey(createPrivateKey({ key: der, format: "der", type: "pkcs8" }));
 }
 
-/** A key file for ssh-keygen, without a passphrase. */
+/** Formats a key file that ssh-keygen can read, without a passphrase. */
 export function formatEd25519(key: PrivateKey, comment = ""): string {
   const raw = ed25519ToRaw(key.public);
   const seed = Buffer.from(key.keyObject.export({ format: "jwk" }).d ?? "", "base64url");
-  // Two equal numbers, which show that decryption worked. Without a passphrase, any will do.
+  // The private part starts with two equal numbers, which show that decryption worked. Without a
+  // passphrase, their value does not matter.
   const fields = [key.public.type, raw, Buffer.concat([seed, raw]), comment].map(sshString);
   const secret = Buffer.concat([sshUint32(0), sshUint32(0), ...fields]);
   const head = [...["none", "none", ""].map(sshString), sshUint32(1), sshString(key.public.wire)];
@@ -101,8 +104,8 @@ function fromOpenSsh(bytes: Uint8Array): PrivateKey {
 }
 
 /**
- * Reads the private part. Its copy of the public key is skipped: `withPublic` checks that both
- * belong together.
+ * Reads the private part and skips its copy of the public key. `withPublicKey` checks later that
+ * the two parts belong together.
  */
 function readSecret(publicKey: SoftwareKey, secret: SshReader): JsonWebKey {
   const known = publicKey.keyObject.export({ format: "jwk" });
@@ -127,7 +130,7 @@ function readSecret(publicKey: SoftwareKey, secret: SshReader): JsonWebKey {
   return { ...known, d: Buffer.concat([Buffer.alloc(size - d.length), d]).toString("base64url") };
 }
 
-/** `d mod (prime - 1)`, which OpenSSL needs and OpenSSH's files do not have. */
+/** Computes `d mod (prime - 1)`, which OpenSSL needs but OpenSSH's key files do not contain. */
 function crtExponent(d: Buffer, prime: Buffer): Buffer {
   const modulus = BigInt(`0x${prime.toString("hex")}`) - 1n;
   if (modulus < 1n) throw new AppError("malformed", "the RSA key has an invalid prime");
@@ -144,8 +147,8 @@ function importJwk(key: JsonWebKey): KeyObject {
 }
 
 /**
- * Signs once to check the key: OpenSSL also imports a secret that does not belong to the public
- * key.
+ * Signs a probe to check the key, because OpenSSL imports a secret even if it does not belong to
+ * the public key.
  */
 function withPublicKey(keyObject: KeyObject, publicKey = publicKeyOf(keyObject)): PrivateKey {
   const key = { public: publicKey, keyObject };

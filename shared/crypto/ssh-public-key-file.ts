@@ -27,7 +27,7 @@ export function parsePublicKeyFile(text: string): PublicKey {
   return parsePublicKey(line.split(/\s+/).slice(0, 2).join(" "));
 }
 
-/** Removes headers such as `Comment: ...`; one that ends in `\` continues on the next line. */
+/** Removes headers such as `Comment: ...`. A header that ends in `\` continues on the next line. */
 function rfc4716Body(lines: readonly string[]): string {
   const body = lines.slice(1, -1);
   const isHeader = (index: number): boolean =>

@@ -11,9 +11,11 @@ export type SoftwareKeyType = "ssh-ed25519" | "ecdsa-sha2-nistp256" | "ecdsa-sha
 export type SecurityKeyType = "sk-ssh-ed25519@openssh.com" | "sk-ecdsa-sha2-nistp256@openssh.com";
 
 interface KeyBase {
-  /** SSH's wire format, which a public key line has in base64. */
+  /** The key in SSH's wire format, which is the base64 part of a public key line. */
   readonly wire: Uint8Array;
-  /** SHA-256 of the key's SPKI DER. It identifies a key, in any form. */
+  /**
+   * The SHA-256 of the key's SPKI DER. It identifies the key regardless of the format it came in.
+   */
   readonly spki: string;
   readonly keyObject: KeyObject;
 }
@@ -39,7 +41,7 @@ export interface PrivateKey {
 interface Curve {
   readonly ssh: string;
   readonly jwk: string;
-  /** Bytes of a coordinate. */
+  /** The size of one coordinate, in bytes. */
   readonly size: number;
 }
 
@@ -49,19 +51,19 @@ export const CURVES: Readonly<Record<"ecdsa-sha2-nistp256" | "ecdsa-sha2-nistp38
   "ecdsa-sha2-nistp384": { ssh: "nistp384", jwk: "P-384", size: 48 },
 };
 
-/** The type of the key that a token uses. */
+/** Maps each type of security key to the algorithm that the token uses. */
 export const SECURITY_KEY_ALGORITHMS: Readonly<Record<SecurityKeyType, "ssh-ed25519" | "ecdsa-sha2-nistp256">> = {
   "sk-ssh-ed25519@openssh.com": "ssh-ed25519",
   "sk-ecdsa-sha2-nistp256@openssh.com": "ecdsa-sha2-nistp256",
 };
 
 const MIN_RSA_BITS = 2048;
-/** As in OpenSSH (SSHBUF_MAX_BIGNUM). */
+/** OpenSSH has the same limit (SSHBUF_MAX_BIGNUM). */
 const MAX_RSA_BITS = 16384;
 const ED25519_BYTES = 32;
-/** What SPKI has before the raw bytes of such a key (RFC 8410). */
+/** The prefix that SPKI puts before the raw bytes of an ed25519 key (RFC 8410). */
 const ED25519_SPKI = Buffer.from("302a300506032b6570032100", "hex");
-/** The largest key has 2,800 base64 digits; the rest is for the comment. */
+/** The largest key has 2,800 base64 digits. The rest of the limit is for the comment. */
 const MAX_LINE_CHARS = 8 * 1024;
 const SUPPORTED_KEYS =
   "use ssh-ed25519, ecdsa-sha2-nistp256 (both also in a security token), ecdsa-sha2-nistp384, ssh-rsa from 2048 bits";
@@ -77,7 +79,7 @@ export function parsePublicKey(line: string): PublicKey {
   return key;
 }
 
-/** Without a line end. */
+/** Returns the OpenSSH line for a key, without a line end. */
 export function formatPublicKey(key: PublicKey, comment = ""): string {
   const line = `${key.type} ${Buffer.from(key.wire).toString("base64")}`;
   return comment === "" ? line : `${line} ${comment}`;
@@ -103,12 +105,15 @@ export function publicKeyFromWire(wire: Uint8Array): PublicKey {
   return isSecurityKeyType(type) ? { ...plain, type, application, wire: Buffer.from(wire) } : plain;
 }
 
-/** A hub parses one such key for each site, and this takes a tenth of the way through JWK. */
+/**
+ * A hub parses one ed25519 key for each site, and importing it as SPKI takes a tenth of the time
+ * that JWK does.
+ */
 function readEd25519(reader: SshReader, wire: Uint8Array): SoftwareKey {
   const spki = Buffer.concat([ED25519_SPKI, ed25519Point(reader)]);
   reader.end();
   const keyObject = createPublicKey({ key: spki, format: "der", type: "spki" });
-  // A small buffer would keep its whole pool of 64 KB in memory.
+  // The bytes are copied because a small Buffer would keep its whole pool of 64 KB in memory.
   return { type: "ssh-ed25519", wire: Buffer.from(Uint8Array.from(wire).buffer), spki: sha256Hex(spki), keyObject };
 }
 
@@ -122,7 +127,10 @@ export function isSecurityKey(key: PublicKey): key is SecurityKey {
   return isSecurityKeyType(key.type);
 }
 
-/** The public key of a Node key, also of a private one. Throws `key` where it is not accepted. */
+/**
+ * Returns the public key of a public or private `KeyObject`. Throws `key` if the type or size of
+ * the key is not accepted.
+ */
 export function publicKeyOf(keyObject: KeyObject): SoftwareKey {
   const publicObject = keyObject.type === "private" ? createPublicKey(keyObject) : keyObject;
   const { type, wire } = writeWire(publicObject);
@@ -130,7 +138,7 @@ export function publicKeyOf(keyObject: KeyObject): SoftwareKey {
   return { type, wire, spki, keyObject: publicObject };
 }
 
-/** The 32 raw bytes. Throws `key` for a key that is not ed25519. */
+/** Returns the key's 32 raw bytes. Throws `key` if the key is not ed25519. */
 export function ed25519ToRaw(key: PublicKey): Uint8Array {
   if (key.type !== "ssh-ed25519") {
     throw new AppError("key", `messages need an ssh-ed25519 key, not ${key.type}`, {
@@ -202,7 +210,7 @@ function requireStrongRsa(n: Buffer, e: Buffer): void {
 }
 
 function writeWire(keyObject: KeyObject): { type: SoftwareKeyType; wire: Buffer } {
-  // The export throws for kinds without a JWK form, such as DSA and RSA-PSS.
+  // The export would throw for key types that have no JWK form, such as DSA and RSA-PSS.
   if (["ed25519", "ec", "rsa"].includes(keyObject.asymmetricKeyType ?? "")) {
     const jwk = keyObject.export({ format: "jwk" });
     const [x, y, n, e] = [jwk.x, jwk.y, jwk.n, jwk.e].map((part) => Buffer.from(part ?? "", "base64url"));

@@ -19,7 +19,7 @@ import { verifyInBackground } from "./verify-in-background.ts";
 
 type Hash = "sha256" | "sha384" | "sha512";
 
-/** Set where somebody touched the token. */
+/** The token sets this flag if somebody touched it. */
 const USER_PRESENT = 0x01;
 
 export function signBlob(data: Uint8Array, key: PrivateKey): Uint8Array {
@@ -56,7 +56,7 @@ export function verifyBlob(data: Uint8Array, blob: Uint8Array, key: PublicKey): 
   }
 }
 
-/** Whether another thread found a signature by an ed25519 key valid; false for other keys. */
+/** Verifies an ed25519 signature in another thread. Returns false for all other types of key. */
 export async function isValidInBackground(data: Uint8Array, blob: Uint8Array, key: PublicKey): Promise<boolean> {
   const { algorithm, bytes } = readBlob(blob, key);
   return key.type === "ssh-ed25519" && algorithm === key.type && verifyInBackground(data, key, bytes);
@@ -76,7 +76,7 @@ function readBlob(blob: Uint8Array, key: PublicKey): { algorithm: string; bytes:
   return { algorithm, bytes, flagsAndCounter };
 }
 
-/** The counter is not checked, since no reader sees all signatures of a token. */
+/** The counter is not checked, because no verifier sees all the signatures of a token. */
 function isValidSecurityKeySignature(
   data: Uint8Array,
   algorithm: string,

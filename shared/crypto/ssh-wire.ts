@@ -9,7 +9,7 @@ export class SshReader {
   readonly #name: string;
   #at = 0;
 
-  /** `what` is the name of the structure for errors, such as `public key`. */
+  /** `what` names the structure in error messages, such as `public key`. */
   constructor(bytes: Uint8Array, what: string) {
     this.#bytes = Buffer.from(bytes);
     this.#name = what;
@@ -25,12 +25,12 @@ export class SshReader {
     return this.raw(4).readUInt32BE();
   }
 
-  /** A length, followed by that many bytes. */
+  /** Reads a length, followed by that many bytes. */
   string(): Buffer {
     return this.raw(this.uint32());
   }
 
-  /** A string of printable ASCII, as names are. */
+  /** Reads a string of printable ASCII, such as the name of an algorithm. */
   text(): string {
     const text = this.string().toString("latin1");
     if (!/^[\x20-\x7e]*$/.test(text)) throw this.#malformed("has a name that is not printable ASCII");
@@ -38,8 +38,8 @@ export class SshReader {
   }
 
   /**
-   * A positive mpint in big-endian order, without leading zeros. Other encodings of the same number
-   * are refused.
+   * Reads a positive mpint, and returns it in big-endian order without leading zeros. Non-canonical
+   * encodings are refused.
    */
   mpint(): Buffer {
     const bytes = this.string();
@@ -52,7 +52,7 @@ export class SshReader {
     return this.raw(this.#bytes.length - this.#at);
   }
 
-  /** Requires that all bytes were read. */
+  /** Throws unless all bytes have been read. */
   end(): void {
     if (this.#at !== this.#bytes.length) throw this.#malformed("is followed by more bytes");
   }
@@ -68,20 +68,20 @@ export function sshUint32(value: number): Buffer {
   return bytes;
 }
 
-/** Text becomes UTF-8. */
+/** Text is encoded as UTF-8. */
 export function sshString(value: Uint8Array | string): Buffer {
   const bytes = Buffer.from(value);
   return Buffer.concat([sshUint32(bytes.length), bytes]);
 }
 
-/** The big-endian number may have leading zeros. */
+/** `magnitude` is a big-endian number, and may have leading zeros. */
 export function sshMpint(magnitude: Uint8Array): Buffer {
   const start = magnitude.findIndex((byte) => byte !== 0);
   const bytes = start === -1 ? Buffer.alloc(0) : Buffer.from(magnitude.subarray(start));
   return sshString((bytes[0] ?? 0) >= 0x80 ? Buffer.concat([Buffer.of(0), bytes]) : bytes);
 }
 
-/** Accepts only canonical, padded base64; Node's decoder ignores invalid characters. */
+/** Accepts only canonical, padded base64. Node's own decoder would ignore invalid characters. */
 export function strictBase64(text: string, what: string): Buffer {
   const bytes = Buffer.from(text, "base64");
   if (bytes.toString("base64") !== text) throw new AppError("malformed", `the ${what} is not base64`);

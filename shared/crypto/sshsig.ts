@@ -15,7 +15,7 @@ export const MAGIC = "SSHSIG";
 export const VERSION = 1;
 export const LABEL = "SSH SIGNATURE";
 
-/** The bytes that the key signs. */
+/** Returns the bytes that the key signs. */
 export function signedData(namespace: string, algorithm: MessageHash, message: Uint8Array): Uint8Array {
   if (namespace === "") throw new AppError("internal", "a signature needs a namespace");
   const digest = hash(algorithm, message, "buffer");
@@ -23,9 +23,9 @@ export function signedData(namespace: string, algorithm: MessageHash, message: U
 }
 
 /**
- * Returns the key that signed, which the caller must check. `known` saves parsing one of these keys
- * again. Throws `signature` for other bytes or another namespace, `malformed`, `key`, `unsupported`
- * or `too-large`.
+ * Returns the key that signed. The caller must check that this key is trusted. If the signer is
+ * among `known`, its key is not parsed again. Throws `signature` if the signature is for other
+ * bytes or another namespace, and otherwise `malformed`, `key`, `unsupported` or `too-large`.
  */
 export function verifySsh(
   message: Uint8Array,
@@ -39,8 +39,8 @@ export function verifySsh(
 }
 
 /**
- * Verifies signatures of a message in other threads. The result is a `verifySsh` that knows the
- * valid ones by ed25519 keys, and verifies all others itself.
+ * Verifies the signatures of a message in other threads. Returns a replacement for `verifySsh` that
+ * remembers the valid ed25519 signatures, and verifies all others when it is called.
  */
 export async function verifySshInBackground(
   message: Uint8Array,
@@ -55,7 +55,7 @@ export async function verifySshInBackground(
         const { key, data, signature } = openSignature(message, armored, namespace, known);
         if (await isValidInBackground(data, signature, key)) valid.set(armored, key);
       } catch {
-        // `verifySsh` throws the same error again.
+        // The error can be ignored here, because `verifySsh` throws it again later.
       }
     }),
   );
@@ -65,7 +65,9 @@ export async function verifySshInBackground(
   };
 }
 
-/** The signature, what it covers, and the key that it names. It is not checked yet. */
+/**
+ * Returns the signature, the bytes that it covers and the key that it names, without verifying it.
+ */
 function openSignature(
   message: Uint8Array,
   armored: string,

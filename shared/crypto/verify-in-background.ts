@@ -4,8 +4,9 @@ import type { PublicKey } from "./ssh-public-key.ts";
 let answers: (() => void)[] = [];
 
 /**
- * Checks an ed25519 signature in the thread pool of Node. Answers that are ready at the same time
- * arrive in one turn of the event loop, so that the caller can store their messages together.
+ * Verifies an ed25519 signature in Node's thread pool. Results that are ready at the same time are
+ * delivered in one iteration of the event loop, so that the caller can store their messages
+ * together.
  */
 export function verifyInBackground(data: Uint8Array, key: PublicKey, signature: Uint8Array): Promise<boolean> {
   return new Promise((resolve, reject) => {

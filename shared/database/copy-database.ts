@@ -16,8 +16,8 @@ export function copyDatabase(from: string, to: string): void {
 }
 
 /**
- * Writes the present content to another file, which only its owner may read. After a power cut it
- * is there whole, or not at all. `finish` may change the copy before it gets its name.
+ * Copies the current content to a file that only its owner may read. After a power cut, the copy is
+ * either complete or absent. `finish` may change the copy before it gets its final name.
  */
 export function copyOpenDatabase(
   sql: Sqlite.Database,
@@ -28,7 +28,7 @@ export function copyOpenDatabase(
   const draft = `${copy}.new`;
   journal("database.copy", "before");
   try {
-    // SQLite writes to an empty file, and would create one that everybody may read.
+    // The empty file is created first, because SQLite would create a file that everybody may read.
     rmSync(draft, { force: true });
     closeSync(openSync(draft, "wx", 0o600));
     sql.prepare("VACUUM INTO ?").run(draft);

@@ -1,8 +1,9 @@
 import Sqlite from "better-sqlite3";
 
 /**
- * Locks a file for this process, or returns null while another one has it. The system removes the
- * lock when the process ends, however it ends. Returns the function that releases it.
+ * Locks a file for this process, and returns the function that releases the lock. Returns null if
+ * another process holds the lock. The operating system releases the lock when the process ends,
+ * even after a crash.
  */
 export function tryLockFile(file: string): (() => void) | null {
   const sql = new Sqlite(file, { timeout: 0 });

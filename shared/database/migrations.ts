@@ -6,10 +6,16 @@ import { VERSION } from "../version.ts";
 import { copyOpenDatabase } from "./copy-database.ts";
 import { type Database, databaseOver, lockExclusively, openFile, requireUndamaged, storageError } from "./sqlite.ts";
 
-/** Which program made each schema, so that an older program can name the one to use. */
+/**
+ * Records which program version created each schema, so that an older program can tell the user
+ * which version to run.
+ */
 const PROGRAMS = "CREATE TABLE IF NOT EXISTS programs (schema INTEGER PRIMARY KEY, version TEXT NOT NULL) STRICT";
 
-/** The version of the schema, 0 for a new file. Throws `storage` where it is newer than `known`. */
+/**
+ * Returns the version of the schema, which is 0 for a new file. Throws `storage` if the schema is
+ * newer than `known`.
+ */
 export function knownSchema(database: Database, known: number, file: string): number {
   const found = database.get<{ user_version: number }>("PRAGMA user_version")?.user_version ?? 0;
   if (found <= known) return found;
@@ -21,18 +27,23 @@ export function knownSchema(database: Database, known: number, file: string): nu
   });
 }
 
-/** The copy from before the upgrade to this version. */
+/** Returns the path of the copy that is made before the upgrade to `version`. */
 function copyPath(file: string, version: string): string {
   return `${file}.before-${version}`;
 }
 
-/** null where the program recorded nothing, as 0.1.0. */
+/**
+ * Returns the program version that created a schema, or null if none is recorded, as with 0.1.0.
+ */
 function programOf(database: Database, schema: number): string | null {
   if (database.get("SELECT 1 FROM sqlite_schema WHERE name = 'programs'") === undefined) return null;
   return database.get<{ version: string }>("SELECT version FROM programs WHERE schema = ?", schema)?.version ?? null;
 }
 
-/** In one transaction. Does nothing where another process was faster. */
+/**
+ * Applies the missing migrations in one transaction. Does nothing if another process has already
+ * applied them.
+ */
 export function applyMigrations(
   sql: Sqlite.Database,
   database: Database,
@@ -51,8 +62,8 @@ export function applyMigrations(
 }
 
 /**
- * Applies the missing migrations while no other process has the database open: an older program
- * would go on writing in its own form. Throws `busy` where there is one.
+ * Applies the missing migrations under an exclusive lock, because an older program that has the
+ * database open would keep writing in the old format. Throws `busy` if another process has it open.
  */
 export function upgradeDatabase({
   file,

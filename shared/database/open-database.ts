@@ -5,18 +5,23 @@ import { type Journal, noJournal } from "../ports.ts";
 import { applyMigrations, knownSchema, upgradeDatabase } from "./migrations.ts";
 import { type Database, databaseOver, openFile, requireUndamaged, storageError } from "./sqlite.ts";
 
-/** As a file name: SQLite keeps the database in memory and creates no file. Tests use it. */
+/** With this file name, SQLite keeps the database in memory and creates no file. Tests use it. */
 const IN_MEMORY = ":memory:";
 const PAGE_CACHE_KIB = 2000;
-/** Size of the write-ahead log after a large transaction: agents run on small disks. */
+/**
+ * The write-ahead log shrinks to this size after a large transaction, because agents run on small
+ * disks.
+ */
 const LOG_BYTES = 4 * 1024 * 1024;
 
 /**
  * Opens or creates a database in an existing folder, checks it, and applies the missing
- * `migrations`. Their number is the version of the schema, kept in `user_version`. `begin` fills a
- * new database in the transaction that creates it. With `keepCopy`, an older database is copied
- * before its schema changes. Throws `storage`, also for a damaged database (see `isCorrupt`), and
- * `busy` where an older one is in use.
+ * `migrations`. The number of migrations is the version of the schema, which is kept in
+ * `user_version`. `begin` fills a new database in the transaction that creates it. With `keepCopy`,
+ * an older database is copied before its schema changes.
+ *
+ * Throws `storage`, also for a damaged database (see `isCorrupt`), and `busy` if another process is
+ * using a database that needs an upgrade.
  */
 export function openDatabase(options: {
   file: string;
@@ -25,16 +30,17 @@ export function openDatabase(options: {
   begin?: (database: Database) => void;
   keepCopy?: boolean;
   tempInMemory?: boolean;
-  /** Tables that are too large for a check at each start. */
+  /** Tables that are too large to check for damage at every start. */
   unchecked?: readonly string[];
 }): Database {
   const { file, migrations, journal, begin } = options;
-  // Before it is opened: a restore could replace it in between.
+  // The inode is read before the file is opened, to detect a restore that replaces the file
+  // meanwhile.
   const opened = inodeOf(file);
   const sql = openFile(file);
   const database = databaseOver(sql, file, journal);
   try {
-    // Waits while a restore has the lock, and that replaces the file.
+    // This read waits while a restore holds the lock, and the restore replaces the file.
     const found = knownSchema(database, migrations.length, file);
     const isReplaced = inodeOf(file) !== opened;
     const isOlder = found > 0 && found < migrations.length;
@@ -59,7 +65,7 @@ export function openDatabase(options: {
     sql.pragma(`journal_size_limit = ${LOG_BYTES}`);
     requireUndamaged(sql, options.unchecked);
     if (found === 0) applyMigrations(sql, database, migrations, begin);
-    // SQLite syncs the file, not its name in the folder.
+    // SQLite syncs the file, but not the file's entry in its folder.
     if (file !== IN_MEMORY) syncFolderOf(file);
   } catch (error) {
     sql.close();

@@ -1,10 +1,10 @@
 import type { SignedDocument } from "../ports.ts";
 
-/** The form of rows in the databases of agent and hub. */
+/** Helpers for the rows that the agent's and the hub's databases have in common. */
 
 /**
- * An `INSERT` that updates an existing row, with the keys bound first. An identical row is not
- * written again.
+ * Builds an `INSERT` that updates an existing row. The key columns are bound first. An unchanged
+ * row is not written again.
  */
 export function upsert(table: string, keyColumns: readonly string[], otherColumns: readonly string[]): string {
   const columns = [...keyColumns, ...otherColumns];

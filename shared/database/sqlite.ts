@@ -11,7 +11,7 @@ import type { Journal } from "../ports.ts";
 export interface Database {
   get<Row>(sql: string, ...values: Value[]): Row | undefined;
   all<Row>(sql: string, ...values: Value[]): Row[];
-  /** Only inside a transaction. */
+  /** May be called only inside a transaction. */
   run(sql: string, ...values: Value[]): void;
   /**
    * Writes all changes of `work` or none, and syncs them to the disk before it returns. Nested
@@ -27,8 +27,8 @@ export interface Database {
 export type Value = string | number | Uint8Array | null;
 
 /**
- * How long a writer waits for another one. The wait blocks the event loop, and a second writer is a
- * mistake anyway.
+ * How long a writer waits for another writer. It is short because the wait blocks the event loop,
+ * and a second writer is a mistake anyway.
  */
 const BUSY_MS = 2000;
 
@@ -44,7 +44,7 @@ export function isWriteRefused(error: unknown): error is AppError {
   return cause instanceof Sqlite.SqliteError && /^SQLITE_(?:FULL|READONLY|IOERR)/.test(cause.code);
 }
 
-/** For damage that SQLite does not notice. `isCorrupt` is true for it. */
+/** Creates the error for damage that SQLite itself does not notice. `isCorrupt` recognises it. */
 export function damageError(finding: string, file: string): unknown {
   return storageError(new Sqlite.SqliteError(finding, "SQLITE_CORRUPT"), file);
 }
@@ -53,10 +53,10 @@ export function damageError(finding: string, file: string): unknown {
 const MAX_QUARANTINED = 4;
 
 /**
- * Renames a closed, damaged database to the first free `<file>.damaged-<n>` and returns that path.
- * If all are taken, it replaces the last: the first one shows how the damage began. The log is
- * renamed after the database, because a new database ignores an old log, while an old database
- * without its log would look valid but lack the latest changes.
+ * Renames a closed, damaged database to the first free `<file>.damaged-<n>`, and returns that path.
+ * If all names are taken, the last file is replaced, because the first shows how the damage began.
+ * The write-ahead log is renamed after the database: a new database ignores an old log, but an old
+ * database without its log would look valid and lack the latest changes.
  */
 export function quarantineDatabase(file: string, journal: Journal): string {
   let n = 1;
@@ -81,7 +81,7 @@ export function quarantineDatabase(file: string, journal: Journal): string {
   return quarantined;
 }
 
-/** null where there is none. */
+/** Returns the path of the damaged database that was moved away last, or null if there is none. */
 export function newestQuarantined(file: string): string | null {
   const kept = Array.from({ length: MAX_QUARANTINED }, (_value, index) => quarantinedPath(file, index + 1)).filter(
     existsSync,
@@ -127,8 +127,8 @@ export function databaseOver(sql: Sqlite.Database, file: string, journal: Journa
     }
     return found;
   };
-  // On a full or failing disk, SQLite rolls back on its own. A later statement would then be
-  // committed alone.
+  // On a full or failing disk, SQLite rolls the transaction back by itself. A later statement would
+  // then be committed on its own.
   const requireHealthyTransaction = () => {
     if (failed !== undefined) throw failed;
   };
@@ -144,7 +144,7 @@ export function databaseOver(sql: Sqlite.Database, file: string, journal: Journa
     transaction: (effect, work) => {
       if (inTransaction) return work();
       journal(effect, "before");
-      // With IMMEDIATE, the transaction waits for another writer now. Otherwise its first write
+      // IMMEDIATE waits for other writers at the start. Otherwise the transaction's first write
       // could fail.
       attempt(() => sql.exec("BEGIN IMMEDIATE"));
       inTransaction = true;
@@ -171,11 +171,11 @@ export function databaseOver(sql: Sqlite.Database, file: string, journal: Journa
   };
 }
 
-/** Reads the whole file, or all tables but those of `except`. */
+/** Checks the whole file for damage, or every table that is not listed in `except`. */
 export function requireUndamaged(sql: Sqlite.Database, except?: readonly string[]): void {
   const tables = sql.prepare<[], string>("SELECT name FROM sqlite_schema WHERE type = 'table'").pluck();
   const parts = except && tables.all().flatMap((name) => (except.includes(name) ? [] : `'${name}'`));
-  // The number is a limit on the findings.
+  // `quick_check(1)` checks the whole file, and stops at the first finding.
   for (const part of parts ?? [1]) {
     const finding = String(sql.pragma(`quick_check(${part})`, { simple: true }));
     if (finding !== "ok") throw new Sqlite.SqliteError(finding.split("\n").at(-1) ?? "", "SQLITE_CORRUPT");
@@ -183,8 +183,8 @@ export function requireUndamaged(sql: Sqlite.Database, except?: readonly string[
 }
 
 /**
- * Locks the file until `sql` is closed. It must not have read anything yet. Throws `busy` where
- * another process has the file open, even if that one only waits.
+ * Locks the file until `sql` is closed. The connection must not have read anything yet. Throws
+ * `busy` if another process has the file open, even if that process is idle.
  */
 export function lockExclusively(sql: Sqlite.Database, file: string): void {
   try {
@@ -201,8 +201,8 @@ export function lockExclusively(sql: Sqlite.Database, file: string): void {
 }
 
 /**
- * An AppError for an error of SQLite (https://sqlite.org/rescode.html); other errors stay as they
- * are.
+ * Converts an SQLite error (https://sqlite.org/rescode.html) to an AppError, and returns other
+ * errors unchanged.
  */
 export function storageError(error: unknown, file: string): unknown {
   if (!(error instanceof Sqlite.SqliteError)) return error;

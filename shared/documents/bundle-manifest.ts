@@ -29,7 +29,7 @@ export const BUNDLE_NAMESPACE = "skerry-bundle@v1";
 export const BUNDLE_MAX_BYTES = 8 * 1024 * 1024;
 export const FILE_MAX_BYTES = 1536 * 1024;
 
-/** Selects objects; a missing key matches all. */
+/** Selects objects. A field that is left out matches every object. */
 const objectSelector = z.strictObject({
   apiVersion: z.optional(z.string()),
   kind: z.optional(z.string()),
@@ -37,7 +37,10 @@ const objectSelector = z.strictObject({
   name: z.optional(z.string()),
 });
 
-/** A JSON pointer into a rendered object, but not to the label that marks an object as ours. */
+/**
+ * A JSON pointer into a rendered object. It must not cover the label that marks the object as
+ * Skerry's.
+ */
 const jsonPointer = z.string().check(
   z.refine((text) => /^(?:\/(?:[^~/]|~[01])*)+$/.test(text), "must be a JSON pointer, such as /spec/replicas"),
   z.refine(
@@ -46,7 +49,7 @@ const jsonPointer = z.string().check(
   ),
 );
 
-/** Relative, with forward slashes, without `.`, `..` and hidden files. */
+/** A relative path with forward slashes. It may not contain `.`, `..` or hidden files. */
 const filePath = textPattern(
   "must be a file path such as shop/till.json: letters, digits, `_`, `-`, `.` and `/`, and no part begins with `.`",
   /^[A-Za-z0-9_][A-Za-z0-9_.-]*(?:\/[A-Za-z0-9_][A-Za-z0-9_.-]*)*$/,
@@ -66,7 +69,7 @@ const manifestShape = z.strictObject({
   floor: versionOrder,
   /** The oldest version that a site may upgrade from. */
   from: z.optional(versionOrder),
-  /** Digest of the previous version, null for the first. */
+  /** The digest of the previous version, or null for the first version. */
   prev: z.nullable(sha256),
   createdAt: timestamp,
   scope: z.array(z.strictObject({ sites: labelSelector, after: z.optional(duration) })).check(z.minLength(1)),
@@ -78,7 +81,7 @@ const manifestShape = z.strictObject({
   /** This version removes the bundle, and has no files. */
   remove: z.optional(z.boolean()),
   variables: z.optional(z.record(variableName, variableDeclaration)),
-  /** Variables whose values are encrypted in the site record. They may stand only in Secrets. */
+  /** Variables whose values are encrypted in the site record. They may be used only in Secrets. */
   secretVariables: z.optional(z.array(variableName).check(uniqueBy<string>("secret variable", (entry) => entry))),
   overlays: z.optional(
     z.array(z.strictObject({ sites: labelSelector, patch: filePath, type: z.enum(["strategic", "json"]) })),
@@ -86,8 +89,8 @@ const manifestShape = z.strictObject({
   /** Files that hold a Secret encrypted with SOPS. */
   secrets: z.optional(z.array(filePath).check(uniqueBy<string>("secret", (entry) => entry))),
   /**
-   * An object is applied in the first phase that selects it, or after all phases. A phase starts
-   * when the one before is healthy.
+   * An object is applied in the first phase that selects it, or after all phases if none does. A
+   * phase starts when the previous phase is healthy.
    */
   phases: z.optional(
     z
@@ -97,7 +100,7 @@ const manifestShape = z.strictObject({
   health: z.strictObject({
     /** All objects must stay healthy for this long before the version is committed. */
     holdFor: duration,
-    /** From the start of the rollout; after this time, an unhealthy version has failed. */
+    /** A version that is not healthy this long after its start has failed. */
     deadline: duration,
     rules: z.optional(z.array(z.strictObject({ apiVersion: z.string(), kind: z.string(), cel: z.string() }))),
     checks: z.optional(healthChecks),
@@ -109,13 +112,13 @@ const manifestShape = z.strictObject({
   }),
   recreate: z.optional(z.array(objectSelector)),
   /**
-   * `share`: how many of the objects may be deleted at once. `allow`: kinds that may be deleted
-   * although that loses data.
+   * `share` limits how many of the objects may be deleted at once. `allow` selects the objects that
+   * may be deleted even though data is lost.
    */
   prune: z.strictObject({ share: percent, allow: z.optional(z.array(objectSelector)) }),
   /** The sites that may send the logs of this version's workloads to the hub. */
   logs: z.optional(z.strictObject({ sites: labelSelector })),
-  /** What the hub may ask of these sites: to restart workloads, and to suspend the bundle. */
+  /** Allows the hub to restart workloads and to suspend the bundle at the selected sites. */
   repair: z.optional(
     z.strictObject({ sites: labelSelector, restart: z.optional(z.boolean()), suspendAtMost: z.optional(duration) }),
   ),
@@ -168,7 +171,7 @@ export const bundleManifest = manifestShape.check(
 export type BundleManifest = z.infer<typeof bundleManifest>;
 export type BundleFile = BundleManifest["files"][number];
 
-/** One working day and the night after it. */
+/** The default covers one working day and the night after it. */
 const DEFAULT_MAX_HOLD = "24h";
 
 /** How long a site may hold this version back, in ms. */

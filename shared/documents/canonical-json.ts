@@ -9,7 +9,7 @@ export function canonicalJson(value: unknown): string {
   return `${stringifySorted(value)}\n`;
 }
 
-/** Without the final LF, for hashes and message bodies. */
+/** Returns canonical JSON without the final LF, for hashes and message bodies. */
 export function stringifySorted(value: unknown, depth = 0): string {
   if (depth > 64) throw nestingError();
   if (typeof value === "object" && value !== null) {
@@ -36,7 +36,7 @@ function nestingError(): AppError {
   return new AppError("malformed", "the JSON nests deeper than 64 levels");
 }
 
-/** Most texts are like this, and quoting them is then faster than by `JSON.stringify`. */
+/** Most strings need no escapes, and adding the quotes directly is faster than `JSON.stringify`. */
 const NOTHING_TO_ESCAPE = /^[\w ./:+-]*$/;
 
 function quote(text: string): string {
@@ -44,8 +44,8 @@ function quote(text: string): string {
 }
 
 /**
- * Whether both have the same canonical JSON, apart from the keys `except` at the top. Stops at the
- * first difference.
+ * Whether two values have the same canonical JSON, ignoring the top-level keys in `except`. The
+ * comparison stops at the first difference.
  */
 export function equalJson(a: unknown, b: unknown, except: readonly string[] = [], depth = 0): boolean {
   if (depth > 64) throw nestingError();
@@ -82,8 +82,8 @@ export function parseCanonicalJson(bytes: Uint8Array, where: string, maxBytes: n
       fix: "use the file that `skerry` wrote; YAML is only for bundle.yaml and rollouts/",
     });
   }
-  // Some JSON readers drop this key, and an assignment to it changes the prototype. Canonical JSON
-  // has only this spelling of it.
+  // Some JSON parsers drop this key, and assigning to it changes an object's prototype. A text
+  // search is enough, because canonical JSON has only one spelling of the key.
   if (text.includes('"__proto__":'))
     throw new AppError("malformed", "a document cannot have the key __proto__", { where });
   if (canonical !== text) {

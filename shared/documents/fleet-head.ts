@@ -2,8 +2,8 @@ import * as z from "zod/mini";
 import { dnsLabel, positiveInteger, timestamp, versionOrder } from "./schema-types.ts";
 
 /**
- * `skerry-head@v1`: the newest versions, signed daily by the role `head`. It shows a site whether a
- * source withholds something.
+ * `skerry-head@v1` lists the newest versions, and is signed daily by the role `head`. A site uses
+ * it to notice that a source withholds updates.
  */
 
 export const HEAD_NAMESPACE = "skerry-head@v1";
@@ -13,9 +13,9 @@ export const fleetHead = z.strictObject({
   fleet: dnsLabel,
   number: positiveInteger,
   createdAt: timestamp,
-  /** Number of the newest root. */
+  /** The number of the newest root. */
   root: positiveInteger,
-  /** The newest version order by bundle. */
+  /** The epoch and sequence number of each bundle's newest version. */
   newest: z.record(dnsLabel, versionOrder),
 });
 

@@ -1,6 +1,6 @@
 import type { LabelSelector, Labels } from "./schema-types.ts";
 
-/** The selector as `parseSelector` reads it. */
+/** Formats a selector in the syntax that `parseSelector` reads. */
 export function formatSelector(selector: LabelSelector): string {
   if (!("matchExpressions" in selector) || !Array.isArray(selector.matchExpressions)) {
     return formatLabels(selector as Labels).join(",");

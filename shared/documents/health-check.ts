@@ -4,7 +4,7 @@ import { dnsLabel, duration, durationMs, positiveInteger, textPattern } from "./
 import { uniqueBy } from "./unique.ts";
 
 const MAX_CHECKS = 16;
-/** By default, Prometheus has new samples once a minute. */
+/** By default, Prometheus scrapes its targets once a minute. */
 const SCRAPE_MS = 60_000;
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5, y: 31536e6 };
 
@@ -47,7 +47,7 @@ const healthCheck = z
     ),
   );
 
-/** Requests by which a site learns whether an application works. */
+/** The requests that a site sends to find out whether an application works. */
 export const healthChecks = z.array(healthCheck).check(
   z.maxLength(MAX_CHECKS),
   uniqueBy<{ name: string }>("check", ({ name }) => name),
@@ -56,13 +56,16 @@ export const healthChecks = z.array(healthCheck).check(
 export type HealthCheck = z.infer<typeof healthCheck>;
 export type PrometheusQuery = z.infer<typeof query>;
 
-/** A query waits until it no longer reads samples of the version before. */
+/** By default, a query is delayed until its range contains no samples from the previous version. */
 export function initialDelayMs({ initialDelay, prometheus }: HealthCheck): number {
   if (initialDelay !== undefined) return durationMs(initialDelay);
   return prometheus === undefined ? 0 : Math.max(SCRAPE_MS, lookBackMs(prometheus.query));
 }
 
-/** The longest range of a query, such as `[5m]`, plus that of its longest subquery. */
+/**
+ * Returns how far a query looks back: its longest range, such as `[5m]`, plus the range of its
+ * longest subquery.
+ */
 export function lookBackMs(promql: string): number {
   const code = promql.replaceAll(/"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#.*/g, "");
   const longest = (ranges: RegExp): number =>

@@ -3,19 +3,19 @@ import { type LabelSelector, labelSelector } from "./schema-types.ts";
 
 type Expression = { key: string; operator: "In" | "NotIn" | "Exists" | "DoesNotExist"; values?: string[] };
 
-/** A term ends at a comma, but not at one between brackets. */
+/** A term ends at a comma, unless the comma is inside parentheses. */
 const TERM = /(?:\([^()]*\)|[^,()])+/g;
 const SET = /^(\S+)\s+(in|notin)\s*\(([^()]*)\)$/;
 const EQUALITY = /^([^\s=!]+)\s*(==?|!=)\s*([^\s=!()]*)$/;
 const EXISTENCE = /^(!?)\s*([^\s=!()]+)$/;
 
 /**
- * A selector as `kubectl -l` takes it: `ring=lab,role!=kiosk,region in (north,south),!retired`.
- * Throws `usage`.
+ * Parses a selector in the syntax of `kubectl -l`, such as `ring=lab,role!=kiosk,region in
+ * (north,south),!retired`. Throws `usage`.
  */
 export function parseSelector(text: string): LabelSelector {
   const terms = text.trim() === "" ? [] : (text.match(TERM) ?? []);
-  // What no term covers is a comma too many, or a bracket without its partner.
+  // Any text outside the terms is a surplus comma or an unmatched parenthesis.
   const isComplete = terms.join(",") === text || text.trim() === "";
   const matchExpressions = terms.map((term) => parseTerm(term.trim()));
   const parsed = labelSelector.safeParse({ matchExpressions });

@@ -13,7 +13,8 @@ import {
 } from "./schema-types.ts";
 
 /**
- * `rollouts/<name>.yaml` in the fleet repository: brings a version of a bundle to a set of sites.
+ * Defines the file `rollouts/<name>.yaml` in the fleet repository, which brings a version of a
+ * bundle to a set of sites.
  */
 
 /** The state of one site in a run. `failed`, `reverted` and `timedOut` are failures. */
@@ -28,7 +29,7 @@ export const SITE_OUTCOMES = [
   "failed", // the site gave up or refused the version
   "reverted", // gave up, and runs the previous version again
   "timedOut", // online, but not healthy before the deadline
-  "offline", // not heard of: not counted, continues when it is back
+  "offline", // not heard from: not counted, and continues when it is back
   "held", // held back at the site: not counted
   "deferred", // its window is closed: not counted
   "ahead", // has committed a newer version, and the rollout does not go back: not counted
@@ -45,27 +46,27 @@ const cronLine = z.string().check(
       context.addIssue({ code: "custom", input: text, message: `is not a valid cron line: ${cron}` });
   }),
 );
-/** A name of the IANA time zone database, or `site` for the zone of each site. */
+/** A zone is a name from the IANA time zone database, or `site` for each site's own zone. */
 const zoneMessage = "must be a time zone such as Europe/Berlin, or `site`";
 const timeZone = z.string(zoneMessage).check(z.refine((text) => text === "site" || isTimeZone(text), zoneMessage));
-/** A number of sites, or a share of the remaining ones. */
+/** A number of sites, or a percentage of them. */
 const siteCount = z.union([positiveInteger, percent], "must be a number of sites, or a percentage such as 2%");
 
 const wave = z.strictObject({
   name: dnsLabel,
-  /** Only sites with these labels. Default: all remaining sites. */
+  /** Limits the wave to the sites with these labels. By default, all remaining sites qualify. */
   sites: z.optional(labelSelector),
-  /** How many of the remaining sites. Percentages are rounded up. */
+  /** How many of the remaining sites the wave takes. Percentages are rounded up. */
   take: z.optional(siteCount),
-  /** How many sites of the rollout in total, including earlier waves. */
+  /** How many sites the rollout has reached after this wave, including earlier waves. */
   upTo: z.optional(siteCount),
-  /** Labels. Every combination of their values gets its share of the wave. */
+  /** Label keys. Every combination of their values gets its share of the wave. */
   spread: z.optional(z.array(labelKey)),
   /** How long the sites must stay healthy before the next wave opens. */
   soak: z.optional(duration),
-  /** Share of the counted sites that must hold healthy for `soak`. */
+  /** The share of the counted sites that must stay healthy for `soak`. */
   success: z.optional(percent),
-  /** Number of people who must approve before the next wave opens. */
+  /** The number of people who must approve before the next wave opens. */
   approve: z.optional(positiveInteger),
 });
 
@@ -102,7 +103,7 @@ export const rolloutFile = z.strictObject({
   bundle: dnsLabel,
   version,
   sites: labelSelector,
-  /** Variables that the hub may set. */
+  /** Values for the variables that the hub may set. */
   values: z.optional(variableValues),
   prepare: z.optional(z.strictObject({ ready: percent })),
   waves: z.optional(waves),
@@ -113,7 +114,10 @@ export const rolloutFile = z.strictObject({
       concurrent: z.optional(positiveInteger),
       /** How many sites may start in any minute. */
       perMinute: z.optional(positiveInteger),
-      /** Limits the updating sites to this multiple of the healthy ones, but at least one. */
+      /**
+       * Limits the number of updating sites to this multiple of the healthy sites. At least one
+       * site may always update.
+       */
       ramp: z.optional(z.number().check(z.gt(0))),
     }),
   ),
@@ -140,7 +144,7 @@ export const rolloutFile = z.strictObject({
 });
 
 export type RolloutFile = z.infer<typeof rolloutFile>;
-/** With defaults. */
+/** A rollout file with its defaults filled in. */
 export type Rollout = ReturnType<typeof withRolloutDefaults>;
 export type RolloutWave = Rollout["waves"][number];
 
@@ -170,8 +174,8 @@ function withWaveDefaults(entry: z.infer<typeof wave>) {
 }
 
 /**
- * The code of a site that is `notified` or `preparing`, and downloads images. It is no outcome,
- * because released commands refuse outcomes that they do not know.
+ * The code of a site that is downloading images while it is `notified` or `preparing`. It is not an
+ * outcome of its own, because released versions of `skerry` refuse outcomes that they do not know.
  */
 export const DOWNLOADING = "image";
 

@@ -12,8 +12,8 @@ import {
 import { uniqueBy } from "./unique.ts";
 
 /**
- * `skerry-root@v1`: the keys and permissions of a fleet. Signed by the threshold of the previous
- * root and by its own.
+ * `skerry-root@v1` holds the keys and permissions of a fleet. A root must meet both the signature
+ * threshold of the previous root and its own.
  */
 
 export const ROOT_NAMESPACE = "skerry-root@v1";
@@ -21,7 +21,7 @@ export const ROOT_MAX_BYTES = 256 * 1024;
 
 const signingRole = z.strictObject({ keys: z.array(dnsLabel).check(z.minLength(1)), threshold: positiveInteger });
 
-/** `ConfigMap`, `Deployment.apps`, `*.apps` or `*`. The core group has no dot. */
+/** Matches `ConfigMap`, `Deployment.apps`, `*.apps` or `*`. Kinds in the core group have no dot. */
 const kindPattern = textPattern(
   "must be a kind such as ConfigMap or Deployment.apps, all kinds of a group such as `*.apps`, or `*`",
   /^(?:\*|[A-Z][A-Za-z0-9]{0,62})(?:\.[a-z0-9.-]{1,253})?$/,
@@ -34,7 +34,7 @@ const namespacePattern = textPattern(
 export const POD_SECURITY_LEVELS = ["privileged", "baseline", "restricted"] as const;
 export type PodSecurityLevel = (typeof POD_SECURITY_LEVELS)[number];
 
-/** `follow`: agents grant themselves the RBAC rights that a new root asks for. */
+/** With `follow`, agents grant themselves the RBAC rights that a new root asks for. */
 export const AGENT_RIGHTS = ["fixed", "follow"] as const;
 export type AgentRights = (typeof AGENT_RIGHTS)[number];
 
@@ -84,7 +84,10 @@ const rootShape = z.strictObject({
       }),
     )
     .check(uniqueBy<{ url: string }>("hub", (hub) => hub.url)),
-  /** What the installer chooses for a new agent. Programs before 0.3.0 refuse a root with it. */
+  /**
+   * The mode that the installer chooses for a new agent. Programs before 0.3.0 refuse a root that
+   * has this field.
+   */
   rights: z.optional(z.enum(AGENT_RIGHTS)),
   bundles: z.array(delegation).check(uniqueBy<{ pattern: string }>("delegation for", (entry) => entry.pattern)),
 });
@@ -103,14 +106,14 @@ export type Delegation = z.infer<typeof delegation>;
 export type SigningRoleName = keyof RootDocument["roles"];
 
 /**
- * Where a hub with TLS answers everything but MQTT: the same host and port; null for one without
- * TLS.
+ * Returns the hub's HTTPS address, which has the same host and port as its MQTT address. Returns
+ * null for a hub without TLS.
  */
 export function webAddressOf({ url }: { url: string }): string | null {
   return url.startsWith("mqtts:") ? new URL(`https://${new URL(url).host}`).origin : null;
 }
 
-/** The delegation for a bundle: the one with the longest matching pattern. */
+/** Returns the delegation with the longest pattern that matches the bundle. */
 export function delegationFor(root: RootDocument, bundle: string): Delegation | undefined {
   return root.bundles
     .filter((entry) => matchesPattern(entry.pattern, bundle))

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 
-/** Types that several documents use. */
+/** Schemas for the types that several documents share. */
 
 /** The message replaces the pattern in errors, so it must describe the allowed text. */
 export function textPattern(message: string, pattern: RegExp) {
@@ -9,12 +9,12 @@ export function textPattern(message: string, pattern: RegExp) {
   return z.string({ error: messageFor }).check(z.regex(pattern, { error: message, abort: true }));
 }
 
-/** For fleets, bundles, keys, waves and rollouts. */
+/** The name of a fleet, bundle, signing key, wave or rollout. */
 export const dnsLabel = textPattern(
   "must be a name of at most 63 lower-case letters, digits and hyphens",
   /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
 );
-/** `all` has a meaning in topics. */
+/** `all` is reserved, because it has a special meaning in MQTT topics. */
 export const siteId = textPattern(
   "must be a site id of at most 63 lower-case letters, digits and hyphens, and not `all`",
   /^(?!all$)[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
@@ -40,7 +40,7 @@ export const userSha256 = z.pipe(
   ),
   sha256,
 );
-/** Half a digest: enough to distinguish bundles in messages. */
+/** The first half of a digest, which is enough to tell versions apart in messages. */
 export const shortDigest = textPattern(
   "must be the first half of a SHA-256 digest, 32 hexadecimal digits",
   /^[0-9a-f]{32}$/,
@@ -49,22 +49,25 @@ export const imageDigest = textPattern(
   "must be an image digest: `sha256:` and 64 hexadecimal digits",
   /^sha256:[0-9a-f]{64}$/,
 );
-/** As reports and events carry a digest. */
+/** Shortens a digest to the form that reports and events carry. */
 export function shortenDigest(digest: string): string {
   return digest.slice(0, 32);
 }
-/** RFC 3339 in UTC, whole seconds. */
+/** A time in RFC 3339 format, in UTC and with whole seconds. */
 export const timestamp = textPattern(
   "must be a UTC time such as 2026-01-31T12:00:00Z",
   /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/,
 ).check(
   z.refine((text) => isAtMostDay28(text) || formatTimestamp(Date.parse(text)) === text, "must be an existing date"),
 );
-/** Faster than a full check, for reports with many times. */
+/**
+ * Every month has the days up to 28, so these dates can skip the slow full check. That matters for
+ * reports, which contain many timestamps.
+ */
 function isAtMostDay28(time: string): boolean {
   return Number(time.slice(8, 10)) <= 28;
 }
-/** `90s`, `10m`, `2h`, `1d` or `1h30m`; `0` for none. */
+/** A duration such as `90s`, `10m`, `2h`, `1d` or `1h30m`, or `0` for none. */
 export const duration = textPattern(
   "must be a duration such as 90s, 10m, 2h, 1d or 1h30m",
   /^(?:0|(?=\d)(?:\d{1,6}d)?(?:\d{1,6}h)?(?:\d{1,6}m)?(?:\d{1,6}s)?)$/,
@@ -75,7 +78,7 @@ export const percent = textPattern(
 );
 export const count = z.int().check(z.gte(0), z.lte(Number.MAX_SAFE_INTEGER));
 export const positiveInteger = z.int().check(z.gte(1), z.lte(Number.MAX_SAFE_INTEGER));
-/** `[epoch, seq]`, compared in that order. */
+/** The pair `[epoch, seq]`, which orders versions first by epoch and then by sequence number. */
 export const versionOrder = z.tuple([positiveInteger, positiveInteger]);
 export type VersionOrder = z.infer<typeof versionOrder>;
 
@@ -102,7 +105,10 @@ const labelExpression = z
       path: ["values"],
     }),
   );
-/** Labels, or the `matchLabels` and `matchExpressions` of Kubernetes. `{}` matches every site. */
+/**
+ * Either plain labels, or Kubernetes' `matchLabels` and `matchExpressions`. `{}` matches every
+ * site.
+ */
 export const labelSelector = z.union(
   [
     z.strictObject({ matchLabels: z.optional(labels), matchExpressions: z.array(labelExpression) }),
@@ -122,16 +128,16 @@ export const variableValue = z.union(
 );
 export const variableValues = z.record(variableName, variableValue);
 export type VariableValues = z.infer<typeof variableValues>;
-/** A new random value at each start of an agent. */
+/** A random value that an agent chooses anew each time it starts. */
 export const bootNonce = textPattern("must be 16 hexadecimal digits", /^[0-9a-f]{16}$/);
-/** See `hashValues`. */
+/** The hash of a set of variable values, as `hashValues` computes it. */
 export const valuesHash = textPattern("must be 16 hexadecimal digits, or empty", /^(?:[0-9a-f]{16})?$/);
 
 export function compareVersionOrder(a: Readonly<VersionOrder>, b: Readonly<VersionOrder>): number {
   return a[0] - b[0] || a[1] - b[1];
 }
 
-/** A pattern is a name, or a prefix with `*`. */
+/** A pattern is either an exact name or a prefix followed by `*`. */
 export function matchesPattern(pattern: string, bundle: string): boolean {
   return pattern.endsWith("*") ? bundle.startsWith(pattern.slice(0, -1)) : pattern === bundle;
 }
@@ -140,7 +146,7 @@ export function matchesAnyPattern(patterns: readonly string[], bundle: string): 
   return patterns.some((pattern) => matchesPattern(pattern, bundle));
 }
 
-/** Whether a name can match both `pattern` and one of `patterns`. */
+/** Whether any name could match both `pattern` and one of `patterns`. */
 export function overlapsAnyPattern(patterns: readonly string[], pattern: string): boolean {
   return (
     matchesAnyPattern(patterns, pattern.replace(/\*$/, "")) ||
@@ -150,7 +156,7 @@ export function overlapsAnyPattern(patterns: readonly string[], pattern: string)
 
 const SECONDS: Readonly<Record<string, number>> = { d: 86_400, h: 3_600, m: 60, s: 1 };
 
-/** The duration must be valid. */
+/** Converts a duration to milliseconds. The caller must have validated the duration. */
 export function durationMs(duration: string): number {
   let total = 0;
   let amount = 0;
@@ -165,12 +171,12 @@ export function durationMs(duration: string): number {
   return total * 1000;
 }
 
-/** Between 0 and 1. The percentage must be valid. */
+/** Converts a percentage to a number from 0 to 1. The caller must have validated the percentage. */
 export function percentToFraction(percentage: string): number {
   return Number(percentage.slice(0, -1)) / 100;
 }
 
-/** RFC 3339 with whole seconds. */
+/** Formats a time as RFC 3339 with whole seconds. */
 export function formatTimestamp(atMs: number): string {
   return `${new Date(atMs).toISOString().slice(0, 19)}Z`;
 }

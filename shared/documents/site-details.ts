@@ -2,15 +2,15 @@ import { textPattern } from "./schema-types.ts";
 import type { SiteRecord } from "./site-record.ts";
 
 /**
- * What people want to know of a site. A record has it among its `values`, as if for a bundle of
- * this name: agents before 0.3.0 refuse a new key, but ignore values of bundles that they do not
- * run.
+ * A site record stores the site's descriptive details in its `values`, as if they were for a bundle
+ * with this name. Agents before 0.3.0 refuse a record with an unknown field, but ignore values for
+ * bundles that they do not run.
  */
 export const DETAILS_KEY = "skerry-site";
 
 const VARIABLES = { displayName: "NAME", address: "ADDRESS", hostname: "HOSTNAME", serial: "SERIAL" } as const;
 
-/** `hostname` and `serial` are those of the machine when it was accepted. */
+/** `hostname` and `serial` describe the machine at the time when it was accepted. */
 export type SiteDescription = Partial<Record<keyof typeof VARIABLES, string>>;
 
 type Values = SiteRecord["values"];
@@ -24,7 +24,7 @@ export function descriptionOf(values: Values): SiteDescription {
   );
 }
 
-/** Sets what `changes` names. `undefined` removes it. */
+/** Sets the fields that `changes` contains. A value of `undefined` removes the field. */
 export function withDescription(
   values: Values,
   changes: { [K in keyof SiteDescription]?: string | undefined },

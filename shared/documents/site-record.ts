@@ -11,7 +11,7 @@ import {
   versionOrder,
 } from "./schema-types.ts";
 
-/** `skerry-site@v1`, signed by the role `site`: identifies a site, and says what it may run. */
+/** `skerry-site@v1` identifies a site and says what it may run. The role `site` signs it. */
 
 export const SITE_NAMESPACE = "skerry-site@v1";
 export const SITE_MAX_BYTES = 64 * 1024;
@@ -25,24 +25,32 @@ export const boxKeyLine = textPattern("must be the line `age1...` that the site'
 export const siteRecord = z.strictObject({
   fleet: dnsLabel,
   id: siteId,
-  /** Increases with every change; a site does not accept a lower one. */
+  /** Increases with every change. A site refuses a record with a lower number than it has seen. */
   number: positiveInteger,
   createdAt: timestamp,
   labels,
-  /** By bundle. They override the hub's values, which override the defaults of the bundle. */
+  /**
+   * Variable values by bundle. They override the hub's values, which override the bundle's
+   * defaults.
+   */
   values: z.record(dnsLabel, variableValues),
   bundles: z.array(bundlePattern),
-  /** One or two ed25519 public keys, OpenSSH lines. */
+  /** One or two ed25519 public keys, as OpenSSH lines. */
   reportKeys: z.array(reportKeyLine).check(z.minLength(1), z.maxLength(2)),
-  /** The site's age recipient, for secrets. */
+  /** The age recipient for which the site's secrets are encrypted. */
   box: z.optional(boxKeyLine),
-  /** The age identity of each group of the site, encrypted to `box` (armored). */
+  /**
+   * The age identity of each group that the site belongs to, as an armored file encrypted for
+   * `box`.
+   */
   groups: z.record(dnsLabel, z.string()),
-  /** The lowest version order by bundle that the site accepts with an empty disk. */
+  /**
+   * For each bundle, the oldest version that the site accepts when it starts with an empty disk.
+   */
   floors: z.record(dnsLabel, versionOrder),
-  /** The site needs at least this root to read the record. */
+  /** The number of the oldest root with which a site can verify this record. */
   root: positiveInteger,
-  /** The site keeps what it runs, but gets nothing new. */
+  /** A retired site keeps what it runs, but gets nothing new. */
   retired: z.optional(z.boolean()),
 });
 

@@ -4,19 +4,23 @@ import { stringifySorted } from "./canonical-json.ts";
 import type { SiteRecord } from "./site-record.ts";
 
 /**
- * A record has the values of secret variables among its `values`, as if for a bundle of this name.
- * Agents and hubs before 0.4.0 refuse a new key, and a site that cannot read its record cannot be
- * upgraded. But they ignore values of bundles that they do not run.
+ * A site record stores the values of secret variables in its `values`, as if they were for a bundle
+ * with this name. Agents and hubs before 0.4.0 refuse a record with an unknown field, and a site
+ * that cannot read its record cannot be upgraded. But they ignore values for bundles that they do
+ * not run.
  */
 export const SECRETS_KEY = "skerry-secrets";
 
-/** The limit for one value of a record. The JSON text is cut into `PART_0`, `PART_1`, ... */
+/**
+ * A value in a record may be at most this long, so the JSON text is split into `PART_0`, `PART_1`,
+ * and so on.
+ */
 const PART_LENGTH = 1024;
 
 const sealedValue = z.object({
   /** The id of the entry in `sealed/values.json` that the value comes from. */
   entry: z.string(),
-  /** An age file for the box key, see `sealValue`. */
+  /** An age file for the site's box key. See `sealValue`. */
   sealed: z.string(),
 });
 
@@ -38,7 +42,9 @@ type WithValues = Pick<SiteRecord, "values">;
 
 export const NO_SECRETS: SiteSecrets = { number: 0, bundles: {} };
 
-/** A part that cannot be read counts as no secrets, so the site names the value that it lacks. */
+/**
+ * Unreadable secrets are treated as no secrets, so that the site reports which value is missing.
+ */
 export function secretsOf({ values }: WithValues): SiteSecrets {
   const parts = values[SECRETS_KEY];
   if (parts === undefined) return NO_SECRETS;
@@ -61,12 +67,15 @@ export function withSecrets(values: SiteRecord["values"], secrets: SiteSecrets):
   return { ...others, [SECRETS_KEY]: Object.fromEntries(parts) };
 }
 
-/** By the name of the variable. */
+/** Returns a bundle's sealed values, keyed by the name of the variable. */
 export function sealedValuesOf(record: WithValues, bundle: string): Readonly<Record<string, SealedValue>> {
   return ownValue(secretsOf(record).bundles, bundle)?.values ?? {};
 }
 
-/** The lowest record number that a site may return to, once it runs the bundle with this record. */
+/**
+ * Returns the lowest record number that a site may return to after it has run the bundle with this
+ * record.
+ */
 export function recordFloor(record: WithValues, bundle: string): number {
   return ownValue(secretsOf(record).bundles, bundle)?.floor ?? 0;
 }

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 
-/** Refuses a second entry with the same key, since readers could differ in which one counts. */
+/** Refuses a second entry with the same key, because readers could disagree on which entry wins. */
 export function uniqueBy<T>(what: string, keyOf: (entry: T) => string) {
   return z.check<readonly T[]>(({ value, issues }) => {
     const seen = new Set<string>();

@@ -7,7 +7,7 @@ export interface ValidationIssue {
   message: string;
 }
 
-/** Throws `schema` for a value that does not fit. */
+/** Throws `schema` if the value does not match the schema. */
 export function validate<T>(schema: z.ZodMiniType<T>, value: unknown, where: string): T {
   const result = schema.safeParse(value, { reportInput: true });
   if (result.success) return result.data;
@@ -15,8 +15,9 @@ export function validate<T>(schema: z.ZodMiniType<T>, value: unknown, where: str
 }
 
 /**
- * One error for all issues: it shows the first, and has each of them in `errors`. `where` locates a
- * path in the file, `suggest` finds the key that a misspelt one was meant to be.
+ * Combines the issues into one error, which shows the first issue and lists all of them in
+ * `errors`. `where` locates a path in the file. `suggest` returns the correct spelling of a
+ * misspelt key.
  */
 export function schemaError(
   issues: readonly ValidationIssue[],
@@ -29,7 +30,7 @@ export function schemaError(
   const intendedPaths = new Set(
     [...suggestions].map(([path, key]) => `${path.slice(0, path.lastIndexOf("/"))}/${key}`),
   );
-  // A missing key is often there under a misspelt name, which is then reported instead.
+  // If a missing key is present under a misspelt name, only the misspelling is reported.
   const errors = issues
     .filter(({ path, message }) => !(message.startsWith(MISSING) && intendedPaths.has(path)))
     .map((issue) => {
@@ -61,7 +62,7 @@ function fixFor(issue: ValidationIssue, suggestion: string | undefined): string 
   return isUnknownKey(issue) ? "correct or remove this key; unknown keys are never ignored" : "correct it";
 }
 
-/** In the order of the document. */
+/** Converts zod's issues to messages for people, in the order of the document. */
 export function validationIssues(
   issues: readonly z.core.$ZodIssue[],
   base: readonly PropertyKey[] = [],
@@ -80,7 +81,8 @@ export function validationIssues(
 }
 
 /**
- * The shape with the deepest issue is probably the intended one; undefined where none fits at all.
+ * Guesses which alternative of a union the author meant, by choosing the one with the deepest
+ * issue. Returns undefined if the value resembles none of them.
  */
 function closestShape(shapes: readonly (readonly z.core.$ZodIssue[])[]): readonly z.core.$ZodIssue[] | undefined {
   const depth = (shape: readonly z.core.$ZodIssue[]) => Math.max(0, ...shape.map(({ path }) => path.length));
@@ -88,7 +90,7 @@ function closestShape(shapes: readonly (readonly z.core.$ZodIssue[])[]): readonl
   return inside.toSorted((a, b) => depth(b) - depth(a) || a.length - b.length)[0];
 }
 
-/** RFC 6901. */
+/** Formats a path as a JSON pointer (RFC 6901). */
 export function jsonPointer(path: readonly PropertyKey[]): string {
   return path.map((part) => `/${String(part).replaceAll("~", "~0").replaceAll("/", "~1")}`).join("");
 }
@@ -100,7 +102,7 @@ export function parseJsonPointer(pointer: string): string[] {
     .map((token) => token.replaceAll("~1", "/").replaceAll("~0", "~"));
 }
 
-/** zod's message where a schema has none of its own. */
+/** zod uses this message if a schema does not define its own. */
 const DEFAULT_MESSAGE = "Invalid input";
 
 const TYPE_NAMES: Readonly<Record<string, string>> = {

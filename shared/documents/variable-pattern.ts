@@ -1,19 +1,20 @@
 /**
- * Checks the regular expressions that bundles have for values, so that none is slow on any value. A
- * backtracking engine tries each way to divide a text among the parts of the expression, so this
- * counts these ways. Accepted are `^...$`, literals, `.`, classes, `\d \w \s`, groups, `|` in
- * groups, and `? * + {n,m}`.
+ * Checks the regular expressions with which bundles restrict values, so that none of them is slow
+ * on any value. A backtracking engine tries every way to divide a text among the parts of an
+ * expression, so this module counts those ways. It accepts `^...$`, literals, `.`, classes,
+ * `\d \w \s`, groups, `|` inside groups, and `? * + {n,m}`.
  */
 
 const MAX_CHARS = 200;
-/** Longest value, so the most that `*` and `+` can match. */
+/** The length of the longest value, and therefore the most that `*` and `+` can match. */
 const MAX_VALUE_CHARS = 1024;
 /**
- * Allows two unlimited parts (`[a-z]+-[a-z]+`), or three of up to 63 characters (`[a-z]{1,63}`).
+ * This limit allows two unlimited parts (`[a-z]+-[a-z]+`), or three parts of up to 63 characters
+ * (`[a-z]{1,63}`).
  */
 const MAX_PARTITIONS = 1_200_000;
 
-/** Why the expression is not accepted; null where it is. */
+/** Returns the reason why the expression is not accepted, or null if it is accepted. */
 export function patternProblem(text: string): string | null {
   if (text.length > MAX_CHARS) return `the pattern has more than ${MAX_CHARS} characters`;
   if (!/^[\x20-\x7e]*$/.test(text)) return "the pattern may only have printable ASCII characters";
@@ -29,7 +30,7 @@ export function patternProblem(text: string): string | null {
   }
 }
 
-/** The pattern must have been accepted. */
+/** The pattern must have passed `patternProblem`. */
 export function fitsPattern(pattern: string, value: string): boolean {
   return new RegExp(pattern, "u").test(value);
 }

@@ -4,7 +4,7 @@ import { fitsPattern, patternProblem } from "./variable-pattern.ts";
 
 /** The declaration of a variable `${NAME}` in a bundle. */
 const declarationShape = z.strictObject({
-  /** Default `string`. */
+  /** The default is `string`. */
   type: z.optional(z.enum(["string", "integer", "number", "boolean"])),
   default: z.optional(variableValue),
   enum: z.optional(z.array(variableValue)),
@@ -28,7 +28,7 @@ export const variableDeclaration = declarationShape.check(
   }),
 );
 
-/** Why the declaration does not allow a value; null where it does. */
+/** Returns the reason why the declaration does not allow a value, or null if it does. */
 export function valueProblem(declaration: VariableDeclaration, value: Scalar): string | null {
   const type = declaration.type ?? "string";
   if (!isOfType(type, value)) return `must be ${type === "integer" ? "an" : "a"} ${type}`;
@@ -44,7 +44,7 @@ export function valueProblem(declaration: VariableDeclaration, value: Scalar): s
   return null;
 }
 
-/** Why the hub may not set a variable to this value; null where it may. */
+/** Returns the reason why the hub may not set a variable to this value, or null if it may. */
 export function hubValueProblem(
   name: string,
   declaration: VariableDeclaration | undefined,
@@ -61,7 +61,7 @@ function isOfType(type: NonNullable<VariableDeclaration["type"]>, value: Scalar)
   return type === "integer" ? Number.isSafeInteger(value) : typeof value === type;
 }
 
-/** Problems by key. Later ones may result from the first. */
+/** Yields each problem with the key that has it. Later problems may be caused by the first. */
 function* declarationProblems(
   declaration: VariableDeclaration,
 ): Generator<readonly [keyof VariableDeclaration, string]> {

@@ -1,9 +1,10 @@
 import { AppError } from "../errors.ts";
 
 /**
- * Decodes a text file that a person saved: UTF-8, or UTF-16 with a byte order mark, as Notepad and
- * Windows PowerShell write it. Removes the mark and ends lines with LF. Throws `malformed` for
- * other encodings: guessing could change letters of a text that is signed later.
+ * Decodes a text file that a person saved. The file may be UTF-8, or UTF-16 with a byte order mark,
+ * as Notepad and Windows PowerShell write it. The result has no byte order mark, and LF line ends.
+ * Throws `malformed` for other encodings, because a wrong guess could change the letters of a text
+ * that is signed later.
  */
 export function decodeText(bytes: Uint8Array, file: string): string {
   const encoding =

@@ -1,6 +1,9 @@
 import { readFileSync } from "node:fs";
 
-/** A password, token or certificate: fixed, or as its file has it now. */
+/**
+ * A password, token or certificate. It is either a fixed text, or a function that returns the
+ * current content of its file.
+ */
 export type Credential = string | (() => string);
 
 export function currentValue(credential: Credential): string {
@@ -8,9 +11,10 @@ export function currentValue(credential: Credential): string {
 }
 
 /**
- * Calls `open` now, and again when the result is asked for and a file has changed. The files are
- * the values of the keys of `settings` that end with `File`. Only the first call throws: while a
- * file is missing or invalid, as for a moment when it is replaced, the last result stays.
+ * Calls `open` once immediately, and again whenever the result is requested after a file has
+ * changed. The files are the values in `settings` whose keys end with `File`. Only the first call
+ * throws. Later, the last result is kept while a file is missing or invalid, which happens briefly
+ * when the file is replaced.
  */
 export function followFiles<T>(settings: object, open: () => T, close: (old: T) => void = () => {}): () => T {
   const files = Object.entries(settings).flatMap(([key, file]) =>
@@ -33,7 +37,7 @@ export function followFiles<T>(settings: object, open: () => T, close: (old: T) 
   };
 }
 
-/** As `followFiles`, for the text that `read` takes from one file. */
+/** Works like `followFiles`, for the text that `read` returns from a single file. */
 export function followFile(textFile: string, read: (file: string) => string): () => string {
   return followFiles({ textFile }, () => read(textFile));
 }

@@ -1,6 +1,6 @@
 import { statfsSync } from "node:fs";
 
-/** The same as `freeDiskSpace`, in percent of the disk. */
+/** Works like `freeDiskSpace`, but returns a percentage of the disk's size. */
 export function freeDiskPercent(folder: string): number | null {
   try {
     const { bavail, blocks } = statfsSync(folder);
@@ -10,7 +10,7 @@ export function freeDiskPercent(folder: string): number | null {
   }
 }
 
-/** Bytes free on the disk of this folder; null where the system does not tell. */
+/** Returns the free bytes on the folder's disk, or null if the system does not report them. */
 export function freeDiskSpace(folder: string): number | null {
   try {
     const { bavail, bsize } = statfsSync(folder);

@@ -1,7 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { AppError } from "../errors.ts";
 
-/** Names in a folder, sorted; empty if the folder does not exist. */
+/** Returns the sorted names in a folder, or an empty list if the folder does not exist. */
 export async function listFolder(folder: string): Promise<string[]> {
   return ((await readdir(folder).catch(nullIfMissing)) ?? []).toSorted();
 }

@@ -3,8 +3,8 @@ import { AppError } from "../errors.ts";
 import { decodeText } from "./decode-text.ts";
 
 /**
- * Reads a text file that the configuration needs. Throws `config` with this message where it cannot
- * be read, otherwise as `decodeText`.
+ * Reads a text file that the configuration refers to. Throws `config` with `message` if the file
+ * cannot be read. Also throws the errors of `decodeText`.
  */
 export function readTextFile(file: string, message: string, fix?: string): string {
   let bytes: Buffer;

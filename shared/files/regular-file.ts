@@ -3,13 +3,13 @@ import { type FileHandle, open, realpath } from "node:fs/promises";
 import { join, sep } from "node:path";
 import { AppError } from "../errors.ts";
 
-/** Does not follow a link, and does not wait for the writer of a pipe. */
+/** With these flags, `open` does not follow a link and does not wait for the writer of a pipe. */
 const FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /**
- * Opens a file in an untrusted folder, such as that of a USB stick. null where it does not exist.
- * Throws `malformed` for anything but a regular file inside the folder, and the errors of the file
- * system.
+ * Opens a file in an untrusted folder, for example on a USB drive. Returns null if the file does
+ * not exist. Throws `malformed` for anything but a regular file inside the folder, and passes on
+ * errors of the file system.
  */
 export async function openRegularFile(folder: string, path: string): Promise<FileHandle | null> {
   try {
@@ -23,7 +23,7 @@ export async function openRegularFile(folder: string, path: string): Promise<Fil
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ENOTDIR") return null;
-    // ENXIO: a pipe without a writer, or a socket. ELOOP: links that lead to each other.
+    // ENXIO means a socket or a pipe without a writer. ELOOP means links that form a cycle.
     throw code === "ENXIO" || code === "ELOOP" ? notRegular(path, "this is not a regular file", cause) : cause;
   }
 }

@@ -2,8 +2,8 @@ import { closeSync, fsyncSync, openSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
- * Syncs the folder of a file to the disk. Without this, a power cut can undo that the file was
- * created, renamed or deleted.
+ * Syncs the folder that contains a file. Without this, a power cut can undo the creation, renaming
+ * or deletion of the file.
  */
 export function syncFolderOf(file: string): void {
   const folder = openSync(dirname(file), "r");

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from "node:path";
 
-/** The temporary name of a file while it is written. */
+/** Returns the temporary name that a file has while it is being written. */
 export function unfinishedPath(file: string): string {
   return join(dirname(file), `.${basename(file)}.unfinished`);
 }

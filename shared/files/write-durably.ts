@@ -2,7 +2,8 @@ import { closeSync, fsyncSync, openSync, renameSync, writeFileSync } from "node:
 import { syncFolderOf } from "./sync-folder.ts";
 
 /**
- * Writes a file that only its owner may read. After a power cut it is there whole, or not at all.
+ * Writes a file that only its owner may read. After a power cut, the new content is either complete
+ * or absent.
  */
 export function writeDurably(file: string, content: string | Uint8Array): void {
   const draft = `${file}.new`;

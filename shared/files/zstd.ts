@@ -4,19 +4,24 @@ import { promisify } from "node:util";
 import zlib from "node:zlib";
 import { AppError } from "../errors.ts";
 
-/** zstd frames (RFC 8878). They may come from untrusted sources, so memory is limited. */
+/**
+ * Compresses and decompresses zstd frames (RFC 8878). Frames may come from untrusted sources, so
+ * the memory that they can use is limited.
+ */
 
-/** 16 MiB, the most that a frame can make the decoder keep. */
+/** Limits the decoder's window to 16 MiB, so that a frame cannot make it keep more. */
 const DECOMPRESS_PARAMS = { [zlib.constants.ZSTD_d_windowLogMax]: 24 };
 const COMPRESS_PARAMS = { [zlib.constants.ZSTD_c_compressionLevel]: 19 };
-/** So few bytes take less time than the way to another thread. */
+/** Compressing so few bytes is faster than handing them to another thread. */
 const AT_ONCE_MAX_BYTES = 4 * 1024;
 
 export function compressZstd(bytes: Uint8Array, dictionary: Uint8Array = new Uint8Array()): Buffer {
   return zlib.zstdCompressSync(bytes, compressOptions(bytes, dictionary));
 }
 
-/** For megabytes, which take seconds, in which the program must do other work. */
+/**
+ * Compresses in another thread. Megabytes take seconds, during which the program has other work.
+ */
 export async function compressZstdInBackground(
   bytes: Uint8Array,
   dictionary: Uint8Array = new Uint8Array(),
@@ -25,14 +30,14 @@ export async function compressZstdInBackground(
   return promisify(zlib.zstdCompress)(bytes, compressOptions(bytes, dictionary));
 }
 
-/** Without the size, zstd sets up its tables for megabytes, also for a file of one line. */
+/** Without the pledged size, zstd sizes its tables for megabytes, even for a file of one line. */
 function compressOptions(bytes: Uint8Array, dictionary: Uint8Array): zlib.ZstdOptions {
   return { ...withDictionary(dictionary), params: COMPRESS_PARAMS, pledgedSrcSize: bytes.length };
 }
 
 /**
- * Throws `malformed` for an invalid or incomplete frame or one with another dictionary, `too-large`
- * above `maxBytes`. With a `chunkSize` above the size of the result, nothing is copied.
+ * Throws `malformed` if the frame is invalid, incomplete or needs another dictionary, and
+ * `too-large` above `maxBytes`. A `chunkSize` larger than the result avoids a copy.
  */
 export function decompressZstd(
   frame: Uint8Array,
@@ -65,7 +70,7 @@ export async function* decompressZstdChunks(frame: AsyncIterable<Uint8Array>): A
   }
 }
 
-/** Stops when the reader does. */
+/** Feeds the frame to the decoder, and stops early if the reader destroys the decoder. */
 async function writeAll(
   frame: AsyncIterable<Uint8Array>,
   decoder: ReturnType<typeof zlib.createZstdDecompress>,

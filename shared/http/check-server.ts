@@ -8,11 +8,11 @@ import { HttpClient, readBody } from "./http-client.ts";
 import { type ProxyEnv, proxyFor } from "./proxy.ts";
 
 export interface CheckedHub {
-  /** Any address of it. */
+  /** Any URL on the hub. Only its origin is used for the request. */
   url: string;
-  /** As for `HttpClient`. */
+  /** The pinned certificates, in the same form as for `HttpClient`. */
   pins: string;
-  /** A path that it answers without a login, and how its answer begins. */
+  /** A path that the hub answers without a login, and the expected start of the answer. */
   path: string;
   answer: string;
 }
@@ -21,7 +21,9 @@ const MAX_CLOCK_ERROR_MS = 300_000;
 const SILENCE_MS = 20_000;
 const ANSWER_MAX_BYTES = 32 * 1024 * 1024;
 
-/** Name, proxy, certificate, answer and clock of a hub. It stops at the first that is wrong. */
+/**
+ * Checks the proxy, DNS name, certificate, answer and clock of a hub. Stops at the first failure.
+ */
 export async function checkHub(hub: CheckedHub, env: ProxyEnv): Promise<Finding[]> {
   const { hostname: host, origin, protocol } = new URL(hub.url);
   const isSecure = protocol === "https:";

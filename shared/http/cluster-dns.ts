@@ -1,6 +1,6 @@
 /**
- * The agent's Pod has the DNS servers of its node, so that it finds the hub while the DNS of the
- * cluster is down. Only the cluster knows the names of its Services, so the agent asks it first.
+ * The agent's Pod uses its node's DNS servers, so that it can find the hub while the cluster's DNS
+ * is down. But only the cluster's DNS knows the names of Services, so this module asks it first.
  */
 import dns, { type LookupAddress } from "node:dns";
 import { Resolver } from "node:dns/promises";
@@ -13,18 +13,26 @@ const TIMEOUT_MS = 2_000;
 
 interface ClusterDns {
   server: string;
-  /** The address of the Service `kubernetes`. Its name tells the domain of the cluster. */
+  /**
+   * The address of the Service `kubernetes`. A reverse lookup of it reveals the cluster's domain.
+   */
   apiServer: string;
 }
 
-/** For all connections of this process. Does nothing outside the Pod of an agent. */
+/**
+ * Makes all connections of this process ask the cluster's DNS first. Does nothing outside an
+ * agent's Pod.
+ */
 export function useClusterDns(): void {
   const cluster = clusterDnsOf(process.env);
   if (cluster === null) return;
   Object.assign(dns, { lookup: clusterFirst(cluster, readFileSync("/etc/hosts", "utf8"), dns.lookup) });
 }
 
-/** k3s and kubeadm give the first address of Services to the API server, and the tenth to DNS. */
+/**
+ * k3s and kubeadm give the first address in the Service range to the API server, and the tenth to
+ * DNS.
+ */
 export function clusterDnsOf(env: Readonly<Record<string, string | undefined>>): ClusterDns | null {
   const apiServer = env["KUBERNETES_SERVICE_HOST"] ?? "";
   if (env["SKERRY_NODE"] === undefined || isIP(apiServer) === 0) return null;
@@ -32,7 +40,7 @@ export function clusterDnsOf(env: Readonly<Record<string, string | undefined>>):
   return server === apiServer || isIP(server) === 0 ? null : { server, apiServer };
 }
 
-/** `hosts`: the text of `/etc/hosts`. Its names come before any DNS, as in every Pod. */
+/** `hosts` is the content of `/etc/hosts`. Its names take precedence over DNS, as in every Pod. */
 export function clusterFirst(cluster: ClusterDns, hosts: string, ofNode: LookupFunction): LookupFunction {
   const fixedNames = new Set(hosts.replaceAll(/#.*/g, "").split(/\s+/));
   return (host, options, done) => {
@@ -47,7 +55,7 @@ export function clusterFirst(cluster: ClusterDns, hosts: string, ofNode: LookupF
   };
 }
 
-/** Searches the domains that the kubelet gives to other Pods. Rejects where DNS does not work. */
+/** Tries the search domains that the kubelet gives to other Pods. Rejects if DNS does not work. */
 async function askCluster({ server, apiServer }: ClusterDns, host: string): Promise<LookupAddress[]> {
   const resolver = new Resolver({ timeout: TIMEOUT_MS, tries: 1 });
   resolver.setServers([server]);

@@ -1,4 +1,6 @@
-/** The credentials of a source: the keys in a configuration file, and the files that they name. */
+/**
+ * Defines the configuration keys for a source's credentials, and reads the files that they name.
+ */
 import { resolve } from "node:path";
 import * as z from "zod/mini";
 import { readTextFile } from "../files/read-text-file.ts";
@@ -14,13 +16,13 @@ export const webAddress = z.string("must be an address as in https://example.com
   }),
 );
 
-/** Keys next to an address in a configuration file. */
+/** The keys that may accompany an address in a configuration file. */
 export const credentialKeys = {
-  /** Sent to that host only, with the password. */
+  /** The user name and the password are sent only to the host in that address. */
   user: z.optional(nonEmptyText),
   passwordFile: z.optional(nonEmptyText),
   tokenFile: z.optional(nonEmptyText),
-  /** Certificates of trusted authorities (PEM), in place of those that Node trusts. */
+  /** A PEM file with certificate authorities. They replace the authorities that Node trusts. */
   caFile: z.optional(nonEmptyText),
 };
 
@@ -31,7 +33,7 @@ export interface CredentialFiles {
   caFile?: string | undefined;
 }
 
-/** Why these keys cannot be used together; null where they can. */
+/** Returns the reason why these keys cannot be used together, or null if they can. */
 export function credentialConflict({ user, passwordFile, tokenFile }: CredentialFiles): string | null {
   if ((user === undefined) !== (passwordFile === undefined)) return "user and passwordFile must be set together";
   if (user !== undefined && tokenFile !== undefined) return "set either user and passwordFile, or tokenFile";

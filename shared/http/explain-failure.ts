@@ -1,12 +1,15 @@
 import { AppError, formatError } from "../errors.ts";
 
-/** Why a server cannot be asked, and what to do about it at the machine. */
+/** Says why a request to a server failed, and what a person at the machine can do about it. */
 export interface ExplainedFailure {
   message: string;
   fix: string;
 }
 
-/** For an answer to a TLS handshake that is not TLS; null for other errors. */
+/**
+ * Explains the error for a server that answers a TLS handshake without TLS. Returns null for other
+ * errors.
+ */
 export function plainAnswerError(error: unknown): AppError | null {
   if (!(error instanceof Error) || !/wrong version number|packet length too long/.test(error.message)) return null;
   return new AppError("unreachable", "something answers without TLS, perhaps a login page of this network", {
@@ -14,7 +17,7 @@ export function plainAnswerError(error: unknown): AppError | null {
   });
 }
 
-/** `host`: of the hub. `now`: what this machine takes for the present time, RFC 3339. */
+/** `host` is the hub's host name. `now` is the time on this machine's clock, in RFC 3339 format. */
 export function explainFailure(error: unknown, host: string, now: string): ExplainedFailure {
   const code = systemCode(error);
   if (code === "ENOTFOUND") {
@@ -46,8 +49,8 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
 }
 
 /**
- * The code of the error below, such as ENOTFOUND. Node tries several addresses, and then has
- * several errors.
+ * Returns the code of the underlying system error, such as ENOTFOUND. If Node tried several
+ * addresses, the first error counts.
  */
 function systemCode(error: unknown): string {
   if (error instanceof AggregateError) return systemCode(error.errors[0]);

@@ -1,4 +1,4 @@
-/** HTTP requests to one host, for untrusted servers and bad connections. */
+/** An HTTP client for a single host, built for untrusted servers and unreliable connections. */
 
 import * as http from "node:http";
 import * as https from "node:https";
@@ -12,32 +12,32 @@ import { type ProxyEnv, proxyFor, proxyRequestOptions, TunnelAgent } from "./pro
 import { USER_AGENT } from "./user-agent.ts";
 import { VerifyingAgent } from "./verified-connection.ts";
 
-/** At least this many bytes in each period, from the first byte of a response on. */
+/** A response must deliver at least `bytes` in every period, starting with its first byte. */
 export interface TransferRate {
   bytes: number;
   withinMs: number;
 }
 
 /**
- * 20 bytes a second, a fifth of what a slow radio link carries. It stops a server that keeps a site
- * busy with a trickle of bytes.
+ * This is 20 bytes a second, a fifth of what a slow radio link carries. It stops a server that
+ * keeps a site busy with a trickle of bytes.
  */
 export const DEFAULT_MINIMUM_RATE: TransferRate = { bytes: 600, withinMs: 30_000 };
 
 export interface HttpClientOptions {
   /** Any address on the host. The client sends nothing to other hosts. */
   url: string;
-  /** Value of the header `Authorization`. */
+  /** The value of the `Authorization` header. */
   authorization?: string;
-  /** Certificates of trusted authorities (PEM), in place of those that Node trusts. */
+  /** Certificate authorities, as PEM. They replace the authorities that Node trusts. */
   ca?: string;
-  /** Replaces `ca`: see `connectVerified`. */
+  /** Pinned certificates, which take the place of `ca`. See `connectVerified`. */
   pins?: string | null;
-  /** Variables for `proxyFor`. */
+  /** The environment variables that `proxyFor` reads. */
   proxy?: ProxyEnv;
-  /** Milliseconds without a byte after which a connection counts as lost. */
+  /** A connection counts as lost after this many milliseconds without data. */
   idleTimeoutMs: number;
-  /** Default `DEFAULT_MINIMUM_RATE`. */
+  /** The default is `DEFAULT_MINIMUM_RATE`. */
   minimumRate?: TransferRate;
 }
 
@@ -47,11 +47,14 @@ export interface HttpRequest {
   /** With `accept-encoding: gzip`, the client unpacks the body. */
   headers?: Readonly<Record<string, string>>;
   body?: Uint8Array;
-  /** Limit on the body, both as sent and unpacked. */
+  /** The size limit for the response body, both as transferred and after decompression. */
   maxBytes: number;
-  /** Statuses among 3xx, 401 and 403 that are not an error to the caller. */
+  /** The statuses among 3xx, 401 and 403 that the caller handles itself. */
   expects?: readonly number[];
-  /** The body is a text for people: the status counts also if its end may be missing. */
+  /**
+   * The caller mainly needs the status, so a response is accepted even if it does not announce its
+   * length and its body may be incomplete.
+   */
   bodyIsOptional?: true;
 }
 
@@ -59,11 +62,14 @@ export interface HttpResponse {
   status: number;
   headers: http.IncomingHttpHeaders;
   /**
-   * Read it once, to its end or until `break`. Throws `unreachable` where it is incomplete,
-   * `too-large` or `malformed`.
+   * Iterate over the body once, to its end or until `break`. It throws `unreachable` if it is
+   * incomplete, and otherwise `too-large` or `malformed`.
    */
   body: AsyncIterable<Uint8Array>;
-  /** Of the server's certificate, ms. Null without TLS, and where TLS resumed a session. */
+  /**
+   * Returns when the server's certificate expires, in ms since 1970. Returns null without TLS, and
+   * if TLS resumed a session.
+   */
   certificateEndsAt?(): number | null;
 }
 
@@ -101,8 +107,8 @@ export class HttpClient {
     try {
       return await this.#answer(outgoing, request);
     } catch (error) {
-      // The server may close a kept connection at the moment when a request goes out. It has not
-      // seen that request: try again.
+      // A server may close an idle connection just as a request is sent on it. The server has not
+      // seen that request, so it is safe to send it again.
       if (!outgoing.reusedSocket || !/ECONNRESET|EPIPE/.test(errorCodeOf(error))) throw connectionError(error);
       return await this.#answer(this.#outgoing(url, request), request).catch((again: unknown) =>
         Promise.reject(connectionError(again)),
@@ -156,7 +162,7 @@ export async function readBody({ body }: HttpResponse): Promise<Uint8Array> {
   return Buffer.concat(chunks);
 }
 
-/** The error for a status that the caller cannot use. `what` is what it asked for. */
+/** Creates the error for an unexpected status. `what` names the thing that was requested. */
 export function statusError(status: number, what: string): AppError {
   if (status === 404 || status === 410) return new AppError("not-found", `the server has no ${what}`);
   return new AppError("unreachable", `the server answers ${status}`);
@@ -164,7 +170,7 @@ export function statusError(status: number, what: string): AppError {
 
 const ACCESS_DENIED = "access denied";
 
-/** By the message of an error, which is all that another process passes on. */
+/** Looks at the error's message, because a child process passes on nothing else. */
 export function isAccessDenied(message: string): boolean {
   return message.includes(`: ${ACCESS_DENIED}`);
 }
@@ -182,12 +188,12 @@ function watchRate(
   outgoing.once("socket", () => {
     bytesBefore = bytesRead();
   });
-  /** Of the last period, oldest first. */
+  /** The byte counts of the last period, oldest first. */
   let samples: number[] = [];
   const watch = setInterval(() => {
     const read = bytesRead();
-    // Before the first byte, the server may be preparing its response; the idle timeout limits
-    // that.
+    // Before the first byte, the server may still be preparing its response. The idle timeout
+    // limits that wait.
     if (read > bytesBefore) samples = [...samples.slice(-SAMPLES), read];
     const [oldest = read] = samples;
     if (samples.length > SAMPLES && read - oldest < bytes) {
@@ -230,7 +236,10 @@ function toResponse(response: http.IncomingMessage, { maxBytes }: HttpRequest): 
   };
 }
 
-/** Node drops what a slow reader has not taken yet when the connection breaks. It is paid for. */
+/**
+ * When a connection breaks, Node drops the bytes that a slow reader has not taken yet. They are
+ * recovered here, because the site has already paid for their transfer.
+ */
 async function* withLastBytes(response: Readable): AsyncGenerator<Uint8Array> {
   try {
     yield* response;

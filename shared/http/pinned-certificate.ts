@@ -2,12 +2,12 @@ import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
 
-/** Longer chains are no chains of a server. */
+/** No real server has a longer certificate chain. */
 const MAX_CHAIN = 10;
 
 /**
- * The certificates of a PEM text, which may have comments between them. Throws what Node says of a
- * broken one.
+ * Parses the certificates in a PEM text, which may have comments between them. Throws Node's own
+ * error for a broken certificate.
  */
 export function certificatesIn(pem: string): X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
@@ -15,9 +15,10 @@ export function certificatesIn(pem: string): X509Certificate[] {
 }
 
 /**
- * Why a server is not the one that the pinned certificates mean; null where it is. A pin counts by
- * its key and not by its dates: a site may have been dark for years, and its clock may be wrong.
- * `chain` is what the server showed, its own certificate first.
+ * Returns the reason why a server does not match the pinned certificates, or null if it matches.
+ * Only the key of a pin counts, not its dates, because a site may have been offline for years and
+ * its clock may be wrong. `chain` is the chain that the server presented, starting with its own
+ * certificate.
  */
 export function pinProblem(
   chain: readonly X509Certificate[],
@@ -34,14 +35,16 @@ export function pinProblem(
     : null;
 }
 
-/** `pinProblem` for the server at the other end of a connection. `pins`: PEM. */
+/** Runs `pinProblem` for the server at the other end of a connection. `pins` is PEM. */
 export function peerProblem(socket: TLSSocket, pins: string, host: string): string | null {
   return pinProblem(peerChain(socket), certificatesIn(pins), host);
 }
 
 const chains = new WeakMap<TLSSocket, readonly X509Certificate[]>();
 
-/** Read once for each connection, because Node removes the first certificate at each call. */
+/**
+ * The chain is cached for each connection, because Node drops the first certificate at every call.
+ */
 export function peerChain(socket: TLSSocket): readonly X509Certificate[] {
   const known = chains.get(socket);
   if (known !== undefined) return known;
@@ -54,7 +57,7 @@ export function peerChain(socket: TLSSocket): readonly X509Certificate[] {
   return chain;
 }
 
-/** Each certificate is signed by the next one, up to one that a pinned key signed. */
+/** Whether each certificate is signed by the next, up to a certificate that a pinned key signed. */
 function isIssuedBy(chain: readonly X509Certificate[], pins: readonly X509Certificate[]): boolean {
   for (const [index, certificate] of chain.slice(0, MAX_CHAIN).entries()) {
     if (pins.some((pin) => pin.ca && certificate.verify(pin.publicKey))) return true;
@@ -64,7 +67,7 @@ function isIssuedBy(chain: readonly X509Certificate[], pins: readonly X509Certif
   return false;
 }
 
-/** A name has a line for each of its parts. */
+/** Joins the parts of a distinguished name, which Node puts on separate lines. */
 export function oneLine(name: string): string {
   return name.replaceAll("\n", ", ");
 }

@@ -10,10 +10,10 @@ import { type Connected, connectVerified } from "./verified-connection.ts";
 export type ProxyEnv = Readonly<Record<string, string | undefined>>;
 
 /**
- * The proxy for an address, by `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`; null where there is
- * none. As in curl, lower case has precedence. `NO_PROXY` takes hosts (with their subdomains),
- * `host:port`, addresses, ranges such as `10.0.0.0/8`, and `*`. Throws `config` where the value is
- * not an address.
+ * Returns the proxy for a URL according to `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, or null if
+ * there is none. As in curl, the lower-case variables take precedence. `NO_PROXY` accepts hosts
+ * (including their subdomains), `host:port`, IP addresses, ranges such as `10.0.0.0/8`, and `*`.
+ * Throws `config` if the variable's value is not an address.
  */
 export function proxyFor(url: URL, env: ProxyEnv): URL | null {
   const read = (name: string) => env[name] || env[name.toUpperCase()] || "";
@@ -50,7 +50,7 @@ function inRange(host: string, range: string, bits: number): boolean {
   return list.check(host, family);
 }
 
-/** The options of a request to an `http:` address through a proxy. */
+/** Returns the options for sending a plain `http:` request through a proxy. */
 export function proxyRequestOptions(
   url: URL,
   proxy: URL,
@@ -70,7 +70,7 @@ export class TunnelAgent extends https.Agent {
   readonly #silenceMs: number;
   readonly #pins: string | null | undefined;
 
-  /** `pins`: see `connectVerified`. */
+  /** See `connectVerified` for the meaning of `pins`. */
   constructor(options: https.AgentOptions & { proxy: URL; silenceMs: number; pins?: string | null | undefined }) {
     const { proxy, silenceMs, pins, ...rest } = options;
     super(rest);
@@ -122,7 +122,7 @@ function effectivePort({ port, protocol }: URL): string {
   return port || (protocol === "https:" ? "443" : "80");
 }
 
-/** URLs write `[::1]`, Node's functions need `::1`. */
+/** URLs contain `[::1]`, but Node's functions need `::1`. */
 function withoutBrackets(hostname: string): string {
   return hostname.replace(/^\[|\]$/g, "");
 }

@@ -4,8 +4,9 @@ import { AppError } from "../errors.ts";
 export type HttpAuth = { basic: { user: string; password: string } } | { bearer: string };
 
 /**
- * Why a text is not the address of a source; null where it is one. For an SSH address, this names
- * the HTTPS address to use. The part before `@` is not shown: it may be a password.
+ * Returns the reason why a text is not a valid source address, or null if it is valid. For an SSH
+ * address, the reason names the HTTPS address to use instead. The part before `@` is never quoted,
+ * because it may contain a password.
  */
 export function addressProblem(text: string): string | null {
   if (/^https?:\/\/[^\s/?#]+[^\s?#]*$/.test(text)) return null;
@@ -15,12 +16,14 @@ export function addressProblem(text: string): string | null {
   return "must be an address as in https://example.com/fleet";
 }
 
-/** Recognises an address where a local file or folder is expected. */
+/** Detects that a URL or SSH address was given where a local file or folder is expected. */
 export function looksLikeAddress(text: string): boolean {
   return /^[a-z][a-z\d+.-]+:\/\//i.test(text) || /^[^/@:\s]+@[^/@:\s]+:/.test(text);
 }
 
-/** For an SSH address, the one that the host shows for cloning over HTTPS; else null. */
+/**
+ * Converts an SSH address to the address for cloning over HTTPS. Returns null for any other text.
+ */
 export function httpsAddressOf(text: string): string | null {
   const [, host, path] =
     /^ssh:\/\/(?:[^/@\s]*@)?([^/:@\s]+)(?::\d+)?\/([^\s?#]+)$/.exec(text) ??
@@ -50,7 +53,7 @@ export function splitCredentials(address: string): { url: string; auth?: HttpAut
     : { ...withoutCredentials, auth: { basic: { user, password } } };
 }
 
-/** Value of the header `Authorization`. */
+/** Returns the value for the `Authorization` header. */
 export function authorizationHeader(auth: HttpAuth): string {
   if ("bearer" in auth) return `Bearer ${auth.bearer}`;
   return `Basic ${Buffer.from(`${auth.basic.user}:${auth.basic.password}`).toString("base64")}`;

@@ -1,4 +1,4 @@
 import { VERSION } from "../version.ts";
 
-/** For each request that names no other one: many firewalls refuse a request without it. */
+/** The default for every request, because many firewalls refuse a request without a user agent. */
 export const USER_AGENT: Readonly<Record<string, string>> = { "user-agent": `skerry/${VERSION}` };

@@ -7,10 +7,13 @@ import { oneLine, peerChain, peerProblem } from "./pinned-certificate.ts";
 export type Connected = (error: Error | null, stream: Duplex) => void;
 
 /**
- * Opens TLS, and checks the server before the caller can send anything. `pins` (PEM) are the only
- * keys that are trusted, also after their last day; empty: the authorities that Node trusts; null:
- * any server, for documents that prove themselves. Fails with `signature`, and names the issuer: it
- * is often a proxy that opens TLS.
+ * Opens a TLS connection, and verifies the server before the caller can send anything.
+ *
+ * If `pins` holds PEM certificates, only their keys are trusted, even after they have expired. If
+ * it is empty, Node's certificate authorities are trusted. If it is null, any server is accepted,
+ * which is only for downloading documents that are verified separately.
+ *
+ * Fails with `signature`. The error names the issuer, which is often a proxy that inspects TLS.
  */
 export function connectVerified(
   options: tls.ConnectionOptions,
@@ -21,7 +24,7 @@ export function connectVerified(
   const socket = tls.connect({ ...options, rejectUnauthorized: false });
   const giveUp = () => socket.destroy(timeoutError(socket.connecting));
   socket.once("error", done);
-  // A request does not see this socket, and its timeout, before the check.
+  // The request gets this socket only after the verification, so it cannot handle this timeout.
   socket.once("timeout", giveUp);
   socket.once("secureConnect", () => {
     socket.removeListener("error", done);
@@ -34,7 +37,9 @@ export function connectVerified(
   });
 }
 
-/** `isConnecting`: not even TCP is open, as behind a firewall that drops packets. */
+/**
+ * `isConnecting` means that not even TCP has connected, as behind a firewall that drops packets.
+ */
 function timeoutError(isConnecting: boolean): Error {
   if (!isConnecting) return new Error("the server does not complete the TLS handshake");
   return Object.assign(new Error("nothing answers at this address; a firewall may drop the packets"), {
@@ -42,7 +47,7 @@ function timeoutError(isConnecting: boolean): Error {
   });
 }
 
-/** Why the server of this connection is not trusted. `pins` as for `connectVerified`. */
+/** Returns an error if the connection's server is not trusted. See `connectVerified` for `pins`. */
 export function serverError(socket: tls.TLSSocket, pins: string, host: string): AppError | null {
   const problem = pins === "" ? authorityProblem(socket) : peerProblem(socket, pins, host);
   if (problem === null) return null;
@@ -58,7 +63,7 @@ function authorityProblem(socket: tls.TLSSocket): string | null {
   return `it is issued by ${issuer} (${String(socket.authorizationError)})`;
 }
 
-/** Connects without a proxy. */
+/** An HTTPS agent that connects through `connectVerified`, without a proxy. */
 export class VerifyingAgent extends https.Agent {
   readonly #pins: string | null;
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { withFile } from "../files/with-file.ts";
 
-/** As `sha256:...`. One buffer serves a file of any size. */
+/** Returns the digest as `sha256:...`. One buffer is reused, so the file may have any size. */
 export function digestOfFile(file: string): Promise<string> {
   return withFile(file, "r", async (input) => {
     const hash = createHash("sha256");

@@ -3,13 +3,13 @@ import { AppError } from "../errors.ts";
 import type { Descriptor } from "./oci.ts";
 
 /**
- * The files of images in a mirror. No file ever changes, and no list names them: a site computes
- * the name of a delta from the layers that it has, and asks for it.
+ * The paths of image files in a mirror. These files never change, and no index lists them. A site
+ * computes the name of a delta from the layers that it has, and requests that name.
  */
 export const imagePath = {
-  /** An index, manifest, config or layer, with the bytes that the registry has. */
+  /** An index, manifest, config or layer, with the same bytes as in the registry. */
   blob: (digest: string): string => `images/blobs/sha256/${hexOf(digest)}`,
-  /** Both are digests of layers, as their manifests have them. */
+  /** Both arguments are layer digests, as they appear in the images' manifests. */
   delta: (layer: string, from: string): string => `images/deltas/${hexOf(layer)}-from-${hexOf(from)}`,
 };
 
@@ -19,19 +19,18 @@ export function hexOf(digest: string): string {
   throw new AppError("malformed", `${JSON.stringify(digest)} is not the digest of a part of an image`);
 }
 
-/**
- * The name of an image without tag and digest. Deltas lead from an image to one of the same name.
- */
+/** Returns an image's name without tag and digest. Deltas exist only between images of one name. */
 export function repositoryOf(image: string): string {
   return image.replace(/@.*$/, "").replace(/:[^:/]*$/, "");
 }
 
-/** The request for a delta would cost more than the delta saves. */
+/** For a smaller layer, the request for a delta would cost more than the delta saves. */
 const SMALL_LAYER_BYTES = 4096;
 
 /**
- * The layer of an older image from which a delta to `layer` starts: of those that the new image no
- * longer has, the one that is closest in size. Publisher and site must choose the same one.
+ * Chooses the layer of an older image on which a delta to `layer` is based. Among the layers that
+ * the new image dropped, it is the closest in size. The publisher and the site must make the same
+ * choice.
  */
 export function deltaBase<T extends Descriptor>(
   layer: Descriptor,

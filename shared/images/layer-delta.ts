@@ -4,10 +4,13 @@ import { decompressZstd } from "../files/zstd.ts";
 import { BLOCK_BYTES, release, type SeekableLayer } from "./seekable-layer.ts";
 
 /**
- * A delta between the tar files of two layers. After `DELTA_MAGIC`, each 4 MiB of the new file are
- * one segment: the number of blocks of the old file (1 byte), their numbers (2 bytes each), the
- * length of a zstd frame (4 bytes), and the frame, which has these blocks as its dictionary.
- * Numbers are big-endian. So a site needs the same memory for a layer of any size.
+ * Defines the format of a delta between the tar files of two layers. After `DELTA_MAGIC`, there is
+ * one segment for every 4 MiB of the new file, so a site needs the same memory for a layer of any
+ * size. A segment consists of these fields, with big-endian numbers:
+ * - how many blocks of the old file it uses (1 byte)
+ * - the numbers of these blocks (2 bytes each)
+ * - the length of a zstd frame (4 bytes)
+ * - the frame, which uses these blocks as its dictionary
  */
 
 export const DELTA_MAGIC = Buffer.from("skerry-layer-delta/1\n");
@@ -15,7 +18,10 @@ export const SEGMENT_BYTES = 4 * 1024 * 1024;
 export const MOST_BLOCKS = 32;
 export const HIGHEST_BLOCK = 0xffff;
 const FRAME_MAX_BYTES = SEGMENT_BYTES + SEGMENT_BYTES / 64;
-/** Zeros at its start, so that zstd never takes a dictionary for one in its own format. */
+/**
+ * Each dictionary starts with this many zeros, so that zstd never mistakes it for a dictionary in
+ * zstd's own format.
+ */
 const DICTIONARY_PREFIX = 8;
 
 export function segmentHeader(blocks: readonly number[], frameBytes: number): Buffer {
@@ -26,7 +32,7 @@ export function segmentHeader(blocks: readonly number[], frameBytes: number): Bu
   return header;
 }
 
-/** Makes the dictionaries of segments. Each overwrites the one before. */
+/** Returns a function that builds a segment's dictionary. Each call overwrites the last result. */
 export function dictionariesOf(base: SeekableLayer): (blocks: readonly number[]) => Promise<Buffer> {
   const dictionary = Buffer.alloc(DICTIONARY_PREFIX + MOST_BLOCKS * BLOCK_BYTES);
   return async (blocks) => {
@@ -41,8 +47,8 @@ export function dictionariesOf(base: SeekableLayer): (blocks: readonly number[])
 }
 
 /**
- * The new tar file, which the caller must verify. The delta is not trusted: throws `malformed`, and
- * `too-large` after `maxBytes`. Each part is valid until the next one is read.
+ * Yields the new tar file, which the caller must verify. Each chunk is valid only until the next is
+ * read. The delta is not trusted: throws `malformed`, or `too-large` after `maxBytes`.
  */
 export async function* applyLayerDelta(
   delta: FileHandle,
@@ -57,7 +63,7 @@ export async function* applyLayerDelta(
   };
   if (!DELTA_MAGIC.equals(await take(DELTA_MAGIC.length))) throw new AppError("malformed", "this is not a delta");
   const dictionaryOf = dictionariesOf(base);
-  // Short segments count in full, because each costs the time for its dictionary.
+  // A short segment counts as a full one, because building its dictionary takes just as long.
   for (let unpacked = 0; ; unpacked += SEGMENT_BYTES) {
     if (left === 0) return;
     if (unpacked > maxBytes) throw new AppError("too-large", `the delta unpacks to more than ${maxBytes} bytes`);

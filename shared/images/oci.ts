@@ -4,9 +4,10 @@ import { validate } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
 
 /**
- * The documents of a container image (https://github.com/opencontainers/image-spec), also in
- * Docker's format. A bundle signs the digest of the first one, and each names the next by its
- * digest: index, manifest, config. The config has the digests of the unpacked layers.
+ * Parses the documents of a container image (https://github.com/opencontainers/image-spec), in OCI
+ * or Docker format. They form a chain of index, manifest and config. A bundle signs the digest of
+ * the first document, and each document names the next by its digest. The config lists the digests
+ * of the unpacked layers.
  */
 
 export const DOCUMENT_MAX_BYTES = 4 * 1024 * 1024;
@@ -24,7 +25,7 @@ const index = z.object({ mediaType, manifests: z.array(z.extend(descriptor, { pl
 const manifest = z.object({ mediaType, config: descriptor, layers: z.array(descriptor) });
 const config = z.extend(platform, { rootfs: z.object({ diff_ids: z.array(imageDigest) }) });
 
-/** `diffId`: the digest of the unpacked layer. */
+/** `diffId` is the digest of the unpacked layer. */
 export type Layer = Descriptor & { diffId: string };
 
 /** An image for one platform. */
@@ -59,7 +60,7 @@ export async function resolveImage(
   }
   const { config: configDescriptor, layers } = validate(manifest, document, digest);
   const { rootfs, ...built } = validate(config, await load(configDescriptor.digest, "config"), digest);
-  // Without an index, a runtime does not look at the variant.
+  // For an image without an index, container runtimes ignore the variant.
   choosePlatform([{ os: built.os, architecture: built.architecture }], wanted, digest);
   if (rootfs.diff_ids.length !== layers.length)
     throw new AppError("malformed", "manifest and config of the image list other layers", { where: digest });
@@ -70,14 +71,14 @@ export async function resolveImage(
   };
 }
 
-/** For the header `Content-Type` of an index or manifest, in which the field is optional. */
+/** Returns the `Content-Type` for an index or manifest, whose own `mediaType` field is optional. */
 export function mediaTypeOf(bytes: Uint8Array, digest: string): string {
   const document = parseDocument(bytes, digest);
   if ("manifests" in document) return validate(index, document, digest).mediaType ?? OCI_INDEX;
   return validate(manifest, document, digest).mediaType ?? OCI_MANIFEST;
 }
 
-/** The digests that an index or manifest names, for all platforms. */
+/** Returns the digests that an index or manifest refers to, for all platforms. */
 export function partsOf(bytes: Uint8Array, digest: string): { manifests: string[]; blobs: string[] } {
   const document = parseDocument(bytes, digest);
   if ("manifests" in document)
@@ -88,7 +89,10 @@ export function partsOf(bytes: Uint8Array, digest: string): { manifests: string[
 
 const DEFAULT_VARIANT: Readonly<Record<string, string>> = { amd64: "v1", arm64: "v8", arm: "v7" };
 
-/** As containerd does: the highest variant that the platform can run, and the first of equals. */
+/**
+ * Chooses the highest variant that the platform can run, as containerd does. The first entry wins a
+ * tie.
+ */
 function choosePlatform<T extends Platform>(entries: readonly T[], wanted: string, where: string): T {
   const [os, architecture = "", variant] = wanted.split("/");
   const level = (given: string | undefined): number =>

@@ -10,9 +10,9 @@ import { decompressZstd } from "../files/zstd.ts";
 import { isZstd, zstdFrames } from "./zstd-frames.ts";
 
 /**
- * A layer in the seekable format of zstd (`contrib/seekable_format` of its sources): one frame for
- * each block of the tar file, and then a table of their sizes. A container runtime reads it as any
- * layer of the type `tar+zstd`, and a delta can read single blocks of it.
+ * Reads and writes layers in zstd's seekable format (`contrib/seekable_format` in zstd's sources).
+ * It has one frame for each block of the tar file, followed by a table of their sizes. A container
+ * runtime reads it like any `tar+zstd` layer, and a delta can read single blocks from it.
  */
 
 export const BLOCK_BYTES = 256 * 1024;
@@ -32,7 +32,7 @@ export interface WrittenLayer {
   diffId: string;
 }
 
-/** Throws `too-large` where the file would get more than `maxBytes`. */
+/** Throws `too-large` if the file would grow beyond `maxBytes`. */
 export function writeSeekableLayer(
   file: string,
   tar: AsyncIterable<Uint8Array>,
@@ -67,7 +67,7 @@ async function writeFrames(
   return { digest: `sha256:${packed.digest("hex")}`, size, diffId: `sha256:${unpacked.digest("hex")}` };
 }
 
-/** `sizes`: for each frame, packed and unpacked. */
+/** `sizes` holds the compressed and then the uncompressed size of each frame. */
 function seekTable(sizes: readonly number[]): Buffer {
   const words = [SKIPPABLE_MAGIC, 4 * sizes.length + FOOTER_BYTES, ...sizes, sizes.length / 2];
   const table = Buffer.alloc(4 * words.length + 5);
@@ -108,14 +108,17 @@ export async function readSeekableLayer(file: FileHandle): Promise<SeekableLayer
 }
 
 /**
- * Frees the memory of a buffer that is not used again. The garbage collector would wait until such
- * buffers have as much as the rest of the agent.
+ * Frees the memory of a buffer that will not be used again. The garbage collector would wait until
+ * such buffers take as much memory as the rest of the agent.
  */
 export function release({ buffer }: Buffer): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength > Buffer.poolSize) buffer.transfer(0);
 }
 
-/** The tar file in a layer as a registry has it. Throws `malformed` where it cannot be unpacked. */
+/**
+ * Yields the tar file inside a layer from a registry. Throws `malformed` if the layer cannot be
+ * unpacked.
+ */
 export async function* unpackLayer(file: string): AsyncGenerator<Uint8Array> {
   const input = await open(file);
   const options = { chunkSize: CHUNK_BYTES };
@@ -125,7 +128,7 @@ export async function* unpackLayer(file: string): AsyncGenerator<Uint8Array> {
       yield* pipeline(createReadStream(file), zlib.createGunzip(options), () => {});
     else if (!isZstd(magic.readUInt32LE())) yield* createReadStream(file);
     else {
-      // The decoder of Node.js stops after one frame, and zstd:chunked has one for each file.
+      // Node's decoder stops after one frame, but a zstd:chunked layer has a frame for each file.
       for await (const frame of zstdFrames(input))
         yield* pipeline(createReadStream(file, frame), zlib.createZstdDecompress(options), () => {});
     }
@@ -137,7 +140,8 @@ export async function* unpackLayer(file: string): AsyncGenerator<Uint8Array> {
 }
 
 /**
- * The same bytes in pieces of one size; the last may be shorter. Each overwrites the one before.
+ * Splits a stream into pieces of `size` bytes. The last piece may be shorter. All pieces share one
+ * buffer, so each overwrites the previous piece.
  */
 export async function* inPieces(chunks: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Buffer> {
   const piece = Buffer.allocUnsafe(size);

@@ -1,18 +1,21 @@
 import type { FileHandle } from "node:fs/promises";
 
-/** Where the frames of a zstd file begin and end (RFC 8878, section 3.1). */
+/** Finds where the frames of a zstd file begin and end (RFC 8878, section 3.1). */
 
 const FRAME_MAGIC = 0xfd2fb528;
-/** Its last four bits are free. */
+/** The last four bits of this magic number may have any value. */
 const SKIPPABLE_MAGIC = 0x184d2a50;
 const RLE_BLOCK = 1;
 
-/** `magic`: the first four bytes of a file, little-endian. */
+/** `magic` is the first four bytes of a file, read as a little-endian number. */
 export function isZstd(magic: number): boolean {
   return magic === FRAME_MAGIC || isSkippable(magic);
 }
 
-/** The first and the last byte of each frame with content. Throws where the file is damaged. */
+/**
+ * Yields the offsets of the first and last byte of each frame, except for skippable frames. Throws
+ * if the file is damaged.
+ */
 export async function* zstdFrames(file: FileHandle): AsyncGenerator<{ start: number; end: number }> {
   const { size } = await file.stat();
   let at = 0;
@@ -48,7 +51,7 @@ function isSkippable(magic: number): boolean {
   return magic >>> 4 === SKIPPABLE_MAGIC >>> 4;
 }
 
-/** The length of the fields that follow the descriptor of a frame's header. */
+/** Returns the length of the fields that follow the descriptor in a frame's header. */
 function headerBytes(descriptor: number): number {
   const isSingleSegment = (descriptor & 0x20) !== 0;
   const window = isSingleSegment ? 0 : 1;

@@ -2,11 +2,17 @@ import { AGENT_NAMESPACE } from "../documents/root.ts";
 import { FAILOVER } from "./agent-failover.ts";
 import type { JsonObject, KubeObject, ObjectRef } from "./kube-object.ts";
 
-/** The Deployment that `skerry-agent install` makes, and the label of the pods of all agents. */
+/**
+ * The name of the Deployment that `skerry-agent install` creates. It is also the label on the Pods
+ * of all agents.
+ */
 export const FIRST_DEPLOYMENT = "skerry-agent";
-/** In this variable an agent learns the name of its Deployment. */
+/** This environment variable tells an agent the name of its Deployment. */
 export const DEPLOYMENT_VARIABLE = "SKERRY_DEPLOYMENT";
-/** The address of the cluster's DNS server, from the ConfigMap `skerry-dns`. */
+/**
+ * This environment variable holds the address of the cluster's DNS server. It comes from the
+ * ConfigMap `skerry-dns`.
+ */
 export const DNS_VARIABLE = "SKERRY_CLUSTER_DNS";
 
 /** A node that is short of disk space or memory needs its agent most. */
@@ -16,7 +22,7 @@ export const PRESSURE_TOLERATIONS: JsonObject[] = ["disk", "memory", "pid"].map(
   effect: "NoSchedule",
 }));
 
-/** Kubernetes' default keeps a Pod on a dead node for 5 minutes. */
+/** With Kubernetes' default tolerations, the Pod would stay on a dead node for 5 minutes. */
 const DEAD_NODE_TOLERATIONS: JsonObject[] = ["not-ready", "unreachable"].map((state) => ({
   key: `node.kubernetes.io/${state}`,
   operator: "Exists",
@@ -24,9 +30,9 @@ const DEAD_NODE_TOLERATIONS: JsonObject[] = ["not-ready", "unreachable"].map((st
   tolerationSeconds: 20,
 }));
 
-/** For every container with the image of the agent. */
+/** The settings that every container with the agent's image shares. */
 export const AGENT_CONTAINER: JsonObject = {
-  // Also an image with the tag `latest` must start without a network.
+  // The container must start without a network, even if its image has the tag `latest`.
   imagePullPolicy: "IfNotPresent",
   terminationMessagePolicy: "FallbackToLogsOnError",
   securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ["ALL"] } },
@@ -34,8 +40,9 @@ export const AGENT_CONTAINER: JsonObject = {
 
 const LABELS = { app: "skerry-agent" };
 /**
- * Without a level, each Pod gets a random one and labels the volume with it: a new agent would lock
- * the old one out. Any two categories work, but all versions must have the same.
+ * Without a fixed level, each Pod gets a random level and relabels the volume with it, so a new
+ * agent would lock the old agent out. Any two categories work, but all versions must use the same
+ * two.
  */
 export const SELINUX_LEVEL = "s0:c517,c843";
 
@@ -54,14 +61,14 @@ export function deploymentNameOf(version: string): string {
 }
 
 /**
- * The Deployment of an agent. Its service account, configuration, credentials and volume are those
- * that `skerry-agent install` made, for all versions the same.
+ * Builds an agent's Deployment. All versions share the service account, configuration, credentials
+ * and volume that `skerry-agent install` created.
  */
 export function agentDeployment({ name, image }: { name: string; image: string }): KubeObject {
   const isFirst = name === FIRST_DEPLOYMENT;
   const labels = isFirst ? LABELS : { ...LABELS, deployment: name };
-  // Two agents share the data folder of one node for a while. This is only preferred, because the
-  // Pod on a dead node counts, too, and stays until that node returns.
+  // During an upgrade, two agents share the data folder on one node. The affinity is only
+  // preferred, because a Pod on a dead node also counts, and it stays until that node returns.
   const sameNode = { topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: LABELS } };
   return {
     apiVersion: "apps/v1",
@@ -70,7 +77,8 @@ export function agentDeployment({ name, image }: { name: string; image: string }
     spec: {
       replicas: 1,
       strategy: { type: "Recreate" },
-      // Only the deadline of the bundle counts: it starts again while no agent reaches the hub.
+      // Kubernetes' deadline is disabled in favour of the bundle's, which restarts while no agent
+      // can reach the hub.
       progressDeadlineSeconds: 2 ** 31 - 1,
       selector: { matchLabels: labels },
       template: {
@@ -79,7 +87,7 @@ export function agentDeployment({ name, image }: { name: string; image: string }
           serviceAccountName: "skerry-agent",
           priorityClassName: "system-cluster-critical",
           tolerations: [...PRESSURE_TOLERATIONS, ...DEAD_NODE_TOLERATIONS],
-          // The DNS servers of the node: see `cluster-dns.ts`.
+          // The Pod uses the node's DNS servers. `shared/http/cluster-dns.ts` explains why.
           dnsPolicy: "Default",
           securityContext: { seLinuxOptions: { level: SELINUX_LEVEL } },
           affinity: {
@@ -97,7 +105,7 @@ export function agentDeployment({ name, image }: { name: string; image: string }
                 { name: "SKERRY_NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } },
               ],
               envFrom: [
-                // HTTPS_PROXY and the like, where the site has a proxy.
+                // `skerry-proxy` sets HTTPS_PROXY and related variables, if the site has a proxy.
                 { configMapRef: { name: "skerry-proxy", optional: true } },
                 { configMapRef: { name: "skerry-dns", optional: true } },
                 { configMapRef: { name: FAILOVER, optional: true } },
@@ -124,7 +132,7 @@ export function agentDeployment({ name, image }: { name: string; image: string }
               projected: {
                 sources: [
                   { configMap: { name: "skerry-agent" } },
-                  // The join file, where the site joined with one.
+                  // This Secret holds the join file, if the site joined with one.
                   { secret: { name: "skerry-join", optional: true } },
                 ],
               },

@@ -1,17 +1,23 @@
 import { AGENT_NAMESPACE } from "../documents/root.ts";
 import type { ObjectRef } from "./kube-object.ts";
 
-/** Names of what lets the agent move between nodes. Agents of different versions share them. */
+/**
+ * Names of the objects that let the agent move between nodes. Agents of different versions share
+ * these names.
+ */
 
-/** The ConfigMap, and its key: the folder that is the agent's volume on each node. */
+/**
+ * The ConfigMap that enables failover. Its key `FAILOVER_VARIABLE` names the folder that serves as
+ * the agent's volume on each node.
+ */
 export const FAILOVER = "skerry-failover";
 export const FAILOVER_VARIABLE = "SKERRY_FAILOVER";
-/** The DaemonSet that copies content, and the label `app` of its Pods. */
+/** The name of the DaemonSet that copies content, which is also the `app` label of its Pods. */
 export const COPY_NAME = "skerry-copy";
 export const COPY_PORT = 9466;
-/** In the data folder. */
+/** The path is relative to the data folder. */
 export const COPY_FOLDER = "copy";
-/** A node with this label gets neither the agent nor a copy. */
+/** A node with this label gets neither the agent nor a copy of its content. */
 export const NO_AGENT_LABEL = "skerry.dev/no-agent";
 
 export const CLAIM_LEASE: ObjectRef = {
@@ -27,5 +33,5 @@ export const STATE_SECRET: ObjectRef = {
   name: "skerry-state",
 };
 
-/** For a person at one of the nodes. It needs no hub. */
+/** The command with which a person at one of the nodes sets up failover. It needs no hub. */
 export const SET_UP_FAILOVER = "sudo skerry-agent install --if-missing";

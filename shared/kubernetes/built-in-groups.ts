@@ -1,6 +1,6 @@
 /**
- * Groups of Kubernetes itself (1.37) that have a dot in their name. Other groups with a dot belong
- * to custom kinds.
+ * The API groups of Kubernetes 1.37 that have a dot in their name. Any other group with a dot
+ * belongs to custom kinds.
  */
 const BUILT_IN_GROUPS: ReadonlySet<string> = new Set(
   [

@@ -4,15 +4,18 @@ import { type CelMeter, celMeter, meteredSource } from "./cel-meter.ts";
 import type { Json, KubeObject } from "./kube-object.ts";
 
 /**
- * CEL as in Kubernetes, over one object that expressions call `object`. Steps are counted
- * (`cel-meter.ts`) and not timed, so that a rule has the same result on every machine.
+ * Evaluates CEL as Kubernetes does, over one object that expressions call `object`. Work is limited
+ * by counting steps (`cel-meter.ts`) rather than by time, so that a rule has the same result on
+ * every machine.
  */
 
 export const CEL_MAX_LENGTH = 4096;
 /** Limits the size of an object that expressions can read, to limit the memory that it takes. */
 export const CEL_MAX_VALUES = 100_000;
 const MAX_DEPTH = 100;
-/** An expression can have a type of any length, which would then be in the message. */
+/**
+ * Messages are truncated because they may quote an expression's type, which can have any length.
+ */
 const MAX_MESSAGE_CHARS = 300;
 
 declare const compiled: unique symbol;
@@ -27,7 +30,9 @@ export interface CelProgram {
 
 export type CelValue = null | boolean | bigint | number | string | CelValue[] | Map<string, CelValue>;
 
-/** An object in the form that expressions read; convert it once for all of them. */
+/**
+ * An object converted for CEL. Convert an object once, and reuse the result for all expressions.
+ */
 export interface CelObject {
   readonly value: CelValue;
   readonly [prepared]: true;
@@ -39,9 +44,9 @@ export interface CelFailure {
 }
 
 /**
- * Throws `schema` (not CEL, an unknown variable, a result that is not a boolean), `too-large`, or
- * `unsupported` for an unknown function. `matches` is one of them: a regular expression can run for
- * seconds.
+ * Throws `schema` for invalid CEL, an unknown variable or a result that is not a boolean. Also
+ * throws `too-large`, and `unsupported` for a function that is not allowed. `matches` is not
+ * allowed, because a regular expression can run for seconds.
  */
 export function compileCel(source: string, where: string): CelProgram {
   if (source.length > CEL_MAX_LENGTH) {
@@ -54,7 +59,10 @@ export function compileCel(source: string, where: string): CelProgram {
   return { source, run: meteredEnvironment.parse(checkedSource(source, where)), meter } as unknown as CelProgram;
 }
 
-/** Every expression needs its own: an environment keeps all types that its expressions produce. */
+/**
+ * Every expression needs its own environment, because an environment keeps all the types that its
+ * expressions produce.
+ */
 function newEnvironment(limits: { maxDepth?: number; maxAstNodes?: number }): Environment {
   // With false, a list may mix types, as the lists of an object do.
   return new Environment({ homogeneousAggregateLiterals: false, limits }).registerVariable("object", "dyn");
@@ -85,7 +93,7 @@ function compileError(cause: unknown, where: string): AppError {
   return new AppError(code === "limit_exceeded" ? "too-large" : "schema", message, { where, cause });
 }
 
-/** Never throws, and takes some ten milliseconds at most. */
+/** Never throws, and takes a few tens of milliseconds at most. */
 export function evaluate(program: CelProgram, object: CelObject): boolean | CelFailure {
   const { stackTraceLimit } = Error;
   // `exists` and `||` continue after an error, and creating stack traces would take most of the
@@ -123,8 +131,8 @@ function errorDetails(cause: unknown): { message: string; code?: string; offset?
 }
 
 /**
- * Integers become CEL's `int`, other numbers `double`, as in the API server. Throws `too-large`
- * without `where`.
+ * Converts integers to CEL's `int` and other numbers to `double`, as the API server does. Throws
+ * `too-large`, and leaves it to the caller to add `where`.
  */
 export function celObject(object: KubeObject): CelObject {
   let values = 0;
@@ -139,7 +147,7 @@ export function celObject(object: KubeObject): CelObject {
     if (typeof value === "number") return Number.isInteger(value) && Math.abs(value) < 2 ** 63 ? BigInt(value) : value;
     if (typeof value !== "object" || value === null) return value;
     if (Array.isArray(value)) return value.map((item) => convert(item, depth + 1));
-    // Not an object: a ConfigMap may have a key `constructor`.
+    // A Map is used instead of an object, because a ConfigMap may have the key `constructor`.
     return new Map(Object.entries(value).map(([key, item]) => [key, convert(item, depth + 1)]));
   };
   return { value: convert(object, 0) } as CelObject;

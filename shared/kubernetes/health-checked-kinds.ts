@@ -5,8 +5,8 @@ export function isCustomKind(apiVersion: string): boolean {
 }
 
 /**
- * Custom kinds with a health check in `agent/observe/health-custom-kinds.ts`, as `groupKindOf`
- * writes them. The build names the custom kinds that have none.
+ * The custom kinds that have a health check in `agent/observe/health-custom-kinds.ts`, as
+ * `groupKindOf` writes them. A bundle's build points out the custom kinds that have no check.
  */
 export const HEALTH_CHECKED_KINDS = [
   "HelmChart.helm.cattle.io",

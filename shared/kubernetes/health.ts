@@ -2,7 +2,7 @@
 export type HealthVerdict =
   | { health: "healthy" }
   | { health: "progressing"; reason: string }
-  /** Waiting does not help. */
+  /** `failed` means that waiting does not help. */
   | { health: "failed"; reason: string };
 
 export const HEALTHY: HealthVerdict = { health: "healthy" };

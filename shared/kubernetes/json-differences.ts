@@ -1,13 +1,13 @@
 import { isJsonObject, type Json, type JsonObject } from "./kube-object.ts";
 
-/** A side is undefined where it does not have the key or the list entry. */
+/** `before` or `after` is undefined if that side lacks the key or the list entry. */
 export interface Difference {
   path: readonly PropertyKey[];
   before: Json | undefined;
   after: Json | undefined;
 }
 
-/** The innermost values that differ, sorted by key. Lists are compared entry by entry. */
+/** Returns the innermost values that differ, sorted by key. Lists are compared entry by entry. */
 export function differences(
   before: Json | undefined,
   after: Json | undefined,
@@ -28,7 +28,7 @@ function ownValue(object: JsonObject, key: string): Json | undefined {
   return Object.hasOwn(object, key) ? object[key] : undefined;
 }
 
-/** One side of a difference, for a message. */
+/** Formats one side of a difference for a message. */
 export function formatValue(value: Json | undefined, maxLength: number): string {
   if (value === undefined) return "(none)";
   const text = JSON.stringify(value);

@@ -2,7 +2,7 @@ import { type KubeObject, objectAt } from "./kube-object.ts";
 
 export const PRUNE_ANNOTATION = "skerry.dev/prune";
 
-/** Marks against pruning: ours, and those of Helm, Flux and Argo CD. */
+/** The annotations and labels with which Skerry, Helm, Flux and Argo CD prevent pruning. */
 const KEEP_MARKS: readonly (readonly [place: "annotations" | "labels", name: string, value: string])[] = [
   ["annotations", PRUNE_ANNOTATION, "never"],
   ["annotations", "helm.sh/resource-policy", "keep"],
@@ -14,7 +14,7 @@ const KEEP_MARKS: readonly (readonly [place: "annotations" | "labels", name: str
   ["annotations", "argocd.argoproj.io/sync-options", "Delete=confirm"],
 ];
 
-/** The mark that protects an object from pruning, as `name: value`. */
+/** Returns the mark that protects an object from pruning, as `name: value`. */
 export function keepMarkOf({ metadata }: KubeObject): string | undefined {
   const found = KEEP_MARKS.find(([place, name, value]) => {
     const text = objectAt(metadata, place)[name];
@@ -23,7 +23,7 @@ export function keepMarkOf({ metadata }: KubeObject): string | undefined {
   return found?.slice(1).join(": ");
 }
 
-/** The values of a list with commas, in lower case and without surrounding spaces. */
+/** Splits a comma-separated list into trimmed, lower-case values. */
 export function markValues(text: string): string[] {
   return text.split(",").map((value) => value.trim().toLowerCase());
 }

@@ -1,4 +1,7 @@
-/** Kubernetes objects as plain data, and the summary that is kept of live ones. */
+/**
+ * Types for Kubernetes objects as plain data, and for the summaries that the agent keeps of live
+ * objects.
+ */
 
 import type { HealthVerdict } from "./health.ts";
 
@@ -16,7 +19,7 @@ export interface ObjectRef {
   name: string;
 }
 
-/** An object of any kind. Only its identity is certain to be there. */
+/** An object of any kind. Only the fields that identify it are certain to exist. */
 export interface KubeObject {
   apiVersion: string;
   kind: string;
@@ -34,38 +37,39 @@ export function refOf(object: KubeObject): ObjectRef {
   };
 }
 
-/** `Deployment.apps`, `ConfigMap`: a kind as kubectl writes it. */
+/** Returns the kind as kubectl writes it, such as `Deployment.apps` or `ConfigMap`. */
 export function groupKindOf({ apiVersion, kind }: { apiVersion: string; kind: string }): string {
   const slash = apiVersion.indexOf("/");
   return slash === -1 ? kind : `${kind}.${apiVersion.slice(0, slash)}`;
 }
 
-/** Neither a list nor null. */
+/** Lists and null do not count as objects. */
 export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** A member that is an object; an empty object where it is anything else. */
+/** Returns the member if it is an object, and otherwise an empty object. */
 export function objectAt(parent: JsonObject, key: string): JsonObject {
   const value = parent[key];
   return isJsonObject(value) ? value : {};
 }
 
-/** The objects in a list. */
+/** Returns the objects in a member that is a list, and otherwise an empty list. */
 export function objectsAt(parent: JsonObject, key: string): JsonObject[] {
   const value = parent[key];
   return Array.isArray(value) ? value.filter(isJsonObject) : [];
 }
 
-/** `apps/v1 Deployment shop/till`, for messages and as the key of maps. */
+/** Returns a text such as `apps/v1 Deployment shop/till`, for messages and as a map key. */
 export function formatRef(ref: ObjectRef): string {
   return `${ref.apiVersion} ${ref.kind} ${ref.namespace === "" ? "" : `${ref.namespace}/`}${ref.name}`;
 }
 
 /**
- * Two hashes that show whether an object is still as our last apply left it. `fields` covers the
- * fields that we own (`fieldsV1` of our entry) and changes when somebody takes or removes one.
- * `live` covers their values. If either differs, the object has drifted.
+ * Two hashes that show whether an object is still as the agent's last apply left it. `fields`
+ * covers the set of fields that the agent owns (its `fieldsV1`), and changes when somebody takes
+ * over or removes a field. `live` covers the values of these fields. If either hash differs, the
+ * object has drifted.
  */
 export interface Fingerprint {
   fields: string;
@@ -73,93 +77,111 @@ export interface Fingerprint {
 }
 
 /**
- * The summary of a live object, a few hundred bytes long: enough to plan changes and to check its
- * health.
+ * The summary of a live object. It takes a few hundred bytes, and is enough to plan changes and to
+ * check the object's health.
  */
 export interface ObservedObject extends Fingerprint {
   ref: ObjectRef;
   uid: string;
   resourceVersion: string;
   verdict: HealthVerdict;
-  /** Monotonic ms. Until then, a custom object without a status is not healthy yet. */
+  /** Until this time (monotonic ms), a custom object without a status does not count as healthy. */
   graceEnds?: number;
   deleting: boolean;
-  /** Only while it is being deleted. */
+  /** Set only while the object is being deleted. */
   finalizers?: readonly string[];
-  /** A version without it may be unable to run while it exists. */
+  /** A version that drops this object may be unable to run while the object still exists. */
   mayBeInTheWay?: true;
-  /** Of a Service: its node ports and addresses, which no other Service can have. */
+  /**
+   * For a Service, the node ports and addresses that no other Service can have at the same time.
+   */
   serviceClaims?: readonly string[];
-  /** Of an autoscaler: its workload. */
+  /** For an autoscaler, the workload that it scales. */
   scaleTarget?: ObjectRef;
-  /** The value of the annotation that keeps the object when it leaves its bundle. */
+  /** The annotation or label that protects the object from pruning, as `name: value`. */
   keep?: string;
-  /** The value of our label. */
+  /** The value of the label `skerry.dev/bundle`. */
   bundle: string;
-  /** Who owns the number of replicas: we, or somebody who used `/scale`. */
+  /** Who owns the number of replicas: the agent, or somebody who used `/scale`. */
   replicas?: "ours" | "scaled";
   /**
-   * For a HelmChart of k3s: the Job that installs it, and the generation of the chart that the Job
-   * is for.
+   * For a k3s HelmChart, the Job that installs it, and the chart generation that the Job is for.
    */
   helmJob?: { ref: ObjectRef; generation: number };
   /** The fingerprint was made with older rules of the bundle, so the object must be read again. */
   stale?: true;
-  /** Of a workload: the `revision` of the Pods with its present template, where that is known. */
+  /**
+   * For a workload, the `revision` of the Pods that have its current template, if that is known.
+   */
   podRevision?: string;
-  /** Of a workload: it starts no Pod in place of one that is still being deleted. */
+  /** Set for a workload that does not replace a Pod while the Pod is still being deleted. */
   waitsForOldPods?: true;
-  /** Of a Job: the version and secret values that started it. Older agents did not note it. */
+  /** For a Job, the version and secret values that started it. Older agents did not record this. */
   startedBy?: string;
-  /** The `caBundle` of each of its webhooks, by name. */
+  /** The `caBundle` of each webhook in the object, by the webhook's name. */
   caBundles?: Readonly<Record<string, string>>;
 }
 
-/** The summary of a live Pod. Times are monotonic ms; -Infinity: before this process saw it. */
+/**
+ * The summary of a live Pod. Times are monotonic ms, and -Infinity means a time before this process
+ * first saw the Pod.
+ */
 export interface ObservedPod {
   ref: ObjectRef;
   uid: string;
-  /** `apps/v1 Deployment shop/till`. */
+  /** The Pod's workload, such as `apps/v1 Deployment shop/till`. */
   workload: string;
-  /** The same for all Pods of one template of the workload. */
+  /** All Pods that were created from the same template of the workload have the same revision. */
   revision: string;
   isReady: boolean;
   deleting: boolean;
-  /** It has succeeded or failed, and does not start again. */
+  /** The Pod has succeeded or failed, and will not start again. */
   hasEnded: boolean;
   problem: PodProblem | null;
-  /** `total`: of all containers. The rest is about the container that crashed last. */
+  /** `total` counts all containers. The other fields describe the container that crashed last. */
   crashes: { total: number; count: number; container: string; words: string } | null;
-  /** Recent crashes while no other workload was starting. */
+  /** The number of recent crashes that happened while no other workload was starting. */
   crashesAlone: number;
   createdAt: number;
   crashedAt: number;
-  /** Since when others may have to wait for it; null where it is ready or does not run. */
+  /**
+   * When the Pod began to start, during which time other Pods may have to wait for it. It is null
+   * if the Pod is ready or does not run.
+   */
   startingSince: number | null;
   node?: string;
-  /** When the kubelet took it, by the clock of its node: ms since 1970. */
+  /** When the kubelet accepted the Pod, in ms since 1970 on the node's clock. */
   reachedNodeAt?: number;
-  /** Its spec, where the scheduler finds no node and has left one out that takes no Pods now. */
+  /**
+   * The Pod's spec, if the scheduler found no node for it and skipped a node that is tainted or
+   * unschedulable.
+   */
   unscheduled?: JsonObject;
 }
 
-/** A node that is not ready, while others are. */
+/** A node that is not ready, while other nodes are. */
 export interface DownNode {
   name: string;
-  /** By the clock of the cluster: ms since 1970. */
+  /** When the node went down, in ms since 1970 on the cluster's clock. */
   since: number;
   /** Whether a Pod with this spec could run there, if the node were ready and empty. */
   hasRoomFor(spec: JsonObject): boolean;
 }
 
 export interface PodProblem {
-  /** `blocked`: it cannot start. `unready`: it runs, and may only need more time. */
+  /**
+   * `blocked` means that the Pod cannot start. `unready` means that it runs, and may only need more
+   * time.
+   */
   kind: "crashed" | "blocked" | "unready";
   container: string | null;
   words: string;
 }
 
-/** The live objects with our label, by name, and the kinds that are not completely known. */
+/**
+ * The live objects that have Skerry's label, by name, and the kinds for which this view is
+ * incomplete.
+ */
 export interface LiveView {
   objects: ReadonlyMap<string, ObservedObject>;
   /**
@@ -167,20 +189,18 @@ export interface LiveView {
    * Deployment`, or `apps/v1 Deployment shop` for one namespace.
    */
   unseen: ReadonlyMap<string, string>;
-  /**
-   * The Jobs with which k3s installs charts, where a bundle has charts. They do not have our label.
-   */
+  /** The Jobs with which k3s installs charts, if a bundle has charts. They lack Skerry's label. */
   helmJobs?: LiveView;
-  /** By the name of their workload. */
+  /** The Pods, grouped by the name of their workload. */
   pods?: ReadonlyMap<string, readonly ObservedPod[]>;
   /** Namespaces in which the agent may not watch Pods. */
   podsForbidden?: ReadonlySet<string>;
   downNodes?: readonly DownNode[];
-  /** When a node was last down: monotonic ms. Infinity while one is. */
+  /** When a node was last down, in monotonic ms. It is Infinity while a node is down. */
   nodeDownAt?: number;
 }
 
-/** Why it is unknown whether an object exists; undefined where it is known. */
+/** Returns the reason why the view cannot tell whether an object exists, or undefined if it can. */
 export function unseenReason({ unseen }: LiveView, ref: ObjectRef): string | undefined {
   if (unseen.size === 0) return undefined;
   const kind = `${ref.apiVersion} ${ref.kind}`;

@@ -9,21 +9,24 @@ import { FIELD_MANAGER, isJsonObject, type Json, type JsonObject, type KubeObjec
  */
 export type FieldSet = JsonObject;
 
-/** Keys of nested sets, from the top: `["f:spec", "f:ports", 'k:{"port":80}']`. */
+/** The keys that lead through nested sets, such as `["f:spec", "f:ports", 'k:{"port":80}']`. */
 export type FieldPath = readonly string[];
 
 export interface ManagedFieldsEntry {
   manager: string;
   operation: string;
   subresource: string;
-  /** RFC 3339, when the entry last gained or lost fields. */
+  /** When the entry last gained or lost fields, in RFC 3339 format. */
   time: string;
   fields: FieldSet;
   /** The entry as the server returned it. */
   raw: JsonObject;
 }
 
-/** The fields that a manager owns by server-side apply; null where it has no such entry. */
+/**
+ * Returns the fields that a manager owns through server-side apply, or null if it has no such
+ * entry.
+ */
 export function appliedFields(object: KubeObject, manager: string): FieldSet | null {
   const entry = managedFieldsEntries(object).find((entry) => entry.manager === manager && isApply(entry));
   return entry === undefined || !isJsonObject(entry.raw["fieldsV1"]) ? null : entry.fields;
@@ -53,7 +56,7 @@ function isApply({ operation, subresource }: ManagedFieldsEntry): boolean {
 /** A path into an object. A step is the name of a member, or a list item as it was sent. */
 export type ObjectPath = readonly (string | { item: Json })[];
 
-/** The key in `fields` for a step of a path; undefined where it is not owned. */
+/** Returns the key in `fields` for one step of a path, or undefined if that step is not owned. */
 export function fieldKeyOf(fields: FieldSet, step: ObjectPath[number]): string | undefined {
   if (typeof step === "string") return Object.hasOwn(fields, `f:${step}`) ? `f:${step}` : undefined;
   return Object.keys(fields).find((key) => matchesSentItem(key, step.item));
@@ -72,7 +75,7 @@ export function isLeaf(fields: FieldSet): boolean {
   return Object.keys(fields).every((key) => key === ".");
 }
 
-/** The field set at a path; undefined where nothing is owned. */
+/** Returns the field set at a path, or undefined if nothing is owned there. */
 export function fieldsAt(fields: FieldSet, path: FieldPath): FieldSet | undefined {
   let set: FieldSet | undefined = fields;
   for (const key of path) {
@@ -84,8 +87,8 @@ export function fieldsAt(fields: FieldSet, path: FieldPath): FieldSet | undefine
 
 export function union(a: FieldSet, b: FieldSet): FieldSet {
   const [emptyA, emptyB] = [Object.keys(a).length === 0, Object.keys(b).length === 0];
-  // One owns the whole value, the other parts of it: the union owns the value itself and these
-  // parts.
+  // If one set owns the whole value and the other owns parts of it, the union owns the value itself
+  // and those parts.
   if (emptyA !== emptyB) return { ".": {}, ...(emptyA ? b : a) };
   const merged: FieldSet = { ...a };
   for (const [key, value] of Object.entries(b)) {
@@ -95,7 +98,7 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   return merged;
 }
 
-/** The set that owns `fields` at `path` and nothing else. */
+/** Returns the set that owns `fields` at `path` and nothing else. */
 export function nestFields(path: FieldPath, fields: FieldSet): FieldSet {
   return path.reduceRight<FieldSet>((inner, key) => ({ [key]: inner }), fields);
 }
@@ -124,8 +127,8 @@ export function withoutPaths(fields: FieldSet, objectPaths: readonly ObjectPath[
 }
 
 /**
- * The path in a field set. It ends early at a value that is only owned as a whole; null where
- * nothing is owned.
+ * Converts an object path to a path in a field set. The result ends early at a value that is only
+ * owned as a whole. Returns null if nothing is owned at the path.
  */
 export function fieldPathOf(fields: FieldSet, objectPath: ObjectPath): FieldPath | null {
   const path: string[] = [];
@@ -140,7 +143,6 @@ export function fieldPathOf(fields: FieldSet, objectPath: ObjectPath): FieldPath
   return path;
 }
 
-/** The paths of all leaves. */
 export function leafPaths(fields: FieldSet): FieldPath[] {
   return Object.entries(fields).flatMap(([key, inner]) => {
     if (key === ".") return [];
@@ -150,8 +152,8 @@ export function leafPaths(fields: FieldSet): FieldPath[] {
 }
 
 /**
- * As Kubernetes writes paths: `.spec.containers[name="till"].image`. Set items show as `[]`, since
- * their value may be secret.
+ * Formats a path as Kubernetes does, such as `.spec.containers[name="till"].image`. Items of a set
+ * appear as `[]`, because their value may be secret.
  */
 export function formatFieldPath(path: FieldPath): string {
   return path
@@ -167,19 +169,19 @@ function text(value: Json | undefined): string {
   return typeof value === "string" ? value : "";
 }
 
-/** The parts of a value that a field set owns. */
+/** Returns the parts of a value that a field set owns. */
 export function projectFields(value: Json, fields: FieldSet): Json {
   const entries = Object.entries(fields).filter(([key]) => key !== ".");
   if (entries.length === 0) return value;
   if (Array.isArray(value)) {
-    // Keeps the order of the live list, which can matter.
+    // The order of the live list is kept, because it can matter.
     return value.flatMap((item, index) => {
       const itemEntry = entries.find(([key]) => matchesLiveItem(key, item, index));
       return itemEntry === undefined ? [] : [isJsonObject(itemEntry[1]) ? projectFields(item, itemEntry[1]) : item];
     });
   }
   if (!isJsonObject(value)) return value;
-  // Only own members: a key may be called `constructor` or `__proto__`.
+  // Only own members are read, because a key may be called `constructor` or `__proto__`.
   return Object.fromEntries(
     entries.flatMap(([key, below]): [string, Json][] => {
       const name = key.slice(2);

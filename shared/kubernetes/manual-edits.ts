@@ -12,8 +12,8 @@ import {
 } from "./managed-fields.ts";
 
 /**
- * Fields that the server or a controller fills in, under any manager, and finalizers, which delay a
- * deletion.
+ * These fields never count as manual edits. The server or a controller fills them in under any
+ * manager, except for finalizers, which delay a deletion.
  */
 const NOT_MANUAL: readonly FieldPath[] = [
   ["f:status"],
@@ -26,8 +26,8 @@ const NOT_MANUAL: readonly FieldPath[] = [
 ];
 
 /**
- * The field managers of Flux and Argo CD, each with the kinds that it controls. To all other kinds
- * they apply manifests, as kubectl does. k3s has a `helm-controller`, too.
+ * The field managers of Flux and Argo CD, each with the kinds for which it is the controller. For
+ * all other kinds, they only apply manifests, as kubectl does. k3s also has a `helm-controller`.
  */
 const GITOPS_MANAGERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["kustomize-controller", ["Kustomization"]],
@@ -36,26 +36,27 @@ const GITOPS_MANAGERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["argocd-application-controller", ["Application"]],
 ]);
 
-/** The manually owned fields of one entry. */
+/** The manually owned fields in one entry of `managedFields`. */
 export interface ManualFields {
   entry: ManagedFieldsEntry;
   paths: FieldPath[];
 }
 
 /**
- * Fields that somebody owns through kubectl, Helm, Flux or Argo CD, or since before server-side
- * apply. Does not count:
+ * Returns the fields that somebody owns through kubectl, Helm, Flux or Argo CD, or from before the
+ * first server-side apply. It leaves out:
  * - `kubectl rollout restart` and subresources, which do not change the content of a manifest;
- * - `ignored` fields;
- * - fields other than metadata in an entry for another API version, since they may have other names
- *   in ours.
+ * - the `ignored` fields;
+ * - all fields except metadata in an entry for another API version, because they may have other
+ *   names in this version.
  */
 export function manuallyOwnedFields(object: KubeObject, ignored: readonly ObjectPath[]): ManualFields[] {
   return managedFieldsEntries(object)
     .filter((entry) => isManualManager(entry, object.kind))
     .map((entry) => {
       const isSameVersion = entry.raw["apiVersion"] === object.apiVersion;
-      // A list item that is left with ignored fields only is no leaf: it would bring them along.
+      // Removing the ignored fields can make a list item look like a leaf. Such an item is left
+      // out, because its path would include the ignored fields again.
       const paths = leafPaths(withoutPaths(entry.fields, ignored)).filter(
         (path) => isManifestField(path) && isLeaf(fieldsAt(entry.fields, path) ?? {}),
       );
@@ -65,8 +66,9 @@ export function manuallyOwnedFields(object: KubeObject, ignored: readonly Object
 }
 
 /**
- * The manually owned fields that are drift. Agents before 0.3.0 left the fields of Flux and Argo CD
- * at a takeover. To remove them can restart Pods, so they stay until the object is applied anyway.
+ * Returns the manually owned fields that count as drift. Agents before 0.3.0 left the fields of
+ * Flux and Argo CD in place when they took an object over. Removing those fields can restart Pods,
+ * so they stay until the object has to be applied anyway.
  */
 export function manualEdits(object: KubeObject, ignored: readonly ObjectPath[]): ManualFields[] {
   const manual = manuallyOwnedFields(object, ignored);

@@ -1,6 +1,6 @@
 import type { ObjectRef } from "./kube-object.ts";
 
-/** Selects objects by identity; a missing key matches all. */
+/** Selects objects by identity. A field that is left out matches every object. */
 export interface ObjectSelector {
   apiVersion?: string | undefined;
   kind?: string | undefined;
@@ -18,8 +18,8 @@ export function matchesObject({ apiVersion, kind, namespace, name }: ObjectSelec
 }
 
 /**
- * The index of the first phase that selects the object. Other objects belong to the phase without
- * `objects`, or else come after all phases.
+ * Returns the index of the first phase that selects the object. Other objects belong to the phase
+ * without `objects`, or come after all phases if there is no such phase.
  */
 export function phaseOf(ref: ObjectRef, phases: readonly { objects?: ObjectSelector | undefined }[]): number {
   const selecting = phases.findIndex(({ objects }) => objects !== undefined && matchesObject(objects, ref));

@@ -1,8 +1,8 @@
 const UNITS = ["", "k", "m", "g", "t", "p", "e"];
 
 /**
- * Parses a Kubernetes quantity: `5Gi`, `5G`, `5e9`, `5368709120`, `500m`. NaN, which is larger than
- * nothing, for all else.
+ * Parses a Kubernetes quantity such as `5Gi`, `5G`, `5e9`, `5368709120` or `500m`. Returns NaN for
+ * anything else, which makes every comparison of size false.
  */
 export function parseQuantity(quantity: unknown): number {
   const [, digits, unit = "", binary = ""] =

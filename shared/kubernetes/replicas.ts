@@ -4,8 +4,8 @@ import { type FieldPath, fieldsAt, managedFieldsEntries } from "./managed-fields
 export const REPLICAS: FieldPath = ["f:spec", "f:replicas"];
 
 /**
- * A Scale object leaves out a zero. So the API server takes a request for no replicas as the
- * removal of the field, which then has no manager. Any other client would own its zero.
+ * A Scale object omits a zero, so the API server treats scaling to zero as removing the field,
+ * which then has no manager. A zero that was set in any other way would have a manager.
  */
 export function isScaledToZero(object: KubeObject): boolean {
   if (objectAt(object, "spec")["replicas"] !== 0) return false;
@@ -18,7 +18,7 @@ export function isScaled(object: KubeObject): boolean {
   return managedFieldsEntries(object).some(({ subresource }) => subresource === "scale") || isScaledToZero(object);
 }
 
-/** The workload of a HorizontalPodAutoscaler; undefined for other kinds. */
+/** Returns the workload that a HorizontalPodAutoscaler scales, or undefined for other kinds. */
 export function scaleTargetOf(object: KubeObject): ObjectRef | undefined {
   if (groupKindOf(object) !== "HorizontalPodAutoscaler.autoscaling") return undefined;
   const { apiVersion = "apps/v1", kind, name } = objectAt(objectAt(object, "spec"), "scaleTargetRef");

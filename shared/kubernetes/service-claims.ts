@@ -1,6 +1,9 @@
 import { formatRef, groupKindOf, type KubeObject, type LiveView, objectAt, objectsAt, refOf } from "./kube-object.ts";
 
-/** What only one Service of a cluster can have, such as `node port 31883`. */
+/**
+ * Lists the node ports and addresses that only one Service in a cluster can have, such as
+ * `node port 31883`.
+ */
 export function serviceClaimsOf(object: KubeObject): string[] {
   if (groupKindOf(object) !== "Service") return [];
   const spec = objectAt(object, "spec");
@@ -13,7 +16,7 @@ export function serviceClaimsOf(object: KubeObject): string[] {
   return [...new Set(claims)];
 }
 
-/** Other Services of the bundle that have a node port or address which `wanted` names. */
+/** Finds the bundle's other Services that occupy a node port or address that `wanted` asks for. */
 export function servicesInTheWay(
   wanted: KubeObject,
   bundle: string,

@@ -1,8 +1,8 @@
 import { type Json, type KubeObject, objectAt, objectsAt } from "./kube-object.ts";
 
 /**
- * The port on which a health check may ask this Service. The Service must select Pods:
- * any other one can lead to an address outside the cluster.
+ * Finds the port to which a health check may send requests. The Service must select Pods, because
+ * any other Service can lead to an address outside the cluster.
  */
 export function servicePort(
   service: KubeObject,

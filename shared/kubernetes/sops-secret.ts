@@ -4,14 +4,14 @@ import { AppError } from "../errors.ts";
 import { isJsonObject, type Json, type KubeObject } from "./kube-object.ts";
 
 /**
- * The format of a Secret that SOPS encrypted with age (https://getsops.io), as far as it is
- * readable without the key. Every encrypted value can be recognised, so SOPS's settings for what to
+ * Reads a Secret that SOPS encrypted with age (https://getsops.io), as far as that is possible
+ * without the key. Encrypted values are recognisable by their form, so SOPS's settings for what to
  * encrypt are not needed.
  */
 
 type Path = readonly (string | number)[];
 
-/** The parts are base64. */
+/** `data`, `iv` and `tag` are base64. */
 const ENCRYPTED_VALUE =
   /^ENC\[AES256_GCM,data:([A-Za-z0-9+/=]+),iv:([A-Za-z0-9+/=]+),tag:([A-Za-z0-9+/=]+),type:([a-z]+)\]$/;
 const ENCRYPT_FIX = "encrypt with `sops encrypt --encrypted-regex '^(data|stringData)$'`";
@@ -23,7 +23,9 @@ const sopsMetadata = z.object({
   lastmodified: z.string(),
   mac: z.string(),
   mac_only_encrypted: z.optional(z.boolean()),
-  /** A site has only one part of a shared data key, and cannot decrypt with it. */
+  /**
+   * Shamir's secret sharing is refused, because a site would hold only one share of the data key.
+   */
   shamir_threshold: z.optional(z.literal(0)),
 });
 
@@ -36,7 +38,7 @@ export interface EncryptedValue {
   type: string;
 }
 
-/** null where the value is not encrypted. */
+/** Returns null if the value is not encrypted. */
 export function parseEncryptedValue(value: Json): EncryptedValue | null {
   if (typeof value !== "string") return null;
   const [, data, iv, tag, type] = ENCRYPTED_VALUE.exec(value) ?? [];
@@ -46,7 +48,7 @@ export function parseEncryptedValue(value: Json): EncryptedValue | null {
 
 export interface SopsSecret {
   metadata: SopsMetadata;
-  /** Without `sops`. The order of the keys matters for the MAC. */
+  /** The Secret without its `sops` field. The order of its keys matters for the MAC. */
   object: KubeObject;
 }
 
@@ -85,7 +87,7 @@ function encryptionProblem(path: Path, value: string): { message: string; fix: s
   };
 }
 
-/** All values that are neither objects nor lists, with their paths, in order. */
+/** Yields all values that are neither objects nor lists, with their paths, in document order. */
 export function* leafValues(value: Json, path: Path = []): Generator<[Path, Json]> {
   if (Array.isArray(value)) {
     for (const [index, item] of value.entries()) yield* leafValues(item, [...path, index]);
@@ -94,7 +96,7 @@ export function* leafValues(value: Json, path: Path = []): Generator<[Path, Json
   } else yield [path, value];
 }
 
-/** Paths such as `/data/password`. */
+/** Only a direct entry of `data` or `stringData`, such as `/data/password`, may be encrypted. */
 function mayBeEncrypted([member, key, ...deeper]: Path): boolean {
   return typeof key === "string" && deeper.length === 0 && ENCRYPTED_FIELDS.some((name) => name === member);
 }

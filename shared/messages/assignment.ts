@@ -14,9 +14,9 @@ import {
 import { uniqueBy } from "../documents/unique.ts";
 
 /**
- * What one site runs or prepares, signed by the hub. Each set replaces the one before; a bundle
- * that is not in it stays as it is. `(term, number)` increases for the same key. A restored hub
- * starts a higher term.
+ * An assignment set tells one site what to run or prepare, and is signed by the hub. Each set
+ * replaces the previous set, and a bundle that it does not mention stays as it is. `(term, number)`
+ * increases as long as the signing key is the same. A restored hub starts a higher term.
  */
 
 export const ASSIGN_MAX_BYTES = 128 * 1024;
@@ -26,23 +26,28 @@ const assignment = z.strictObject({
   version,
   digest: sha256,
   pair: versionOrder,
-  /** Number of the site record to render with. */
+  /** The number of the site record to render with. */
   record: positiveInteger,
   mode: z.enum(["prepare", "run"]),
-  /** Allows a version below the highest committed one. */
+  /** Allows a version that is older than the highest version that the site has committed. */
   back: z.optional(z.boolean()),
-  /** Allows one more try of a version that failed here. */
+  /** Allows one more attempt at a version that failed at this site. */
   retry: z.optional(z.boolean()),
-  /** The run was stopped. What has started continues, but nothing new starts. */
+  /** The run was stopped. An update that has started continues, but nothing new starts. */
   ended: z.optional(z.boolean()),
-  /** The site downloads the images without its limits. For agents from 0.3.0 on. */
+  /**
+   * Lets the site ignore its limits for image downloads. Only agents from 0.3.0 on get this field.
+   */
   emergency: z.optional(z.literal(true)),
   run: dnsLabel,
   wave: dnsLabel,
-  /** The hub's values. They override the defaults of the bundle; the site record overrides them. */
+  /** The hub's values. They override the bundle's defaults, and the site record overrides them. */
   values: variableValues,
   notBefore: z.optional(timestamp),
-  /** The site does not start the version at or after this time. For agents from 0.5.0 on. */
+  /**
+   * The site does not start the version at or after this time. Only agents from 0.5.0 on get this
+   * field.
+   */
   notAfter: z.optional(timestamp),
   reportEvery: z.optional(duration),
 });
@@ -52,11 +57,9 @@ export const assignmentSet = z.strictObject({
   site: siteId,
   term: positiveInteger,
   number: positiveInteger,
-  /** Number of the root that the hub knows. */
+  /** The number of the root that the hub knows. */
   root: positiveInteger,
-  /**
-   * The site's boot nonce, which shows that the set is new where the site has no reliable clock.
-   */
+  /** The site's boot nonce. It proves to a site without a reliable clock that the set is recent. */
   boot: z.optional(bootNonce),
   expires: timestamp,
   items: z

@@ -6,11 +6,11 @@ import { ERROR_CODES, type RefusalCode } from "../errors.ts";
 
 export const BLOCK_REASONS = [
   "not-on-disk", // not fetched yet, or refused when it was fetched
-  "downloading", // its images are not on the nodes yet
-  "held", // by a maintenance hold, or the agent cannot tell yet
+  "downloading", // the version's images are not on the nodes yet
+  "held", // a maintenance hold is active, or the agent cannot tell yet
   "ended", // the rollout run was stopped, or `notAfter` passed, before this site started
   "not-before", // the start time of the assignment has not come
-  "failed-before", // it failed here, and the assignment does not ask for a retry
+  "failed-before", // the version failed here, and the assignment does not ask for a retry
   "ahead", // a newer version is committed, and the assignment does not set `back`
   "marks-unread", // the disk has no version marks, and the backup in the cluster is not read yet
   "expired", // the assignment has expired
@@ -24,12 +24,15 @@ export const BLOCK_REASONS = [
   "below-floor", // older than the oldest version that the owners allow
   "from", // the committed version is too old to upgrade from
   "requires", // another bundle lacks the version that is needed
-  "claimed", // another bundle of the site has one of its objects
-  "content", // it cannot be rendered with the assigned values
+  "claimed", // another bundle of the site owns one of the version's objects
+  "content", // the version cannot be rendered with the assigned values
 ] as const;
 export type BlockReason = (typeof BLOCK_REASONS)[number];
 
-/** The error code of a reason. Those without one pass, or have the code of their cause. */
+/**
+ * Maps reasons to error codes. A reason that is not listed is either temporary, or takes the code
+ * of the error that caused it.
+ */
 export const BLOCK_CODES: Partial<Record<BlockReason, RefusalCode>> = {
   expired: "assignment",
   record: "record",
@@ -50,12 +53,12 @@ export const RUNNING_NOT_ON_DISK = "the running version is not on disk, so its o
 
 export const blockedVersion = z.strictObject({
   bundle: dnsLabel,
-  /** Absent where the hub made the entry from the text of an agent before 0.4.0. */
+  /** Absent if the hub derived this entry from the `waitingOn` text of an agent before 0.4.0. */
   digest: z.optional(shortDigest),
   reason: z.enum(BLOCK_REASONS),
   code: z.optional(z.enum(ERROR_CODES)),
   message: z.optional(z.string().check(z.maxLength(WAITING_MAX_LENGTH))),
-  /** When time alone ends it. */
+  /** When the block ends, if the site only has to wait. */
   until: z.optional(timestamp),
 });
 export type BlockedVersion = z.infer<typeof blockedVersion>;
@@ -66,12 +69,12 @@ export function cutWaitingText(text: string): string {
   return text.slice(0, WAITING_MAX_LENGTH).toWellFormed();
 }
 
-/** As the field `waitingOn` has it, which is all that programs before 0.4.0 read. */
+/** Formats a block for the field `waitingOn`, because programs before 0.4.0 read nothing else. */
 export function asWaitingOn({ reason, message = "" }: Explained): string {
   return message === "" || reason === "failed-before" ? reason : cutWaitingText(`${reason}: ${message}`);
 }
 
-/** For reasons without a message, or with one that needs an introduction. */
+/** Texts for the reasons that have no message, or whose message needs an introduction. */
 const INTRODUCTIONS: Partial<Record<BlockReason, string>> = {
   "not-on-disk": "not all of its files are downloaded and verified yet",
   downloading: "its images are not here yet",
@@ -80,12 +83,14 @@ const INTRODUCTIONS: Partial<Record<BlockReason, string>> = {
   content: "it cannot be rendered for this site",
 };
 
-/** For people. */
+/** Describes a block for people. */
 export function describeBlocked({ reason, message }: Explained): string {
   return [INTRODUCTIONS[reason], message].filter((part) => part !== undefined).join(": ") || reason;
 }
 
-/** What `waitingOn` says about the running version; null where it only repeats `blocked`. */
+/**
+ * Returns what `waitingOn` says about the running version, or null if it only repeats `blocked`.
+ */
 export function runningProblem(bundle: {
   waitingOn?: string | null | undefined;
   blocked?: Explained | undefined;

@@ -1,8 +1,8 @@
 /**
- * The deflate dictionary for message bodies: text that messages have in common, in the key order of
- * canonical JSON. Both sides need the same bytes, so it never changes within a version of the
- * protocol and is not derived from schemas. Deflate refers to near text with fewer bits, so the
- * most frequent message, the report, is last.
+ * The deflate dictionary for message bodies. It holds text that messages have in common, in the key
+ * order of canonical JSON. Both sides need the same bytes, so the dictionary never changes within a
+ * protocol version and is not derived from the schemas. Deflate refers to nearby text with fewer
+ * bits, so the most frequent message, the report, comes last.
  */
 
 const CODES_1 =
@@ -51,7 +51,7 @@ const REPORT_1 =
 
 const DICTIONARIES = { 1: CODES_1 + OBJECTS_1 + TRUST_1 + ASK_1 + EVENT_1 + ASSIGN_1 + REPORT_1 } as const;
 
-/** ASCII text, for messages under `skerry/<version>/`. */
+/** Returns the dictionary for messages under `skerry/<version>/`, as ASCII text. */
 export function compressionDictionary(version: keyof typeof DICTIONARIES): string {
   return DICTIONARIES[version];
 }

@@ -3,7 +3,7 @@ import { bootNonce, dnsLabel, positiveInteger, shortDigest, timestamp } from "..
 import { ERROR_CODES } from "../errors.ts";
 
 /**
- * `skerry-event@v1`: what happened at a site. The site keeps events until the hub acknowledges
+ * `skerry-event@v1` tells what happened at a site. The site keeps events until the hub acknowledges
  * them.
  */
 
@@ -27,7 +27,7 @@ export const EVENT_KINDS = [
 ] as const;
 export type EventKind = (typeof EVENT_KINDS)[number];
 
-/** The longest text of an event. The outbox of the agent cuts longer ones. */
+/** The maximum length of an event's text. The agent's outbox truncates longer texts. */
 export const MAX_EVENT_TEXT = 300;
 
 const event = z.strictObject({
@@ -37,9 +37,9 @@ const event = z.strictObject({
   bundle: z.optional(dnsLabel),
   digest: z.optional(shortDigest),
   code: z.optional(z.enum(ERROR_CODES)),
-  /** Such as `apps/v1 Deployment shop/till`. */
+  /** The object concerned, such as `apps/v1 Deployment shop/till`. */
   object: z.optional(z.string().check(z.maxLength(400))),
-  /** For people. Never has a value of a Secret. */
+  /** A message for people. It never contains a value from a Secret. */
   words: z.optional(z.string().check(z.maxLength(MAX_EVENT_TEXT))),
 });
 

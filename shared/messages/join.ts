@@ -3,26 +3,29 @@ import { dnsLabel, sha256, siteId, textPattern, version } from "../documents/sch
 import { boxKeyLine, reportKeyLine } from "../documents/site-record.ts";
 import { trustMessage } from "./relayed-documents.ts";
 
-/** `POST /join`: how a new site asks to join the fleet. */
+/** The messages of `POST /join`, with which a new site asks to join the fleet. */
 
-/** Only what a terminal can show: anybody can send it to a hub, and people read it there. */
+/**
+ * Only printable text is allowed, because anybody can send it to a hub, and people read it in a
+ * terminal.
+ */
 const shortText = textPattern("must be 1 to 128 printable ASCII characters", /^[ -~]{1,128}$/);
 
 /** What a new site says about itself. */
 export const joinStatement = z.strictObject({
   fleet: dnsLabel,
-  /** Left out by a site without a join file. */
+  /** Absent if the site has no join file. */
   batch: z.optional(dnsLabel),
-  /** Digest of the root that the site begins with. */
+  /** The digest of the first root that the site trusts. */
   root: sha256,
   reportKey: reportKeyLine,
   box: boxKeyLine,
-  /** Version of the agent. */
+  /** The agent's version. */
   agent: version,
   hostname: shortText,
   /** The serial number in the firmware of the machine. */
   serial: z.optional(shortText),
-  /** The site that it wants to be, from the join file or the installer. */
+  /** The id that the site asks for, from the join file or the installer. */
   site: z.optional(siteId),
 });
 export type JoinStatement = z.infer<typeof joinStatement>;
@@ -33,11 +36,14 @@ export const joinRequest = z.strictObject({
   /** A `joinStatement` in canonical JSON. */
   statement: z.string().check(z.maxLength(STATEMENT_MAX_BYTES)),
   /**
-   * HMAC of the statement with a key that the hub never has: only the operator can check it. Left
-   * out by a site without a join file.
+   * An HMAC of the statement. The hub never has its key, so only the operator can check it. It is
+   * absent if the site has no join file.
    */
   mac: z.optional(sha256),
-  /** By the `reportKey` of the statement: everybody can read that key in the site record. */
+  /**
+   * Proves that the sender has the private half of the statement's `reportKey`. Everybody can read
+   * the public half in the site record.
+   */
   signature: textPattern("must be an ed25519 signature", /^[\w-]{86}$/),
 });
 export type JoinRequest = z.infer<typeof joinRequest>;
@@ -45,8 +51,8 @@ export type JoinRequest = z.infer<typeof joinRequest>;
 export const joinAnswer = z.discriminatedUnion("state", [
   z.strictObject({ state: z.literal("waiting") }),
   /**
-   * With the signed record that names the site's keys, and all roots from the one on that the
-   * statement names: the machine has only its digest.
+   * `trust` holds the signed record with the site's keys, and all roots starting with the root that
+   * the statement names, because the machine has only that root's digest.
    */
   z.strictObject({ state: z.literal("accepted"), trust: trustMessage }),
 ]);

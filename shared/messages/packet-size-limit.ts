@@ -1,6 +1,7 @@
 /**
- * Checks a stream of MQTT packets by the remaining length in their headers (MQTT 3.1.1, 2.2.3),
- * before a packet is buffered. Returns the violation, after which it must not be used again.
+ * Checks the size of each MQTT packet in a stream before the packet is buffered, using the
+ * remaining length in its header (MQTT 3.1.1, 2.2.3). Returns a description of the violation, if
+ * there is one. After a violation, the function must not be called again.
  */
 export type PacketSizeLimit = (chunk: Uint8Array, maxBytes: number) => string | undefined;
 
@@ -8,9 +9,9 @@ export type PacketSizeLimit = (chunk: Uint8Array, maxBytes: number) => string | 
 const LAST_SCALE = 128 ** 3;
 
 export function packetSizeLimit(): PacketSizeLimit {
-  /** Missing bytes of the current packet. */
+  /** The number of bytes that are still to come in the current packet. */
   let body = 0;
-  /** Factor of the next length byte; 0 before the first byte of a packet. */
+  /** The multiplier for the next length byte, or 0 before the first byte of a packet. */
   let scale = 0;
   let length = 0;
 

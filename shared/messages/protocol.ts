@@ -14,7 +14,7 @@ import { logQuery, siteLogs } from "./site-logs.ts";
 import { siteObjects } from "./site-objects.ts";
 import { repairRequest, repairResult } from "./site-repair.ts";
 
-/** Topics and small messages over MQTT 3.1.1, in `skerry/1/<fleet>/<site>/...`. */
+/** Defines the MQTT 3.1.1 topics, `skerry/1/<fleet>/<site>/...`, and the small messages. */
 
 export const TOPIC_KINDS = [
   "up/hello",
@@ -44,30 +44,33 @@ export const FRAME_NAMESPACE: Readonly<Record<TopicKind, string>> = {
   "down/assign": "skerry-assign@v1",
   "down/ack": "skerry-ack@v1",
   "down/ask": "skerry-ask@v1",
-  // Not signed as a whole: each document in it has its own signatures (`relayed-documents.ts`).
+  // This message is not signed as a whole, because each document in it has its own signatures. See
+  // `relayed-documents.ts`.
   "down/trust": "skerry-trust@v1",
-  // Not signed either: a site also answers a hub whose key it does not know yet.
+  // This message is not signed, because a site must also answer a hub whose key it does not know
+  // yet.
   "down/identify": "skerry-identify@v1",
-  // Not signed, and empty: a hub behind another broker has started, and asks for a new hello.
+  // This message is empty and not signed. A hub that uses an external broker sends it after a
+  // start, to ask for a new hello.
   "down/hello": "skerry-hello@v1",
-  // Not signed, and empty: it only keeps a site from skipping its next poll.
+  // This message is empty and not signed. It only keeps a site from skipping its next poll.
   "down/news": "skerry-news@v1",
-  // Not signed: see `mirror-file.ts`.
+  // These messages are not signed. `mirror-file.ts` explains why.
   "up/file": "skerry-file@v1",
   "down/file": "skerry-file@v1",
 };
 
 /**
- * What an agent offers in the TLS handshake for its WebSocket. No server chooses the second name:
- * it tells a busy hub that this client can wait.
+ * An agent offers these ALPN names in the TLS handshake for its WebSocket. No server ever selects
+ * `skerry-site`, which only tells a busy hub that this client can wait.
  */
 export const SITE_ALPN = "skerry-site";
 export const WEB_SOCKET_ALPN = ["http/1.1", SITE_ALPN];
 
-/** Limits in bytes, before and after the sender is authenticated. */
+/** The size limits for a packet, before and after its sender is authenticated. */
 export const UNAUTHENTICATED_PACKET_MAX_BYTES = 1024;
 export const PACKET_MAX_BYTES = 256 * 1024;
-/** Limit on an inflated body. */
+/** The size limit for a body after decompression. */
 export const BODY_MAX_BYTES = 1024 * 1024;
 
 export function topicOf(fleet: string, site: string, kind: TopicKind): string {
@@ -90,15 +93,15 @@ const frame = textPattern("must be base64", /^[A-Za-z0-9+/]+={0,2}$/);
 /** The hub's last messages to the site, with their signatures, which the site cannot forge. */
 const hubFrames = z.strictObject({ assign: z.optional(frame), ack: z.optional(frame) });
 
-/** Sent after each connect. It shows the hub whether it, or the site, has lost data. */
+/** A site sends a hello after each connect. It shows the hub whether either side has lost data. */
 export const hello = z.strictObject({
   boot: bootNonce,
   agent: version,
   assignment: z.optional(z.tuple([positiveInteger, positiveInteger])),
-  /** Highest numbers that a hub *acknowledged*; 0 before the first. */
+  /** The highest report and event numbers that a hub *acknowledged*, or 0 if there are none yet. */
   report: count,
   event: count,
-  /** Numbers of the current documents; 0 before the first. */
+  /** The numbers of the site's current root and record, or 0 if it has none yet. */
   root: count,
   record: count,
   /** Proves `assignment`, `report` and `event` to a hub that has lost its data. */
@@ -107,8 +110,8 @@ export const hello = z.strictObject({
 export type Hello = z.infer<typeof hello>;
 
 /**
- * Confirms what the hub has committed, so that the site can delete it. `term` distinguishes a
- * restored hub from its earlier state.
+ * Confirms which reports and events the hub has stored, so that the site can delete them. `term`
+ * distinguishes a restored hub from its earlier state.
  */
 export const ack = z.strictObject({
   boot: bootNonce,
@@ -120,7 +123,8 @@ export const ack = z.strictObject({
 export type Ack = z.infer<typeof ack>;
 
 /**
- * Only a hint: the broker sends the offline message for the site, which signs it when it connects.
+ * Presence is only a hint, because the site signs its offline message when it connects, and the
+ * broker sends it later.
  */
 export const presence = z.strictObject({ online: z.boolean(), boot: bootNonce });
 export type Presence = z.infer<typeof presence>;
@@ -129,16 +133,22 @@ export type Presence = z.infer<typeof presence>;
 export const ask = z.discriminatedUnion("what", [
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("sync") }),
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("diagnostics") }),
-  /** Requests the objects with their health. Agents of 0.1.0 do not know it. */
+  /** Requests the site's objects with their health. Agents of 0.1.0 do not know this request. */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("objects") }),
   /**
-   * Follows the hello of an agent from 0.3.0 on, and has no answer. It is not a field of `ack`,
-   * because a site shows its last `ack` to an older hub, too.
+   * Announces the hub's version after the hello of an agent from 0.3.0 on, and gets no answer. The
+   * version is not a field of `ack`, because a site may show its last `ack` to an older hub.
    */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("announce"), hub: version }),
-  /** From 0.3.0 on. Only this start of the agent answers it, and only once. */
+  /**
+   * Requests logs from an agent of 0.3.0 or later. Only the agent process with this `boot` answers,
+   * and only once.
+   */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("logs"), boot: bootNonce, query: logQuery }),
-  /** From 0.4.0 on. Only this start of the agent carries it out, and only once. */
+  /**
+   * Requests a repair from an agent of 0.4.0 or later. Only the agent process with this `boot`
+   * carries it out, and only once.
+   */
   z.strictObject({
     id: dnsLabel,
     deadline: z.string(),
@@ -154,21 +164,25 @@ export const ISSUER_MAX_LENGTH = 300;
 export const answer = z.strictObject({
   id: dnsLabel,
   boot: bootNonce,
-  /** Absent where the site no longer has it. The receiver must check its hash. */
+  /** Absent if the site does not have the requested diff. The receiver must check its hash. */
   diff: z.optional(diff),
-  /** Only in answers to `objects`, which hubs of 0.1.0 never ask. */
+  /** Present only in answers to `objects`, which hubs of 0.1.0 never request. */
   objects: z.optional(siteObjects),
-  /** Only in answers to `logs`. */
+  /** Present only in answers to `logs`. */
   logs: z.optional(siteLogs),
-  /** Only in answers to `repair`. */
+  /** Present only in answers to `repair`. */
   repair: z.optional(repairResult),
   /**
-   * Issuer of the certificate with which a proxy opens TLS on the way. Only in answers to
-   * `identify`, because hubs of 0.1.0 do not know it, and never send that.
+   * The issuer of the certificate that a TLS-inspecting proxy presents to the site. It is present
+   * only in answers to `identify`, because hubs of 0.1.0 do not know this field and never send
+   * `identify`.
    */
   proxy: z.optional(z.string().check(z.maxLength(ISSUER_MAX_LENGTH))),
 });
 export type Answer = z.infer<typeof answer>;
 
-/** The hub asks a new connection to prove which site it is: the signed answer has the same id. */
+/**
+ * With this message, the hub asks a new connection to prove which site it is. The signed answer
+ * repeats the id.
+ */
 export const identify = z.strictObject({ id: dnsLabel });

@@ -5,9 +5,9 @@ import { SITE_MAX_BYTES } from "../documents/site-record.ts";
 import type { SignedDocument } from "../ports.ts";
 
 /**
- * `down/trust`: new roots, the site record and the fleet head, which the hub relays to a site that
- * cannot reach its sources. The message itself is not signed, since the site may not know the key
- * of a new hub yet; each document has the signatures of its authors.
+ * `down/trust` carries new roots, the site record and the fleet head, which the hub relays to a
+ * site that cannot reach its sources. The message itself is not signed, because the site may not
+ * know a new hub's key yet. Each document has its authors' signatures.
  */
 
 /** The exact text of a document, and its signatures by the name of the key. */
@@ -18,7 +18,7 @@ const relayedDocument = (maxChars: number) =>
   });
 
 export const trustMessage = z.strictObject({
-  /** In ascending order without gaps, starting after the site's newest root. */
+  /** The roots in ascending order without gaps, starting after the site's newest root. */
   roots: z.array(relayedDocument(ROOT_MAX_BYTES)).check(z.maxLength(1000)),
   record: z.optional(relayedDocument(SITE_MAX_BYTES)),
   head: z.optional(relayedDocument(HEAD_MAX_BYTES)),
@@ -32,7 +32,7 @@ export function toRelay({ body, signatures }: SignedDocument): RelayedDocument {
   return { body: new TextDecoder().decode(body), signatures: Object.fromEntries(signatures) };
 }
 
-/** Unverified. */
+/** The result is not verified yet. */
 export function fromRelay({ body, signatures }: RelayedDocument): SignedDocument {
   return { body: new TextEncoder().encode(body), signatures: new Map(Object.entries(signatures)) };
 }

@@ -18,8 +18,8 @@ import { FACT_MAX_LENGTH, siteFacts } from "./facts.ts";
 import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
 
 /**
- * `skerry-report@v1`: what a site runs, and its health. Signed by the site. Each report has the
- * complete state, except for `facts`.
+ * `skerry-report@v1` says what a site runs and how healthy that is. The site signs it. Each report
+ * contains the complete state, except for `facts`.
  */
 
 export const REPORTED_STATES = [
@@ -38,19 +38,19 @@ export type BundleFlag = (typeof BUNDLE_FLAGS)[number];
 
 const errorCode = z.enum(ERROR_CODES);
 
-/** One bundle at the site. */
+/** The state of one bundle at the site. */
 const reportItem = z.strictObject({
   bundle: dnsLabel,
-  /** The current or new version, its values and the site record. */
+  /** The version that is running or being applied, with its values and site record. */
   digest: shortDigest,
   values: valuesHash,
   record: positiveInteger,
   state: z.enum(REPORTED_STATES),
-  /** Start of the current `state`. */
+  /** When the current `state` began. */
   since: timestamp,
   /** Seconds for which all objects have been healthy without a break. */
   healthyFor: count,
-  /** Highest committed version order and floor. */
+  /** The order of the highest committed version, and the floor. */
   marks: z.optional(z.tuple([versionOrder, versionOrder])),
   /**
    * The previous committed version, to which a rollback returns. `previousValues` is absent for
@@ -70,9 +70,15 @@ const reportItem = z.strictObject({
       code: errorCode,
     }),
   ),
-  /** For people: what is wrong with the running version, or else the text of `blocked`. */
+  /**
+   * A message for people. It says what is wrong with the running version, or else repeats
+   * `blocked`.
+   */
   waitingOn: z.optional(z.string().check(z.maxLength(WAITING_MAX_LENGTH))),
-  /** A node that is not ready, where the version waits for nothing else. For hubs from 0.4.0 on. */
+  /**
+   * The name of a node that is not ready, if the version waits for nothing else. Only hubs from
+   * 0.4.0 on get this field.
+   */
   awaitedNode: z.optional(z.string().check(z.maxLength(FACT_MAX_LENGTH))),
   /**
    * Jobs that the last upgrade ran, with version and result. A rollback does not undo what they did
@@ -80,9 +86,9 @@ const reportItem = z.strictObject({
    */
   jobs: z.optional(z.array(z.string())),
   /**
-   * `key-left` and `epoch`: the site would no longer accept its current version, because of its
-   * keys or its epoch. `no-return`: a phase without return is complete, so the site does not roll
-   * back automatically.
+   * `key-left` and `epoch` mean that the site would not accept its current version again, because
+   * of the version's signing keys or its epoch. `no-return` means that an irreversible phase is
+   * complete, so the site does not roll back automatically.
    */
   flags: z.optional(z.array(z.enum(BUNDLE_FLAGS))),
   objects: z.optional(z.strictObject({ total: count, healthy: count, drifted: count })),
@@ -91,8 +97,8 @@ const reportItem = z.strictObject({
 const refusedVersions = z.array(z.strictObject({ bundle: dnsLabel, digest: shortDigest, code: errorCode }));
 
 /**
- * The result of a dry run. With a `code` the version is not ready; for `rushed`, `requires` and
- * `kube`, it may become so later.
+ * The result of a dry run. A `code` means that the version is not ready. With `rushed`, `requires`
+ * and `kube`, it may become ready later.
  */
 const preparedRevision = z.strictObject({
   bundle: dnsLabel,
@@ -100,7 +106,7 @@ const preparedRevision = z.strictObject({
   values: valuesHash,
   record: positiveInteger,
   code: z.optional(errorCode),
-  /** Hash of the changes, equal at sites with the same changes. */
+  /** The hash of the diff. Sites with the same changes have the same hash. */
   diff: z.optional(shortDigest),
 });
 
@@ -109,8 +115,8 @@ export const MAX_IMAGE_ENTRIES = 128;
 export const IMAGE_MESSAGE_MAX_LENGTH = 400;
 
 /**
- * `downloading`: the version waits for its images. `unprotected`: it runs, but the site cannot
- * download images first or keep them.
+ * `downloading` means that the version waits for its images. `unprotected` means that the version
+ * runs, but the site cannot download images in advance or keep them.
  */
 const reportedImages = z.strictObject({
   bundle: dnsLabel,
@@ -122,7 +128,10 @@ const reportedImages = z.strictObject({
 export const MAX_BLOCKED_ENTRIES = 128;
 export const PROBLEM_MAX_LENGTH = 400;
 
-/** `storage`: the agent cannot write to its disk. `cycle`: its last reconcile cycle failed. */
+/**
+ * `storage` means that the agent cannot write to its disk. `cycle` means that its last reconcile
+ * cycle failed.
+ */
 const agentProblem = z.strictObject({
   kind: z.enum(["storage", "cycle"]),
   message: z.string().check(z.maxLength(PROBLEM_MAX_LENGTH)),
@@ -132,33 +141,39 @@ export const report = z.strictObject({
   /** Increases with every report, also after a restart. */
   number: positiveInteger,
   boot: bootNonce,
-  /** `(term, number)` of the last accepted assignment set. */
+  /** The `(term, number)` of the last assignment set that the site accepted. */
   assignment: z.optional(z.tuple([positiveInteger, positiveInteger])),
-  /** Numbers of the current documents. */
+  /** The numbers of the site's current root, record and head. */
   root: positiveInteger,
   record: positiveInteger,
   head: z.optional(positiveInteger),
   /**
-   * Since when sources may be withholding updates: the fleet head is too old, or names versions
-   * that no source has.
+   * The time since which sources may be withholding updates, because the fleet head is too old or
+   * names versions that no source has.
    */
   withheld: z.optional(timestamp),
   at: timestamp,
   /** Whether the site's clock is synchronised. */
   synced: z.boolean(),
   held: z.optional(z.string().check(z.maxLength(200))),
-  /** For hubs from 0.4.0 on. */
+  /** Only hubs from 0.4.0 on get this field. */
   suspended: z.optional(z.array(reportedSuspension).check(z.maxLength(MAX_SUSPENSIONS))),
   items: z.array(reportItem),
   /** Versions that the site found invalid, or that it will never start. */
   refused: z.optional(refusedVersions),
-  /** Desired versions that do not start, at most one for each bundle. For hubs from 0.4.0 on. */
+  /**
+   * Desired versions that do not start, at most one for each bundle. Only hubs from 0.4.0 on get
+   * this field.
+   */
   blocked: z.optional(z.array(blockedVersion).check(z.maxLength(MAX_BLOCKED_ENTRIES))),
-  /** For hubs from 0.3.0 on. */
+  /** Only hubs from 0.3.0 on get this field. */
   images: z.optional(z.array(reportedImages).check(z.maxLength(MAX_IMAGE_ENTRIES))),
-  /** For hubs from 0.3.0 on. */
+  /** Only hubs from 0.3.0 on get this field. */
   problem: z.optional(agentProblem),
-  /** For hubs from 0.4.0 on. Absent: the same as in the last report that the hub acknowledged. */
+  /**
+   * Only hubs from 0.4.0 on get this field. It is absent if the facts are the same as in the last
+   * report that the hub acknowledged.
+   */
   facts: z.optional(siteFacts),
   /** Prepared versions, at most one for each bundle. */
   prepared: z.optional(
@@ -168,14 +183,17 @@ export const report = z.strictObject({
 
 const { boot: _, ...deltaFields } = z.partial(report).shape;
 /**
- * The difference to an acknowledged full report, without keys and items that have not changed.
- * Reserved: this version does not support it.
+ * The difference from an acknowledged full report, without the fields and items that have not
+ * changed. The format is reserved, and this version does not support it.
  */
 export const reportDelta = z.strictObject({
   ...deltaFields,
   number: positiveInteger,
   at: timestamp,
-  /** The full report, and the first 4 bytes of the SHA-256 of the result, to detect a mistake. */
+  /**
+   * The number of the full report, and the first 4 bytes of the SHA-256 of the combined result,
+   * which reveal a mistake.
+   */
   base: z.strictObject({
     number: positiveInteger,
     state: textPattern("must be 8 hexadecimal digits", /^[0-9a-f]{8}$/),
@@ -189,17 +207,17 @@ export type AgentProblem = z.infer<typeof agentProblem>;
 export type ReportedImages = z.infer<typeof reportedImages>;
 export type PreparedRevision = z.infer<typeof preparedRevision>;
 
-/** For people, after the word "images". */
+/** Returns a text for people that is meant to follow the word "images". */
 export function describeImages({ state, message }: Pick<ReportedImages, "state" | "message">): string {
   return `${state === "downloading" ? "downloading" : "not downloaded first, and not kept for a rollback"}: ${message}`;
 }
 
-/** For people, after the name of the site. */
+/** Returns a text for people that is meant to follow the site's name. */
 export function describeProblem({ kind, message }: AgentProblem): string {
   return `${kind === "storage" ? "cannot write to its disk, and starts no update" : "cannot reconcile"}: ${message}`;
 }
 
-/** The rollout of the version, or the rollback, is complete. */
+/** Whether the site has finished its update or its rollback. */
 export function isSettled({ state }: { state: ReportedState }): boolean {
   return state === "committed" || state === "reverted";
 }
@@ -210,8 +228,8 @@ export function isReportOf(item: ReportItem, state: { digest: string; values: st
 }
 
 /**
- * All objects are healthy. A report that does not count objects must say that the bundle was
- * healthy for a second.
+ * Whether all objects are healthy. Without object counts, the bundle must have been healthy for at
+ * least a second.
  */
 export function isHealthy({
   objects,

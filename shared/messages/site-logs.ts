@@ -1,13 +1,16 @@
 import * as z from "zod/mini";
 import { count, dnsLabel, positiveInteger, textPattern, timestamp, version } from "../documents/schema-types.ts";
 
-/** Of all logs in one answer. JSON can make them three times as long, and must fit in a packet. */
+/**
+ * The size limit for all logs in one answer. JSON escapes can triple their length, and the answer
+ * must still fit into a packet.
+ */
 export const LOGS_MAX_BYTES = 64 * 1024;
 export const MAX_LOGS = 6;
 export const MAX_LOG_LINES = 1000;
 export const DEFAULT_LOG_LINES = 100;
 
-/** Which logs a person wants. A missing key matches all. */
+/** Selects the logs that a person wants. A field that is left out matches everything. */
 export const logQuery = z.strictObject({
   workload: z.optional(
     textPattern("must be a workload such as till or deployment/till", /^(?:[A-Za-z]{1,63}\/)?[a-z0-9.-]{1,253}$/),
@@ -17,8 +20,8 @@ export const logQuery = z.strictObject({
   pod: z.optional(textPattern("must be the name of a Pod", /^[a-z0-9.-]{1,253}$/)),
   container: z.optional(dnsLabel),
   /**
-   * `previous`: the run of each container before its last restart. `failed`: the lines that the
-   * site kept when it gave a version up.
+   * `previous` selects each container's run before its last restart. `failed` selects the lines
+   * that the site kept when it gave up on a version.
    */
   of: z._default(z.enum(["current", "previous", "failed"]), "current"),
   lines: z._default(positiveInteger.check(z.lte(MAX_LOG_LINES)), DEFAULT_LOG_LINES),
@@ -27,27 +30,30 @@ export type LogQuery = z.infer<typeof logQuery>;
 
 export const containerLog = z.strictObject({
   bundle: dnsLabel,
-  /** `apps/v1 Deployment shop/till`. */
+  /** The workload's name, such as `apps/v1 Deployment shop/till`. */
   workload: z.string(),
-  /** null where a failed workload had no Pod. */
+  /** This is null if a failed workload had no Pod. */
   pod: z.nullable(z.string()),
   container: z.nullable(z.string()),
-  /** Only for kept lines. */
+  /** Present only for lines that the site kept when a version failed. */
   failed: z.optional(z.strictObject({ version, at: timestamp })),
-  /** Warnings of Kubernetes, and why lines are missing. */
+  /** Warnings from Kubernetes, and the reasons why lines are missing. */
   notes: z.array(z.string()),
   lines: z.array(z.string()).check(z.maxLength(MAX_LOG_LINES)),
 });
 export type ContainerLog = z.infer<typeof containerLog>;
 
-/** `more`: containers that are left out. `missing`: why there are no logs, and what to do. */
+/**
+ * `more` counts the containers that were left out. `missing` says why there are no logs, and what
+ * to do.
+ */
 export const siteLogs = z.union([
   z.strictObject({ logs: z.array(containerLog).check(z.maxLength(MAX_LOGS)), more: count }),
   z.strictObject({ missing: z.string() }),
 ]);
 export type SiteLogs = z.infer<typeof siteLogs>;
 
-/** `Deployment shop/till, Pod till-x2v7k, container web`. */
+/** Returns a text such as `Deployment shop/till, Pod till-x2v7k, container web`. */
 export function describeLog({ bundle, workload, pod, container, failed }: ContainerLog): string {
   const parts = [
     workload.replace(/^\S+ /, ""),

@@ -2,14 +2,14 @@ import * as z from "zod/mini";
 import { count, dnsLabel } from "../documents/schema-types.ts";
 
 /**
- * The objects of a site with their health and drift, and the Pods of its workloads, for people who
- * ask. Never has a value of a Secret, or a text that a program wrote.
+ * A site's answer when a person asks for its objects. It lists their health and drift, and the Pods
+ * of the workloads. It never contains a value from a Secret, or text that an application wrote.
  */
 
-/** As JSON. Always fits into a packet. */
+/** The size limit for the answer as JSON, chosen so that it always fits into a packet. */
 export const OBJECTS_MAX_BYTES = 160 * 1024;
 export const OBJECT_TEXT_MAX_LENGTH = 300;
-/** Of each workload. */
+/** The maximum number of Pods that are listed for each workload. */
 export const MAX_PODS = 10;
 export const POD_REASON_MAX_LENGTH = 1000;
 
@@ -18,27 +18,27 @@ const health = z.optional(z.enum(["progressing", "failed"]));
 
 const sitePod = z.strictObject({
   name: text(253),
-  /** As Kubernetes has it, or `Terminating`. */
+  /** The Pod's phase in Kubernetes, or `Terminating`. */
   phase: text(40),
-  /** Left out for a healthy one. */
+  /** Absent for a healthy Pod. */
   health,
   /** How many containers are ready, and how many there are. */
   ready: z.tuple([count, count]),
   restarts: count,
-  /** Why it does not run, in the words of Kubernetes. Left out where nothing is wrong. */
+  /** Kubernetes' explanation of why the Pod does not run. It is absent if nothing is wrong. */
   reason: z.optional(text(POD_REASON_MAX_LENGTH)),
 });
 
 const siteObject = z.strictObject({
-  /** `apps/v1 Deployment shop/till`. */
+  /** The object's name, such as `apps/v1 Deployment shop/till`. */
   object: text(800),
-  /** Left out for a healthy one. */
+  /** Absent for a healthy object. */
   health,
-  /** Why it is not healthy. */
+  /** Why the object is not healthy. */
   reason: z.optional(text(OBJECT_TEXT_MAX_LENGTH)),
-  /** What somebody changed, or why it is not put back. Left out without drift. */
+  /** What somebody changed, or why the change is not corrected. It is absent without drift. */
   drift: z.optional(text(OBJECT_TEXT_MAX_LENGTH)),
-  /** Of a workload. Failing ones come first; the last ones may be left out. */
+  /** A workload's Pods. Failing Pods come first, and the list may be truncated. */
   pods: z.optional(z.strictObject({ total: count, first: z.array(sitePod) })),
 });
 
@@ -48,9 +48,9 @@ export const siteObjects = z.array(
     total: count,
     healthy: count,
     drifted: count,
-    /** Those that are not as they should be come first. The last ones may be left out. */
+    /** Objects with a problem come first, and the list may be truncated. */
     objects: z.array(siteObject),
-    /** Why workloads have no Pods here. */
+    /** Why the Pods of the workloads are not listed. */
     podsMissing: z.optional(text(OBJECT_TEXT_MAX_LENGTH)),
   }),
 );

@@ -6,16 +6,16 @@ export type RepairVerb = RepairRequest["do"];
 
 export const MAX_NOTE_LENGTH = 120;
 
-/** Missing: all bundles of the site. */
+/** If the list is absent, the request applies to all bundles of the site. */
 const bundles = z.optional(z.array(dnsLabel).check(z.minLength(1)));
 
 export const restartTarget = { workload: logQuery.shape.workload.def.innerType, namespace: z.optional(dnsLabel) };
 export const positiveDuration = duration.check(z.refine((text) => durationMs(text) > 0, "must be longer than 0"));
 
-/** What a person asks of a site. */
+/** A repair that a person asks a site to carry out. */
 export const repairRequest = z.discriminatedUnion("do", [
   z.strictObject({ do: z.literal("restart"), bundles, ...restartTarget }),
-  /** `note`: who asks, and why. */
+  /** `note` says who asks for the suspension, and why. */
   z.strictObject({
     do: z.literal("suspend"),
     bundles,
@@ -31,12 +31,12 @@ export const restartedWorkload = z.strictObject({
   kind: z.string(),
   namespace: z.string(),
   name: z.string(),
-  /** Its new Pods were ready when the site answered. */
+  /** Whether the workload's new Pods were ready when the site answered. */
   ready: z.boolean(),
 });
 export type RestartedWorkload = z.infer<typeof restartedWorkload>;
 
-/** `refused`: why the site did nothing. */
+/** `refused` says why the site did nothing. */
 export const repairResult = z.union([
   z.strictObject({ words: z.string(), restarted: z.optional(restartedWorkload) }),
   z.strictObject({ refused: z.string() }),

@@ -5,12 +5,12 @@ import { freeDiskSpace } from "../files/free-disk-space.ts";
 import { bad, type Finding, ok } from "../finding.ts";
 import { kernelSaysSynced } from "./clock-sync.ts";
 
-/** What every program of Skerry needs of its machine. */
+/** Checks the clock and the disk space, which every Skerry program needs from its machine. */
 
 const MIB = 1024 * 1024;
 const MIN_FREE_BYTES = 512 * MIB;
 
-/** `syncedFile`: while it exists, the clock counts as synchronized. */
+/** While `syncedFile` exists, the clock counts as synchronised. */
 export async function checkClock(syncedFile?: string): Promise<Finding> {
   const now = formatTimestamp(Date.now());
   if ((syncedFile !== undefined && existsSync(syncedFile)) || (await kernelSaysSynced())) {
@@ -19,7 +19,7 @@ export async function checkClock(syncedFile?: string): Promise<Finding> {
   return bad("clock", `not known to be synced; it says ${now}`, "start chrony or systemd-timesyncd on this machine");
 }
 
-/** `ifMissing`: what to do where the program cannot write into the folder. */
+/** `ifMissing` is the advice to give if the program cannot write to the folder. */
 export function checkDisk(folder: string, ifMissing: string): Finding {
   try {
     accessSync(folder, constants.W_OK);

@@ -4,7 +4,7 @@ import type { Clock } from "../ports.ts";
 
 /**
  * Node cannot ask the kernel whether the clock is synchronised, so the first of these tools that
- * works does.
+ * works is used instead.
  */
 const TOOLS: readonly (readonly [tool: string, ...args: string[]])[] = [
   ["adjtimex", "--print"], // Debian's package
@@ -18,7 +18,7 @@ const TOOL_TIMEOUT_MS = 2_000;
  */
 const TIME_ERROR = 5;
 
-/** False also where no tool works. Never rejects. */
+/** Never rejects. Returns false if none of the tools works. */
 export async function kernelSaysSynced(): Promise<boolean> {
   for (const [tool, ...args] of TOOLS) {
     const synced = parseAnswer(await runTool(tool, args));
@@ -34,7 +34,7 @@ function runTool(tool: string, args: readonly string[]): Promise<string> {
   });
 }
 
-/** null where the output is unknown. */
+/** Returns null if the output is not recognised. */
 function parseAnswer(output: string): boolean | null {
   const value = /^\s*return value\s*[:=]\s*(\d+)/m.exec(output)?.[1];
   if (value !== undefined) return Number(value) < TIME_ERROR;
@@ -43,13 +43,13 @@ function parseAnswer(output: string): boolean | null {
 }
 
 /**
- * After its time daemon stops, the kernel reports that only after hours. A daemon that starts sets
- * the clock within minutes.
+ * When a time daemon stops, the kernel takes hours to report an unsynchronised clock. When a daemon
+ * starts, it sets the clock within minutes.
  */
 const RECHECK_MS = { synced: 600_000, unsynced: 60_000 };
 /**
- * After a larger jump, somebody set the clock or the machine slept, and the last check is no longer
- * valid.
+ * A larger jump means that somebody set the clock or that the machine slept, which invalidates the
+ * last check.
  */
 const MAX_JUMP_MS = 5_000;
 
@@ -58,18 +58,18 @@ export interface ClockSyncDeps {
   file: string;
   kernelSaysSynced(): Promise<boolean>;
   clock: Clock;
-  /** Called when a check has another result than the one before. */
+  /** Called when the result of a check differs from the previous result. */
   onChange(): void;
 }
 
 export class ClockSync {
   private readonly deps: ClockSyncDeps;
   /**
-   * Wall clock minus monotonic clock, in ms, at the last check; null where the kernel did not
-   * report a synchronised clock.
+   * The wall clock minus the monotonic clock at the last check, in ms. It is null if the kernel did
+   * not report a synchronised clock.
    */
   private offset: number | null = null;
-  /** Result of the last check; null before the first. */
+  /** The result of the last check, or null before the first check. */
   private lastSynced: boolean | null = null;
   private cancel = () => {};
   private stopped = false;
@@ -83,7 +83,7 @@ export class ClockSync {
     return this.offset !== null && Math.abs(this.currentOffset() - this.offset) < MAX_JUMP_MS;
   }
 
-  /** Checks now, and repeats that until `stop`. */
+  /** Checks immediately, and then periodically until `stop` is called. */
   async check(): Promise<void> {
     const { file, kernelSaysSynced: askKernel, clock, onChange } = this.deps;
     const isSynced = !existsSync(file) && (await askKernel());

@@ -10,7 +10,7 @@ export interface Daemon<Config> {
   readConfig(file: string): Config;
   /** `ended` rejects if the program fails while it runs. */
   start(config: Config): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
-  /** Each adds another command to the program. */
+  /** Each function adds a subcommand to the program. */
   commands?: readonly ((program: Command) => Command)[];
 }
 

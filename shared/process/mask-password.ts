@@ -1,4 +1,4 @@
-/** An address for people and logs, without the password in it. Other texts stay as they are. */
+/** Masks the password in a URL, for output and logs. Other texts are returned unchanged. */
 export function maskPassword(text: string): string {
   return text
     .replace(/^([a-z]+:\/\/[^/?#:]*:)[^/?#]*@/i, "$1***@")

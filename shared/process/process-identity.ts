@@ -2,39 +2,39 @@ import { readFileSync, readlinkSync } from "node:fs";
 
 /** Identifies processes for leases on one machine. */
 export interface ProcessIdentity {
-  /** Id of the current boot. */
+  /** The id of the machine's current boot. */
   boot: string;
   /** Milliseconds of a monotonic clock that all processes of this boot share. */
   now(): number;
-  /** Id of this process. */
+  /** The id of this process. */
   self: string;
   /** Whether the process with this id has certainly ended. */
   isGone(name: string): boolean;
 }
 
-/** Field 22 of proc_pid_stat(5), counted from field 3. */
+/** The start time is field 22 of proc_pid_stat(5). This index counts from field 3. */
 const START_TIME_FIELD = 19;
 
 /**
- * Without Linux's /proc, an ended process is not recognised, and a new boot only by its clock,
- * which starts again.
+ * Without Linux's /proc, an ended process cannot be detected, and a reboot shows only in the
+ * monotonic clock starting again.
  */
 export const processIdentity: ProcessIdentity = {
   boot: readText("/proc/sys/kernel/random/boot_id"),
-  // CLOCK_MONOTONIC, which containers share.
+  // This reads CLOCK_MONOTONIC, which all containers on a machine share.
   now: () => Number(process.hrtime.bigint() / 1_000_000n),
   self: `${process.pid}@${startTimeOf(process.pid) ?? "?"}@${pidNamespace()}`,
   isGone: (name) => {
     const [pid, start, where] = name.split("@");
-    // In another container, the same number is another process.
+    // In another container, the same pid belongs to a different process.
     if (where !== pidNamespace() || start === "?" || where === "?") return false;
     return startTimeOf(Number(pid)) !== start;
   },
 };
 
 /**
- * The start of a process in ticks since the boot, since its number is used again later; null where
- * it has ended.
+ * Returns a process's start time in ticks since the boot, or null if it has ended. The start time
+ * is needed because pids are reused.
  */
 function startTimeOf(pid: number): string | null {
   const stat = readText(`/proc/${pid}/stat`);
@@ -45,7 +45,7 @@ function startTimeOf(pid: number): string | null {
   return fields[START_TIME_FIELD] ?? null;
 }
 
-/** Each container has its own process numbers. */
+/** Each container has its own pid namespace. */
 function pidNamespace(): string {
   try {
     return readlinkSync("/proc/self/ns/pid");

@@ -1,6 +1,6 @@
 /**
- * Must be the first import of every program: the packages do not load on older versions of Node,
- * and their errors do not say why.
+ * This module must be the first import of every program. The dependencies fail to load on older
+ * versions of Node, and their errors do not say why.
  */
 const OLDEST = [22, 19] as const;
 

@@ -4,7 +4,7 @@ import type { Log } from "../ports.ts";
 export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** JSON lines on standard output. Synchronous, so that a kill loses no line. */
+/** Logs JSON lines to standard output. Writes are synchronous, so that a kill loses no line. */
 export function stdoutLog(program: string, level: LogLevel): Log {
   return pino(
     { name: program, level, base: null, timestamp: pino.stdTimeFunctions.isoTime },

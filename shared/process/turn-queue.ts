@@ -1,4 +1,4 @@
-/** Runs one piece of work after the other. */
+/** Runs asynchronous tasks one at a time, in the order in which they were added. */
 export class TurnQueue {
   private last: Promise<unknown> = Promise.resolve();
 
@@ -8,7 +8,7 @@ export class TurnQueue {
     return result;
   }
 
-  /** Resolves after all work that is in the queue now. */
+  /** Resolves when all the tasks that are currently in the queue have finished. */
   async finished(): Promise<void> {
     await this.last;
   }

@@ -1,6 +1,8 @@
 import type { Clock } from "../ports.ts";
 
-/** The result of `work`, or of `whenLate` after `ms`. Late work is not stopped. */
+/**
+ * Returns the result of `work`, or the result of `whenLate` after `ms`. Late work is not cancelled.
+ */
 export async function withTimeout<T>(
   work: Promise<T>,
   { clock, ms, whenLate }: { clock: Pick<Clock, "after">; ms: number; whenLate: () => T },

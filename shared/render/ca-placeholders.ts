@@ -1,6 +1,8 @@
 import { groupKindOf, isJsonObject, type Json, type KubeObject } from "../kubernetes/kube-object.ts";
 
-/** The place of `caBundle` in each kind. A list on the way stands for all its items. */
+/**
+ * The path to the parent of `caBundle` in each kind. A list on the path stands for all its items.
+ */
 const PARENTS: ReadonlyMap<string, readonly string[]> = new Map([
   ["MutatingWebhookConfiguration.admissionregistration.k8s.io", ["webhooks", "clientConfig"]],
   ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", ["webhooks", "clientConfig"]],
@@ -8,7 +10,10 @@ const PARENTS: ReadonlyMap<string, readonly string[]> = new Map([
   ["APIService.apiregistration.k8s.io", ["spec"]],
 ]);
 
-/** Charts write these where a controller sets the certificate later. `Cg==` is a line break. */
+/**
+ * Charts write these values where a controller sets the certificate later. `Cg==` is a line break
+ * in base64.
+ */
 export function isPlaceholder(value: Json | undefined): boolean {
   return value === "" || value === null || value === "Cg==";
 }

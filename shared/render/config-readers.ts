@@ -13,9 +13,9 @@ import {
 } from "../kubernetes/kube-object.ts";
 import { containersOf, podTemplatesOf } from "./pod-template.ts";
 
-/** Which workloads of a bundle read which of its ConfigMaps and Secrets. */
+/** Finds out which workloads of a bundle read which of its ConfigMaps and Secrets. */
 
-/** `"true"` on a workload: its Pods restart when an update changes what they read. */
+/** If a workload sets this to `"true"`, its Pods restart when an update changes what they read. */
 export const RESTART_ANNOTATION = "skerry.dev/restart-on-change";
 /** Stands for all keys. No ConfigMap or Secret can have a key with this name. */
 export const ALL_KEYS = "*";
@@ -28,12 +28,14 @@ export interface ConfigRead {
   key: string;
 }
 
-/** The part that an object has in restarts. */
+/** Whether an object is a workload that restarts, or configuration that such a workload reads. */
 export type RestartRole =
   | { readonly is: "workload"; readonly reads: readonly ConfigRead[] }
   | { readonly is: "config"; readonly keys: readonly string[] };
 
-/** The agent has its own way to start a successor. */
+/**
+ * The agent's own Deployment is excluded, because the agent has its own way to start a successor.
+ */
 export function isRestartable(ref: ObjectRef): boolean {
   return RESTARTABLE.has(groupKindOf(ref)) && !isAgentDeployment(ref);
 }
@@ -42,7 +44,10 @@ export function restartAnnotationOf({ metadata }: KubeObject): Json | undefined 
   return objectAt(metadata, "annotations")[RESTART_ANNOTATION];
 }
 
-/** What the Pods of an object read by variables and volumes, in a fixed order and once each. */
+/**
+ * Returns the keys that an object's Pods read through environment variables and volumes, sorted and
+ * without duplicates.
+ */
 export function configReadsOf(object: KubeObject): ConfigRead[] {
   const { namespace } = refOf(object);
   const read = (kind: string, name: Json | undefined, keys: readonly (Json | undefined)[]): ConfigRead[] =>
@@ -77,8 +82,9 @@ export function configReadsOf(object: KubeObject): ConfigRead[] {
 }
 
 /**
- * Adds the roles. The hash of a workload then covers what it reads, so that it is applied again
- * after each change of that. Whether its Pods restart is decided by the data in the cluster.
+ * Adds each object's role in restarts. A workload's hash then covers the configuration that it
+ * reads, so that the workload is applied again whenever that configuration changes. The data in the
+ * cluster decides whether its Pods actually restart.
  */
 export function withRestartRoles<T extends { ref: ObjectRef; object: KubeObject; hash: string }>(
   objects: readonly T[],

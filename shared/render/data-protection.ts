@@ -2,7 +2,7 @@ import type { BundleManifest } from "../documents/bundle-manifest.ts";
 import { groupKindOf, type KubeObject, type ObjectRef, objectAt, refOf } from "../kubernetes/kube-object.ts";
 import { matchesObject } from "../kubernetes/object-selector.ts";
 
-/** `prune.allow` of a bundle: the only permission to delete data. */
+/** A bundle's `prune.allow`, which is the only way to permit the deletion of data. */
 export type PruneAllow = NonNullable<BundleManifest["prune"]["allow"]>;
 
 export const VOLUME_CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
@@ -30,8 +30,9 @@ export function mayDeleteClaimsOf(owner: ObjectRef, allow: PruneAllow): boolean 
 }
 
 /**
- * With the retention policy `Delete`, a rollback to fewer replicas would delete volume claims. So
- * it becomes `Retain` without a permission. Returns the same object where nothing changes.
+ * With the retention policy `Delete`, a rollback to fewer replicas would delete volume claims. The
+ * policy is therefore changed to `Retain`, unless `prune.allow` permits the deletion. Returns the
+ * same object if nothing changes.
  */
 export function withClaimsRetained(object: KubeObject, allow: PruneAllow): KubeObject {
   if (groupKindOf(object) !== "StatefulSet.apps" || mayDeleteClaimsOf(refOf(object), allow)) return object;

@@ -7,7 +7,7 @@ import { BUILT_IN } from "./merge-keys.ts";
 import { podSecurityIssues } from "./pod-security.ts";
 import { podTemplatesOf } from "./pod-template.ts";
 
-/** `privilege` for everything in an object that its delegation does not allow. */
+/** Yields a `privilege` error for everything in an object that its delegation does not allow. */
 export function* delegationRefusals(object: KubeObject, delegation: Delegation, path: string): Generator<AppError> {
   const ref = refOf(object);
   const where = `files/${path} ${formatRef(ref)}`;
@@ -42,7 +42,7 @@ export function* delegationRefusals(object: KubeObject, delegation: Delegation, 
   }
   const granted = delegation.podSecurity ?? "baseline";
   for (const { path: at, spec, annotations, isComplete } of podTemplatesOf(object)) {
-    // Restricted requires settings that only a complete pod must have.
+    // The level `restricted` requires settings that a partial Pod template may leave out.
     const level = granted === "restricted" && !isComplete ? "baseline" : granted;
     for (const { path: below, rule } of podSecurityIssues(spec, annotations, level)) {
       yield new AppError("privilege", `pod security ${level} of ${delegationName} forbids ${rule}`, {
@@ -52,7 +52,7 @@ export function* delegationRefusals(object: KubeObject, delegation: Delegation, 
   }
 }
 
-/** False for custom kinds: only the cluster knows whether they are namespaced. */
+/** Returns false for custom kinds, because only the cluster knows whether they are namespaced. */
 function isNamespaced(object: KubeObject): boolean {
   return Object.hasOwn(BUILT_IN, object.apiVersion) && !CLUSTER_SCOPED_KINDS.has(groupKindOf(object));
 }

@@ -9,30 +9,30 @@ export const MIN_AGENT_FOR_ENCODINGS = "0.5.0";
 export const BEGIN_BASE64 = "${begin base64}";
 export const END_BASE64 = "${end base64}";
 
-/** The first four give the text between the double quotes of a string, without these quotes. */
+/** The first four encodings produce the content of a double-quoted string, without the quotes. */
 const ENCODINGS = {
-  /** As Helm's `toJson`. */
+  /** Matches Helm's `toJson`. */
   json: (text) => jsonContent(text).replaceAll(/[<>&\u2028\u2029]/g, unicodeEscape),
-  /** As `toRawJson` and `toToml`. */
+  /** Matches Helm's `toRawJson` and `toToml`. */
   rawJson: (text) => jsonContent(text).replaceAll(/[\u007F\u2028\u2029]/g, unicodeEscape),
   /**
-   * As `toYaml`. It also escapes `'`, for YAML inside a single-quoted string, and a space at either
-   * end, which YAML would drop next to a folded line.
+   * Matches Helm's `toYaml`. It also escapes `'`, for YAML inside a single-quoted string, and a
+   * space at either end, which YAML would drop next to a folded line.
    */
   yaml: (text) =>
     jsonContent(text).replaceAll(/^ | $|['\u007F-\u009F\u2028\u2029\uFEFF\uFFFE-\u{10FFFF}]/gu, (character) =>
       unicodeEscape(character).replace(/(?<=^\\U).*/, (digits) => digits.toUpperCase()),
     ),
-  /** As `quote`, which writes a string of Go. */
+  /** Matches Helm's `quote`, which writes a Go string literal. */
   goString: (text) => text.replaceAll(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, goEscape),
-  /** For any part of a URL. */
+  /** Makes a value safe for any part of a URL. */
   url: percentEncoded,
-  /** As `urlquery`. */
+  /** Matches Helm's `urlquery`. */
   urlquery: (text) => percentEncoded(text).replaceAll("%20", "+"),
   base64: (text) => Buffer.from(text).toString("base64"),
 } satisfies Record<string, (text: string) => string>;
 
-/** A guard changes no value. It refuses those that a chart would have changed. */
+/** A guard never changes a value. It refuses the values that a Helm chart would have changed. */
 const GUARDS = {
   simple: { refuses: /[^\w./+-]/, words: "has other characters than letters, digits and . _ - + /" },
   trimmed: { refuses: /^[\s\u0085]|[\s\u0085]$/, words: "begins or ends with white space" },
@@ -48,10 +48,12 @@ export interface Reference {
   encodings: readonly Encoding[];
 }
 
-/** Each one can make a value several times as long. */
+/** The number is limited because each encoding can make a value several times as long. */
 const MAX_ENCODINGS = 8;
 
-/** Reads the text between `${` and `}`. Null if it has a `|` that no encoding follows. */
+/**
+ * Parses the text between `${` and `}`. Returns null if a `|` is not followed by a known encoding.
+ */
 export function parseReference(inner: string): Reference | null {
   const [name = "", ...encodings] = inner.split(/ ?\| ?/);
   return encodings.length <= MAX_ENCODINGS && encodings.every(isEncoding) ? { name, encodings } : null;
@@ -69,7 +71,10 @@ export function formatReference({ name, encodings }: Reference): string {
   return `\${${[name, ...encodings].join(" | ")}}`;
 }
 
-/** The references of a text, declared or not. `$${NAME}` is text. */
+/**
+ * Finds the references in a text, whether or not their variables are declared. `$${NAME}` is an
+ * escape, not a reference.
+ */
 export function referencesIn(text: string): (Reference & { index: number })[] {
   return [...text.matchAll(/(?<!\$)\$\{([\w |]+)\}/g)].flatMap(({ 1: inner = "", index }) => {
     const reference = parseReference(inner);
@@ -81,7 +86,10 @@ export function encode(value: string, encodings: readonly Encoding[]): string {
   return encodings.reduce((text, encoding) => (isGuard(encoding) ? text : ENCODINGS[encoding](text)), value);
 }
 
-/** Why a guard refuses the value, in words that quote nothing of it. Null if none does. */
+/**
+ * Returns the reason why a guard refuses the value, or null if none does. The reason never quotes
+ * the value.
+ */
 export function guardProblem(value: string, { name, encodings }: Reference): string | null {
   // Previews show the name of a variable in place of its value.
   if (value === `\${${name}}`) return null;
@@ -123,14 +131,14 @@ function unicodeEscape(character: string): string {
   return digits.length > 4 ? `\\U${digits.padStart(8, "0")}` : `\\u${digits.padStart(4, "0")}`;
 }
 
-/** Follows `strconv.Quote` of Go. */
+/** Escapes a character as Go's `strconv.Quote` does. */
 function goEscape(character: string): string {
   const letter = '"\\abfnrtv'['"\\\u0007\b\f\n\r\t\v'.indexOf(character)];
   if (letter !== undefined) return `\\${letter}`;
   return character <= "\u007F" ? unicodeEscape(character).replace("u00", "x") : unicodeEscape(character);
 }
 
-/** Everything but the unreserved characters of RFC 3986. */
+/** Encodes everything except the unreserved characters of RFC 3986. */
 function percentEncoded(text: string): string {
   return text.replaceAll(/[^\w.~-]+/g, (part) =>
     Buffer.from(part).toString("hex").toUpperCase().replaceAll(/../g, "%$&"),

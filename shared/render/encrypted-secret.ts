@@ -5,20 +5,20 @@ import { parseEncryptedValue, readSopsSecret } from "../kubernetes/sops-secret.t
 import { mergeStringData } from "./secret-data.ts";
 
 /**
- * Decrypted Secrets by the path of their file, without the metadata of SOPS, and the values of
- * secret variables by `${NAME}`.
+ * Maps the path of a file to its decrypted Secret, without the SOPS metadata, and maps `${NAME}` to
+ * the value of a secret variable.
  */
 export type DecryptedSecrets = ReadonlyMap<string, KubeObject | string>;
 
 /**
- * `sealed:<first 8 bytes of the SHA-256 of the ciphertext>` shows that a value has changed, but
- * nothing of its content.
+ * The placeholder `sealed:<first 8 bytes of the ciphertext's SHA-256>` shows when a value has
+ * changed, but reveals nothing about its content.
  */
 const ENCRYPTED_PLACEHOLDER = /^sealed:[0-9a-f]{16}$/;
 
 /**
- * An encrypted Secret with placeholders for its encrypted values. Throws `schema` for a file that
- * SOPS did not encrypt.
+ * Replaces the encrypted values of a Secret with placeholders. Throws `schema` if SOPS did not
+ * encrypt the file.
  */
 export function redactSecret(file: KubeObject, path: string): KubeObject {
   const { data: _data, stringData: _stringData, ...rest } = readSopsSecret(file, `files/${path}`).object;
@@ -33,7 +33,7 @@ export function redactSecret(file: KubeObject, path: string): KubeObject {
   } as KubeObject;
 }
 
-/** A redacted Secret without its placeholders. */
+/** Removes the placeholders and the empty values from a redacted Secret. */
 export function withoutEncryptedValues(sealed: KubeObject): KubeObject {
   const data = entries(sealed, "data").filter(([, value]) => value !== "" && !isPlaceholder(value));
   return { ...sealed, data: Object.fromEntries(data) };
@@ -47,14 +47,15 @@ export class DecryptedObject {
     this.#object = object;
   }
 
-  /** Only for requests to the API server. */
+  /** Call this only to send the object to the API server. */
   reveal(): KubeObject {
     return this.#object;
   }
 }
 
 /**
- * A rendered Secret with its decrypted values, except where overlays have replaced the placeholder.
+ * Replaces the placeholders in a rendered Secret with the decrypted values. Values that an overlay
+ * has replaced are kept.
  */
 export function insertDecrypted(
   rendered: KubeObject,

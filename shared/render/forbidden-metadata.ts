@@ -16,9 +16,9 @@ const SERVER_METADATA = [
 ] as const;
 
 /**
- * `schema` for metadata of the server: with an owner, our object would be deleted together with it,
- * and a uid or resource version only fits one cluster. `unsupported` for a list of objects, which
- * no other check looks into.
+ * Yields `schema` for metadata that belongs to the API server: an object with an owner would be
+ * deleted together with that owner, and a uid or resource version fits only one cluster. Yields
+ * `unsupported` for a list of objects, because no other check looks inside a list.
  */
 export function* metadataRefusals(object: KubeObject, path: string): Generator<AppError> {
   const where = `files/${path} ${formatRef(refOf(object))}`;

@@ -2,7 +2,7 @@ import type { BundleManifest } from "../documents/bundle-manifest.ts";
 import { AppError } from "../errors.ts";
 import { type CelProgram, compileCel } from "../kubernetes/cel.ts";
 
-/** Every rule stays in memory as long as its bundle runs. */
+/** The number is limited because every rule stays in memory as long as its bundle runs. */
 const MAX_RULES = 64;
 
 /** Health rules by `apiVersion kind`, such as `cert-manager.io/v1 Certificate`. */

@@ -22,7 +22,7 @@ export interface IgnoredFields {
 
 export const NOTHING_IGNORED: IgnoredFields = { ignored: [], empty: [] };
 
-/** `NOTHING_IGNORED` where all fields count. */
+/** Returns `NOTHING_IGNORED` if every field of the object counts for drift. */
 export function ignoredFieldsOf(
   object: KubeObject,
   ref: ObjectRef,

@@ -4,7 +4,7 @@ import { containersOf, type PodTemplate, podTemplatesOf } from "./pod-template.t
 
 const PINNED_IMAGE = /^[^\s@]+@(sha256:[0-9a-f]{64})$/;
 
-/** All images that an object runs or mounts, with their JSON pointers. */
+/** Returns all images that an object runs or mounts, with their JSON pointers. */
 export function imagesOf(object: KubeObject): { path: string; image: string }[] {
   return podTemplatesOf(object).flatMap(imagesIn);
 }
@@ -24,14 +24,14 @@ function imagesIn(template: PodTemplate): { path: string; image: string }[] {
   return [...containers, ...volumes];
 }
 
-/** null where the image has no digest. */
+/** Returns null if the image has no digest. */
 export function pinnedDigest(image: string): string | null {
   return PINNED_IMAGE.exec(image)?.[1] ?? null;
 }
 
 /**
- * `image` for each image without a digest, or with one that the bundle does not list. null: there
- * is no list yet.
+ * Yields an `image` error for each image that has no digest, or whose digest the bundle does not
+ * list. `listedDigests` is null during the build, when there is no list yet.
  */
 export function* imageRefusals(
   object: KubeObject,

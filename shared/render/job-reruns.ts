@@ -1,19 +1,22 @@
-/** Which Jobs run again when a secret variable that they read gets a new value. */
+/** Decides which Jobs run again when a secret variable that they read gets a new value. */
 import { sha256Hex } from "../crypto/sha256.ts";
 import { formatRef, groupKindOf, type Json, type KubeObject, objectAt } from "../kubernetes/kube-object.ts";
 import { ALL_KEYS, type ConfigRead, configReadsOf } from "./config-readers.ts";
 
-/** `"true"` on such a Job. Older agents and hubs would refuse a new key of the manifest. */
+/**
+ * A Job opts in by setting this annotation to `"true"`. It is not a field of the manifest, because
+ * older agents and hubs would refuse an unknown field.
+ */
 export const RERUN_ANNOTATION = "skerry.dev/rerun-on-secret-change";
 
 export function rerunAnnotationOf(object: KubeObject): Json | undefined {
   return groupKindOf(object) === "Job.batch" ? objectAt(object.metadata, "annotations")[RERUN_ANNOTATION] : undefined;
 }
 
-/** The keys whose values have a secret variable, by the name of their Secret. */
+/** For each Secret, by name, the keys whose values contain a secret variable. */
 export type SecretKeys = ReadonlyMap<string, readonly string[]>;
 
-/** Those of these keys that the Pods of an object read. */
+/** Returns the keys in `secretKeys` that an object's Pods read. */
 export function secretReadsOf(object: KubeObject, secretKeys: SecretKeys): ConfigRead[] {
   return configReadsOf(object).flatMap(({ ref, key }) =>
     (secretKeys.get(formatRef(ref)) ?? []).flatMap((each) =>
@@ -22,7 +25,10 @@ export function secretReadsOf(object: KubeObject, secretKeys: SecretKeys): Confi
   );
 }
 
-/** Gives each Job with the annotation a hash of the placeholders of the values that it reads. */
+/**
+ * Gives each annotated Job a hash of the secret values that it reads, computed from their
+ * placeholders.
+ */
 export function withSecretValues<T extends { ref: ConfigRead["ref"]; object: KubeObject; hash: string }>(
   objects: readonly T[],
   secretKeys: SecretKeys,

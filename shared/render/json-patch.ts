@@ -4,13 +4,15 @@ import { AppError } from "../errors.ts";
 import { isJsonObject, type Json, type JsonObject } from "../kubernetes/kube-object.ts";
 
 /**
- * Limits the values that `copy` adds: copying the whole document into itself doubles it each time.
+ * Limits how many values `copy` adds, because each copy of the document into itself doubles its
+ * size.
  */
 const MAX_COPIED_VALUES = 100_000;
 
 /**
  * Applies a JSON patch (RFC 6902) to a copy of the target. Throws `patch` with the pointer of the
- * failed operation: `where` names the file, `base` is the pointer of the operations in it.
+ * failed operation. `where` names the file, and `base` is the pointer to the operations in that
+ * file.
  */
 export function applyJsonPatch(target: Json, operations: readonly Json[], where: string, base = ""): Json {
   const patched = new PatchedDocument(target);
@@ -120,7 +122,7 @@ function listIndex(key: string, last: number): number {
   return Number(key);
 }
 
-/** The path of a JSON pointer (RFC 6901), from the root. */
+/** Parses an operation's JSON pointer (RFC 6901) into a path that starts at `#root`. */
 function pathIn(operation: JsonObject, member: "path" | "from"): string[] {
   const pointer = Object.hasOwn(operation, member) ? operation[member] : undefined;
   if (typeof pointer !== "string") throw missingMember(operation, member);

@@ -16,8 +16,9 @@ export type Overlay = NonNullable<BundleManifest["overlays"]>[number];
 export type BundleFiles = readonly { readonly path: string; readonly object: KubeObject }[];
 
 /**
- * The objects of a bundle with some of its overlays applied. Patches come before values, so a value
- * can never become a directive, a merge key or a pointer. Throws `patch`.
+ * Returns a bundle's objects with the overlays in `apply` applied. Patches are applied before
+ * values are inserted, so a value can never become a directive, a merge key or a pointer. Throws
+ * `patch`.
  */
 export function applyOverlays(files: BundleFiles, all: readonly Overlay[], apply: readonly Overlay[]): BundleFiles {
   if (all.length === 0) return files;
@@ -54,7 +55,7 @@ export function applyOverlays(files: BundleFiles, all: readonly Overlay[], apply
   return result.filter((_, index) => !removed.has(index));
 }
 
-/** Whether the sites that get this JSON patch do not have its object. Needs agents of 0.3.0. */
+/** Whether this JSON patch removes its whole object. Such a patch needs agents from 0.3.0 on. */
 export function removesObject(patch: KubeObject): boolean {
   return equalJson(patch["patch"] ?? null, [{ op: "remove", path: "" }]);
 }
@@ -74,8 +75,8 @@ function patchedObject(target: KubeObject, patch: KubeObject, type: Overlay["typ
 }
 
 /**
- * Merging is recursive, and nothing has limited the depth of a patch before. `stringifySorted`
- * throws where it is too deep.
+ * Merging is recursive, and no earlier check limits the depth of a patch. `stringifySorted` throws
+ * if the patch is too deep.
  */
 function requireShallow(patch: KubeObject, where: string): void {
   try {

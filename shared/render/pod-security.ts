@@ -7,7 +7,7 @@ import { containersOf } from "./pod-template.ts";
  * itself, since the cluster may not enforce them.
  */
 export interface PodSecurityIssue {
-  /** JSON pointer below the pod's spec. */
+  /** A JSON pointer relative to the Pod's spec. */
   path: string;
   rule: string;
 }
@@ -47,7 +47,7 @@ const SELINUX_TYPES = new Set(["", "container_t", "container_init_t", "container
 
 const SECCOMP_ANNOTATION = /^(?:container\.)?seccomp\.security\.alpha\.kubernetes\.io\//;
 
-/** Allowed types of seccomp and AppArmor profiles. */
+/** The allowed types of seccomp and AppArmor profiles. */
 const CONFINED_PROFILES: ReadonlySet<unknown> = new Set(["RuntimeDefault", "Localhost"]);
 
 const RESTRICTED_VOLUMES = new Set([
@@ -91,7 +91,7 @@ function baselineIssues(spec: JsonObject, annotations: JsonObject): PodSecurityI
     if (key.startsWith("container.apparmor.security.beta.kubernetes.io/")) {
       issues.push({ path: "", rule: "AppArmor unconfined" });
     }
-    // Current servers ignore these annotations, but a site may have an old one.
+    // Current API servers ignore these annotations, but a site may run an old server.
     if (SECCOMP_ANNOTATION.test(key) && profile !== "docker/default")
       issues.push({ path: "", rule: "seccomp unconfined" });
   }
@@ -116,7 +116,7 @@ function baselineIssues(spec: JsonObject, annotations: JsonObject): PodSecurityI
   return issues;
 }
 
-/** Rules that a pod's and a container's security context share. */
+/** Checks the rules that apply to the security contexts of both Pods and containers. */
 function securityContextIssues(context: JsonObject, path: string): PodSecurityIssue[] {
   const issues: PodSecurityIssue[] = [];
   if (objectAt(context, "windowsOptions")["hostProcess"] === true) {
@@ -139,7 +139,7 @@ function securityContextIssues(context: JsonObject, path: string): PodSecurityIs
   return issues;
 }
 
-/** Part of baseline since Kubernetes 1.34. */
+/** This rule has been part of the level `baseline` since Kubernetes 1.34. */
 function probeHostIssues(container: JsonObject, path: string): PodSecurityIssue[] {
   const lifecycle = objectAt(container, "lifecycle");
   const handlers: [string, JsonObject][] = [
@@ -159,7 +159,8 @@ function probeHostIssues(container: JsonObject, path: string): PodSecurityIssue[
 function restrictedIssues(spec: JsonObject): PodSecurityIssue[] {
   const issues: PodSecurityIssue[] = [];
   objectsAt(spec, "volumes").forEach((volume, index) => {
-    // All keys are checked: the server ignores a key that is null, and reads the next one.
+    // All keys are checked, because the API server ignores a key that is null and uses the next
+    // key.
     const volumeType = Object.keys(volume).find((key) => key !== "name" && !RESTRICTED_VOLUMES.has(key));
     if (volumeType !== undefined) issues.push({ path: `/volumes/${index}`, rule: `${volumeType} volumes` });
   });

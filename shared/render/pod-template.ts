@@ -15,7 +15,7 @@ export interface PodTemplate {
   path: string;
   spec: JsonObject;
   annotations: JsonObject;
-  /** False for a part of a pod in a custom kind, to which a controller may add the rest. */
+  /** False for a partial Pod template in a custom kind, whose controller may add the rest. */
   isComplete: boolean;
 }
 
@@ -34,9 +34,9 @@ const TEMPLATE_PATHS: ReadonlyMap<string, readonly string[]> = new Map(
 );
 
 /**
- * The pod templates of an object. In a custom kind, every object with a list of containers counts,
- * since its controller may create pods from it. Other forms, such as an image as plain text, are
- * not found: only the delegation can exclude such kinds.
+ * Finds the Pod templates in an object. In a custom kind, every object with a list of containers
+ * counts, because the controller may create Pods from it. Other forms, such as an image in a plain
+ * string, are not found. Only the delegation can exclude such kinds.
  */
 export function podTemplatesOf(object: KubeObject): PodTemplate[] {
   const steps = TEMPLATE_PATHS.get(groupKindOf(object));
@@ -57,7 +57,7 @@ function templatesIn(value: Json, path: readonly PropertyKey[], parent: JsonObje
   return [{ path: jsonPointer(path), spec: value, annotations, isComplete: false }, ...below];
 }
 
-/** All containers of a pod, with their pointers below its spec. */
+/** Returns all containers of a Pod, with their JSON pointers relative to its spec. */
 export function containersOf(spec: JsonObject): { path: string; container: JsonObject }[] {
   return ["initContainers", "containers", "ephemeralContainers"].flatMap((key) =>
     objectsAt(spec, key).map((container, index) => ({ path: `/${key}/${index}`, container })),

@@ -3,7 +3,7 @@ import { AppError } from "../errors.ts";
 import { type CelProgram, celObject, compileCel, evaluate } from "../kubernetes/cel.ts";
 import { formatRef, type KubeObject, refOf } from "../kubernetes/kube-object.ts";
 
-/** Every check runs on every object. */
+/** The number is limited because every check runs on every object. */
 const MAX_CHECKS = 64;
 
 export type CompiledChecks = readonly { readonly program: CelProgram; readonly message: string }[];
@@ -21,8 +21,8 @@ export function compileChecks(checks: BundleManifest["checks"] = []): CompiledCh
 }
 
 /**
- * `policy` for each check that fails or has no result; `too-large` for an object that CEL cannot
- * hold.
+ * Yields `policy` for each check that fails or has no result, and `too-large` if the object is too
+ * large for CEL.
  */
 export function* policyRefusals(object: KubeObject, checks: CompiledChecks, path: string): Generator<AppError> {
   if (checks.length === 0) return;

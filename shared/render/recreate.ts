@@ -4,8 +4,8 @@ import { matchesObject } from "../kubernetes/object-selector.ts";
 import { isProtected } from "./data-protection.ts";
 
 /**
- * Whether the object may be deleted and created again to change an immutable field. With a risk of
- * data loss, a rule must name the kind.
+ * Whether the object may be deleted and created again to change an immutable field. If that could
+ * lose data, the rule must name the object's kind.
  */
 export function mayRecreate(rules: BundleManifest["recreate"], ref: ObjectRef): boolean {
   const hasData = isProtected(ref) || ref.kind === "StatefulSet";

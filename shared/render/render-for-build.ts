@@ -18,29 +18,29 @@ import { requireValidDeclaration, type Value } from "./variable-values.ts";
 export interface BundleDraft {
   manifest: Pick<BundleManifest, "name" | "variables" | "secretVariables" | "overlays" | "checks">;
   delegation: Delegation;
-  /** Objects and patch files of overlays, in the order of the manifest. */
+  /** The objects and the overlays' patch files, in the order of the manifest. */
   files: BundleFiles;
 }
 
 export interface BuildRender {
-  /** Every image of any rendering (`repository:tag@sha256:...`), sorted, for the manifest. */
+  /** The images of all renderings (`repository:tag@sha256:...`), sorted for the manifest. */
   images: readonly string[];
   /** Every error that a site would report. `where` begins with `files/<path>` or `bundle.json`. */
   refusals: readonly AppError[];
 }
 
 /**
- * Another check of rendered objects. `sampledVariables` have a made-up value, which may be
- * different at every site.
+ * An additional check of rendered objects. The `sampledVariables` have made-up values, and their
+ * real values may differ at every site.
  */
 export type ExtraCheck = (rendered: RenderedFile, sampledVariables: ReadonlySet<string>) => Iterable<AppError>;
 
 /**
- * Renders a bundle before it is signed, and checks the objects as a site does. Each variable has
- * its first sample value (the default, if there is one); then every other sample is tried, one
- * variable at a time. Each of these is rendered with no overlay, with each overlay alone, and with
- * each together with all that can select the same site. That leaves combinations out, so sites
- * check again.
+ * Renders a bundle before it is signed, and checks the objects as a site does. First, each variable
+ * gets its first sample value, which is its default if it has one. Then every other sample is
+ * tried, one variable at a time. Each set of values is rendered with no overlay, with each overlay
+ * alone, and with each overlay plus all others that can select the same site. This does not cover
+ * all combinations, so sites check again.
  */
 export function renderForBuild(
   { manifest, delegation, files }: BundleDraft,
@@ -63,14 +63,15 @@ export function renderForBuild(
       const description = [valueDescription, ...selected.map(({ patch }) => `overlay ${patch}`)]
         .filter((part) => part !== "")
         .join(", ");
-      // The same error often repeats with other values: the first report has the shortest
-      // description.
+      // The same error often repeats with other values. The first is kept, because it has the
+      // shortest description.
       const refuse = (refusal: AppError) => {
         const key = `${refusal.code} ${refusal.message} ${refusal.where}`;
         if (!refusals.has(key)) refusals.set(key, withDescription(refusal, description));
       };
       const overlaid = applyOverlaysOrRefuse(refuse, files, overlays, selected);
-      // Objects without overlays and variables are as in the first rendering.
+      // Objects without overlays and variables are skipped, because the first rendering checked
+      // them.
       const changed = isFirst
         ? overlaid
         : overlaid.filter(({ path, object }) => withVariables.has(path) || originals.get(path) !== object);
@@ -84,7 +85,7 @@ export function renderForBuild(
   return { images: [...images].toSorted(), refusals: [...refusals.values()] };
 }
 
-/** No objects where an overlay cannot be applied. */
+/** Returns no objects if an overlay cannot be applied. */
 function applyOverlaysOrRefuse(
   refuse: (refusal: AppError) => void,
   ...args: Parameters<typeof applyOverlays>
@@ -102,7 +103,10 @@ function hasSampledValue({ type, default: defaultValue, enum: enumValues }: Vari
   return type !== "boolean" && defaultValue === undefined && enumValues === undefined;
 }
 
-/** None, each one alone, and each together with all that can select the same site. */
+/**
+ * Returns the empty set, each overlay alone, and each overlay together with all others that can
+ * select the same site.
+ */
 function overlayCombinations(overlays: readonly Overlay[]): (readonly Overlay[])[] {
   const overlapping = overlays.map((overlay) => {
     const group = new Set([overlay]);
@@ -120,8 +124,8 @@ function overlayCombinations(overlays: readonly Overlay[]): (readonly Overlay[])
 }
 
 /**
- * The first sample of each variable, then every other one in turn. The description names what
- * differs from the first.
+ * Returns the set of each variable's first sample, and then one set for every other sample. The
+ * description names the value that differs from the first set.
  */
 function valueCombinations({ variables, secretVariables }: BundleDraft["manifest"]): {
   values: ReadonlyMap<string, Value>;

@@ -50,7 +50,7 @@ export const BUNDLE_LABEL = "skerry.dev/bundle";
 export interface RenderInputs {
   record: Pick<SiteRecord, "id" | "labels" | "values">;
   hubValues: VariableValues;
-  /** Without them, encrypted values stay `sealed:<hash>`. */
+  /** Without the decrypted secrets, encrypted values are rendered as `sealed:<hash>`. */
   secrets?: DecryptedSecrets;
 }
 
@@ -74,30 +74,37 @@ export interface RenderedBundle {
 
 export interface RenderedObject {
   readonly ref: ObjectRef;
-  /** With `sealed:<hash of the ciphertext>` in place of encrypted values. */
+  /** The object with `sealed:<hash of the ciphertext>` in place of encrypted values. */
   readonly object: KubeObject;
-  /** The object to apply, where it is a decrypted Secret. */
+  /** For an encrypted Secret, the decrypted object that is applied. */
   readonly opened?: DecryptedObject;
   /**
-   * The object with `${NAME}` in place of values from the site record, so that it is equal at all
-   * sites; absent if it has none.
+   * The object with `${NAME}` in place of values from the site record, so that it is the same at
+   * all sites. It is absent if the object uses no such values.
    */
   readonly shown?: KubeObject;
-  /** Whether it may be deleted and created again to change an immutable field. */
+  /** Whether the object may be deleted and created again to change an immutable field. */
   readonly recreate: boolean;
-  /** Of a workload that restarts for its configuration, and of that configuration. */
+  /**
+   * Set for a workload that restarts when its configuration changes, and for that configuration.
+   */
   readonly restart?: RestartRole;
-  /** Of a Job that runs again for new secret values: it changes with those that the Job reads. */
+  /** For a Job that runs again when secret values change, a hash of the values that it reads. */
   readonly secretValues?: string;
-  /** SHA-256 of the canonical object, its ignored fields, and what it restarts or runs for. */
+  /**
+   * The SHA-256 of the canonical object, its ignored fields, and the configuration or secret values
+   * that make it restart or run again.
+   */
   readonly hash: string;
 }
 
 /**
- * Applies the overlays that select the site, then the values, and checks the result. Throws
- * `variable`, `patch`, `privilege`, `image`, `policy` or `schema`. The same bundle and inputs give
- * the same bytes everywhere. Secrets are redacted until all checks are done, so that no error can
- * quote a plaintext. Only the guards of encodings.ts depend on one.
+ * Applies the overlays that select the site, inserts the values, and checks the result. The same
+ * bundle and inputs give the same bytes everywhere. Throws `variable`, `patch`, `privilege`,
+ * `image`, `policy` or `schema`.
+ *
+ * Secrets stay redacted until all checks are done, so that no error can quote a plaintext. The
+ * guards in `encodings.ts` are the only checks that see a plaintext.
  */
 export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBundle {
   const { manifest, delegation } = bundle;
@@ -173,21 +180,21 @@ function withPlaintexts(values: ReadonlyMap<string, Value>, secrets: DecryptedSe
 }
 
 /**
- * Includes the ignored fields: when these change, the object must be applied again to record its
- * state without them.
+ * The hash includes the ignored fields. When they change, the object must be applied again to
+ * record its state without them.
  */
 function hashOf(object: KubeObject, ignored: IgnoredFields["ignored"]): string {
   return sha256Hex(stringifySorted(ignored.length === 0 ? object : [object, ignored as unknown as Json]));
 }
 
-/** The rules that every rendered object must keep. */
+/** The rules that every rendered object must follow. */
 export interface RenderRules {
   bundle: BundleManifest["name"];
   delegation: Delegation;
   checks: CompiledChecks;
   /**
-   * Digests of the bundle's images; null while the list is not known yet, when images only need to
-   * be pinned.
+   * The digests of the bundle's images. It is null during the build, when the list is not known yet
+   * and images only need to be pinned.
    */
   listed: ReadonlySet<string> | null;
   secretVariables: readonly string[];
@@ -241,7 +248,7 @@ function throwRefusal(refusal: AppError): never {
   throw refusal;
 }
 
-/** null where the object cannot be rendered, so that there is nothing to check. */
+/** Returns null if the object cannot be rendered, in which case there is nothing to check. */
 function renderObjectOrNull(
   refuse: (refusal: AppError) => void,
   ...args: Parameters<typeof renderObject>
@@ -271,8 +278,8 @@ function withLabel(object: KubeObject, bundle: string): KubeObject {
 }
 
 /**
- * Removes `ttlSecondsAfterFinished` from a Job. If the cluster deletes a Job, the agent cannot tell
- * whether it has run; so the agent deletes it, after recording the result.
+ * Removes `ttlSecondsAfterFinished` from a Job. If the cluster deleted the Job, the agent could not
+ * tell whether it had run. The agent deletes the Job itself, after it has recorded the result.
  */
 function withoutJobTtl(object: KubeObject): KubeObject {
   if (groupKindOf(object) !== "Job.batch") return object;

@@ -11,9 +11,9 @@ const CHARACTERS = [
 ];
 
 /**
- * Values for test renderings of an unsigned bundle: the default, all values of an enum, both ends
- * of a range, both booleans, or a text that fits the pattern. Empty where no allowed value was
- * found.
+ * Returns values for test renderings of an unsigned bundle: the default, all values of an enum,
+ * both ends of a range, both booleans, or a text that matches the pattern. The list is empty if no
+ * allowed value was found.
  */
 export function sampleValues(variable: VariableDeclaration): Value[] {
   const { type = "string", default: defaultValue, enum: enumValues, min, max, pattern } = variable;
@@ -42,8 +42,8 @@ export function withSampleDefaults(
 }
 
 /**
- * A short text that probably fits the pattern: it takes the first alternative of each group and
- * class.
+ * Builds a short text that probably matches the pattern, by taking the first alternative of each
+ * group and class.
  */
 function sampleText(pattern: string): string {
   let rest = pattern.slice(1, -1);

@@ -1,4 +1,7 @@
-/** Variables whose values are encrypted in the site record. They may stand only in Secrets. */
+/**
+ * Handles variables whose values are encrypted in the site record. They may be used only in
+ * Secrets.
+ */
 
 import { sha256Hex } from "../crypto/sha256.ts";
 import type { BundleManifest } from "../documents/bundle-manifest.ts";
@@ -12,12 +15,12 @@ import { placeholderOf } from "./encrypted-secret.ts";
 
 type Variables = NonNullable<BundleManifest["variables"]>;
 
-/** Where there is no site, a secret variable is like any text without a default. */
+/** Without a site, as in a build, a secret variable is treated like a string without a default. */
 export function allVariables(variables: Variables = {}, names: readonly string[] = []): Variables {
   return { ...variables, ...Object.fromEntries(names.map((name) => [name, {}])) };
 }
 
-/** Those of `names` that a text uses. `$${NAME}` is text. */
+/** Returns the variables in `names` that a text uses. `$${NAME}` is an escape, not a use. */
 export function variablesIn(text: Json, names: readonly string[]): string[] {
   if (typeof text !== "string" || !text.includes("${")) return [];
   const references = [...text.matchAll(/(\$?)\$\{([^}]*)\}/g)].filter(([, escape]) => escape === "");
@@ -25,14 +28,14 @@ export function variablesIn(text: Json, names: readonly string[]): string[] {
   return names.filter((name) => used.has(name));
 }
 
-/** The keys of a Secret whose values use one of these variables. */
+/** Returns the keys of a Secret whose values use one of these variables. */
 export function keysWithVariables(file: KubeObject, names: readonly string[]): string[] {
   if (names.length === 0 || !isSecret(file)) return [];
   const entries = Object.entries(objectAt(file, "stringData"));
   return entries.flatMap(([key, text]) => (variablesIn(text, names).length > 0 ? [key] : []));
 }
 
-/** One for each use outside of `stringData` of a Secret. */
+/** Yields an error for each use of a secret variable outside the `stringData` of a Secret. */
 export function* misplacedVariables(file: KubeObject, names: readonly string[], path: string): Generator<AppError> {
   if (names.length === 0) return;
   function* search(value: Json, at: readonly string[]): Generator<AppError> {
@@ -49,7 +52,10 @@ export function* misplacedVariables(file: KubeObject, names: readonly string[], 
   yield* search(file, []);
 }
 
-/** What stands for each value while the objects are checked. It changes with the ciphertext. */
+/**
+ * Returns the stand-in for each secret value while the objects are checked. A stand-in changes when
+ * the ciphertext does.
+ */
 export function standIns(
   bundle: string,
   names: readonly string[],
@@ -59,7 +65,10 @@ export function standIns(
   return new Map(names.map((name) => [name, sha256Hex(values[name]?.sealed ?? "")]));
 }
 
-/** Throws `variable`. A site whose overlays remove the Secret needs no value. */
+/**
+ * Throws `variable` if the file uses a secret variable without a value. This is checked per file,
+ * because a site whose overlays remove the Secret needs no value.
+ */
 export function requireValues(
   file: KubeObject,
   bundle: string,
@@ -76,7 +85,7 @@ export function requireValues(
   });
 }
 
-/** A rendered Secret with `sealed:<hash>` for these keys. */
+/** Replaces the values of these keys in a rendered Secret with `sealed:<hash>`. */
 export function withPlaceholders(secret: KubeObject, keys: readonly string[]): KubeObject {
   const data = objectAt(secret, "data");
   return withData(secret, keys, (key) => placeholderOf(String(data[key])));

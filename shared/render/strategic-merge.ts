@@ -4,14 +4,15 @@ import { isJsonObject, type Json, type JsonObject, type KubeObject } from "../ku
 import { BUILT_IN, FIELDS } from "./merge-keys.ts";
 
 /**
- * Strategic merge patch as in `kubectl patch --type strategic` (k8s.io/apimachinery
- * `strategicpatch`, v0.36.3), except where kubectl leaves remains of the patch or depends on
- * chance:
+ * Implements strategic merge patches as `kubectl patch --type strategic` does (k8s.io/apimachinery
+ * `strategicpatch`, v0.36.3). It differs where kubectl leaves parts of the patch in the result, or
+ * is not deterministic:
  * - nulls and directives without an effect do not become part of the object;
  * - a directive in a place where it has no meaning is an error;
- * - an item that a patch both deletes from a list of plain values and adds to it is in the list.
+ * - if a patch both deletes an item from a list of plain values and adds it, the item is in the
+ *   list.
  *
- * `at` is always the file and the JSON pointer into the patch, for errors.
+ * Throughout this file, `at` is the file name and the JSON pointer into the patch, for errors.
  */
 
 interface MergeRule {
@@ -47,7 +48,7 @@ function mergeMap(original: JsonObject, patch: JsonObject, type: string, at: str
   const result = new Map(Object.entries(original).filter(([key]) => retained === null || retained.has(key)));
   const changes = new Map(Object.entries(patch).filter(([key]) => key !== RETAIN_KEYS));
   mergeOrderedLists(result, changes, type, at);
-  // Deletes before the rest is added, in any order in the file.
+  // Deletions come before additions, regardless of their order in the file.
   deleteListItems(result, changes, at);
   for (const [key, value] of changes) {
     const merged = mergeValue(result.get(key), value, mergeRuleOf(type, key), below(at, key));
@@ -92,7 +93,7 @@ function deleteListItems(result: Map<string, Json>, changes: Map<string, Json>, 
   }
 }
 
-/** undefined where the patch removes the value. */
+/** Returns undefined if the patch removes the value. */
 function mergeValue(current: Json | undefined, value: Json, rule: MergeRule, at: string): Json | undefined {
   if (value === null) return undefined;
   if (isJsonObject(current) && isJsonObject(value)) {
@@ -126,8 +127,8 @@ function mergeList(before: Json[], change: Json[], rule: MergeRule, at: string):
 }
 
 /**
- * Items with `$patch: delete` remove their counterpart; one with `$patch: replace` makes the others
- * replace the whole list.
+ * An item with `$patch: delete` removes the item with the same merge key. An item with
+ * `$patch: replace` makes the patch's other items replace the whole list.
  */
 function applyListDirectives(before: Json[], change: Json[], key: string, at: string) {
   const added: JsonObject[] = [];
@@ -152,7 +153,7 @@ function applyObjectDirective(patch: JsonObject, at: string): JsonObject {
   throw patchError(`$patch: ${JSON.stringify(directive)} has no meaning in an object`, at);
 }
 
-/** null where the patch does not have `$retainKeys`. */
+/** Returns null if the patch has no `$retainKeys`. */
 function retainedKeys(patch: JsonObject, at: string): ReadonlySet<Json> | null {
   if (!Object.hasOwn(patch, RETAIN_KEYS)) return null;
   const keys = new Set(requireList(patch[RETAIN_KEYS], below(at, RETAIN_KEYS)));
@@ -161,7 +162,10 @@ function retainedKeys(patch: JsonObject, at: string): ReadonlySet<Json> | null {
   throw patchError(`the patch sets ${other[0]}, which $retainKeys does not name`, at);
 }
 
-/** A value where there was none before; undefined for a directive, which has nothing to change. */
+/**
+ * Cleans a patch value that has no counterpart in the object. Returns undefined for a directive,
+ * because there is nothing for it to change.
+ */
 function newValue(value: Json): Json | undefined {
   if (Array.isArray(value)) return value.map(newValue).filter((item) => item !== undefined);
   if (!isJsonObject(value)) return value;
@@ -174,8 +178,8 @@ function newValue(value: Json): Json | undefined {
 }
 
 /**
- * A value that replaces another as a whole. Throws `patch` for a directive in it, since there is
- * nothing to merge.
+ * Cleans a value that replaces another value as a whole. Throws `patch` if it contains a directive,
+ * because there is nothing to merge.
  */
 function replacement<T extends Json>(value: T, at: string): T;
 function replacement(value: Json, at: string): Json {
@@ -202,7 +206,7 @@ function requireList(value: Json | undefined, at: string): Json[] {
   throw patchError("must be a list", at);
 }
 
-/** Returns the list. Each of its objects must have the merge key. */
+/** Checks that every object in the list has the merge key, and returns the list. */
 function requireMergeKeys(list: Json[], key: string, at: string): Json[] {
   for (const [index, item] of list.entries()) {
     if (isJsonObject(item)) mergeKeyOf(item, key, below(at, index));
@@ -238,9 +242,10 @@ function patchError(message: string, at: string): AppError {
 }
 
 /**
- * Orders a merged list as `normalizeElementOrder` of k8s.io/apimachinery does. Items of the patch
- * are in the order of the patch, all others in their live order. Another item comes before one of
- * the patch only if it did so in the live list. `key` is the merge key, "" for plain values.
+ * Orders a merged list as `normalizeElementOrder` in k8s.io/apimachinery does. Items from the patch
+ * keep the patch's order, and all other items keep their live order. One of the other items comes
+ * before an item from the patch only if it did so in the live list. `key` is the merge key, or ""
+ * for plain values.
  */
 function orderMergedList(
   merged: readonly Json[],
@@ -261,10 +266,10 @@ function orderMergedList(
   return [...ordered, ...others];
 }
 
-/** Finds an item by its merge key; -1 where the list does not have it. */
+/** Returns a function that finds an item's index by its merge key, or -1 if the list lacks it. */
 function indexIn(list: readonly Json[], key: string): (item: Json) => number {
   const keyOf = (item: Json) => (isJsonObject(item) ? item[key] : item);
-  // Of duplicates, the first counts.
+  // The list is reversed so that the first of several duplicates wins.
   const indexes = new Map(list.map((item, index) => [keyOf(item), index] as const).toReversed());
   return (item) => indexes.get(keyOf(item)) ?? -1;
 }

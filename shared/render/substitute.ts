@@ -7,7 +7,9 @@ import type { Value } from "./variable-values.ts";
 
 const MAX_DEPTH = 64;
 
-/** What identifies an object was signed as it is, so no value may change it. */
+/**
+ * The fields that identify an object must stay as they were signed, so no variable may change them.
+ */
 const IDENTITY_PATHS: readonly (readonly string[])[] = [
   ["apiVersion"],
   ["kind"],
@@ -16,11 +18,13 @@ const IDENTITY_PATHS: readonly (readonly string[])[] = [
 ];
 
 /**
- * Replaces each `${NAME}` in the values of an object; returns the object itself where there is
- * none. Text that is only `${NAME}` becomes the value with its type. `$${NAME}` stands for the text
- * `${NAME}`. Inserted values are not searched for more variables. `${NAME | json}` and the like
- * are in encodings.ts. Throws `variable`, and `schema` for `reservedLabel` in any labels but those
- * of the object itself, which the agent replaces with its own.
+ * Replaces each `${NAME}` in the values of an object, and returns the same object if there is none.
+ * A string that consists only of `${NAME}` becomes the value with its own type. `$${NAME}` stands
+ * for the literal text `${NAME}`. Inserted values are not searched for more variables.
+ * `encodings.ts` describes forms such as `${NAME | json}`.
+ *
+ * Throws `variable`. Throws `schema` if `reservedLabel` appears anywhere but in the object's own
+ * labels, where the agent overwrites it.
  */
 export function substitute(
   object: KubeObject,
@@ -65,7 +69,7 @@ export function substitute(
   const requireFixedKey = (key: string): void => {
     const names = Array.from(key.matchAll(/\$\{([^}]*)\}/g), ([, inner = ""]) => referenceOf(inner).name);
     if (names.some((name) => values.has(name))) throw variableError("a key cannot hold variables");
-    // Otherwise a pod could claim to belong to a bundle.
+    // Otherwise a Pod could pretend to belong to any bundle.
     if (key === reservedLabel && at.at(-2) === "labels" && (at.length !== 3 || at[0] !== "metadata")) {
       throw new AppError("schema", "only the agent may set this label", { where: `${file} ${jsonPointer(at)}` });
     }
@@ -104,7 +108,7 @@ export function substitute(
   return substituteValue(object) as KubeObject;
 }
 
-/** Text with an unknown encoding counts as a name, which no bundle declares. */
+/** A reference with an unknown encoding is treated as a plain name, which no bundle can declare. */
 function referenceOf(inner: string): Reference {
   return parseReference(inner) ?? { name: inner, encodings: [] };
 }

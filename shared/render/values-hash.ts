@@ -3,8 +3,8 @@ import { stringifySorted } from "../documents/canonical-json.ts";
 import type { VariableValues } from "../documents/schema-types.ts";
 
 /**
- * Identifies values on the wire and on disk: the first 8 bytes of the SHA-256 of their canonical
- * form; "" for none.
+ * Identifies a set of values in messages and on disk. The hash is the first 8 bytes of the SHA-256
+ * of their canonical JSON, or "" if there are no values.
  */
 export function hashValues(values: VariableValues): string {
   return Object.keys(values).length === 0 ? "" : sha256Hex(stringifySorted(values)).slice(0, 16);

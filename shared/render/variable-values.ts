@@ -15,10 +15,10 @@ interface Candidate {
 }
 
 /**
- * The value of each variable: from the site record, else from the hub (only with `settable: hub`),
- * else the default. A variable with `label` takes the label of the site record, else the default.
- * Throws `variable` for a value that is missing or not allowed, and for a name that is not declared
- * or may not be set.
+ * Resolves the value of each variable. The site record has precedence, then the hub (only with
+ * `settable: hub`), then the default. A variable with `label` takes that label of the site record,
+ * or else the default. Throws `variable` if a value is missing or not allowed, or if a name is not
+ * declared or may not be set.
  */
 export function resolveVariables(
   bundle: string,
@@ -92,7 +92,8 @@ function missingValue(name: string, label: string | undefined, site: string, whe
 }
 
 /**
- * The values with `${NAME}` in place of those that come from the site record; null where none does.
+ * Returns the values with `${NAME}` in place of those that come from the site record, or null if no
+ * value comes from there.
  */
 export function hideSiteValues(
   {
@@ -112,8 +113,8 @@ export function hideSiteValues(
 }
 
 /**
- * Throws `variable`. The schema of manifests has the same rule, but a manifest may come here
- * without that check.
+ * Throws `variable`. The manifest's schema has the same rule, but a manifest may get here without
+ * having passed the schema.
  */
 export function requireValidDeclaration(declaration: VariableDeclaration, name: string): void {
   const result = variableDeclaration.safeParse(declaration);

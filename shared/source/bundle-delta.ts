@@ -16,23 +16,23 @@ import { PACKED_DOCUMENT_MAX_BYTES, packDocument, splitAtLength, uint32, unpackD
  * must still have its signed digest; after any error, the site fetches the whole version instead.
  */
 
-/** For larger deltas, the whole version is fetched instead. */
+/** If a delta would be larger, the site fetches the whole version instead. */
 export const DELTA_MAX_BYTES = 1024 * 1024;
-/** Limit on the dictionary and on the unpacked files, which are in memory together. */
+/** The size limit for the dictionary and for the unpacked files, which are in memory together. */
 export const DELTA_FILES_MAX_BYTES = 16 * 1024 * 1024;
 
-/** Content of a file of the old version; null where it has no such file. */
+/** Returns the content of a file in the old version, or null if that version has no such file. */
 export type OldFile = (path: string) => Uint8Array | null;
 
-/** The files of `next` whose content is not in the old version. */
+/** Returns the files of `next` whose content is not in the old version. */
 export function changedFiles(old: BundleManifest, next: BundleManifest): BundleFile[] {
   const oldHashes = new Set(old.files.map((file) => file.sha256));
   return next.files.filter((file) => !oldHashes.has(file.sha256));
 }
 
 /**
- * null where the delta would be too large. `changed` holds the content of `changedFiles`, in the
- * same order.
+ * Returns null if the delta would be too large. `changed` holds the content of `changedFiles`, in
+ * the same order.
  */
 export async function createDelta(
   old: { body: Uint8Array; file: OldFile },
@@ -48,14 +48,14 @@ export async function createDelta(
   return frame.length > DELTA_MAX_BYTES ? null : frame;
 }
 
-/** The new manifest with its signatures, unverified. Throws `malformed` or `too-large`. */
+/** Returns the new manifest with its signatures, unverified. Throws `malformed` or `too-large`. */
 export function readDeltaManifest(frame: Uint8Array, oldBody: Uint8Array): SignedDocument {
   const [first] = splitFrames(frame);
   return unpackDocument(decompressZstd(first, PACKED_DOCUMENT_MAX_BYTES, oldBody));
 }
 
 /**
- * The content of the `changed` files, in the same order, unverified. Throws `malformed` or
+ * Returns the unverified content of the `changed` files, in the same order. Throws `malformed` or
  * `too-large`.
  */
 export function readDeltaFiles(frame: Uint8Array, changed: readonly BundleFile[], old: OldFile): Uint8Array[] {

@@ -9,8 +9,8 @@ import { mirrorSource } from "./mirror-source.ts";
 import type { OpenFile, Source } from "./source.ts";
 
 /**
- * Port `source` over a mirror in a folder, such as a USB stick or a network share. Throws
- * `unreachable` where it is absent.
+ * A `Source` that reads a mirror from a folder, for example on a USB drive or a network share. Its
+ * calls throw `unreachable` while the mirror is absent.
  */
 export function directorySource(folder: string): Source {
   return mirrorSource({
@@ -28,18 +28,21 @@ export function directorySource(folder: string): Source {
   });
 }
 
-/** A file of a folder that need not be a whole mirror yet; null where it does not exist. */
+/**
+ * Opens a file in a folder that does not have to be a complete mirror yet. Returns null if the file
+ * does not exist.
+ */
 export async function fileChunks(folder: string, path: string, maxBytes: number): ReturnType<OpenFile> {
   const file = await openRegularFile(folder, path);
   return file === null ? null : readChunks(file, folder, maxBytes);
 }
 
-/** null where the mirror does not have this file. */
+/** Returns null if the mirror does not have this file. */
 async function openMirrorFile(folder: string, path: string): Promise<FileHandle | null> {
   const file = await openRegularFile(folder, path).catch((cause: unknown) => {
     throw cause instanceof AppError ? cause : unreachable(folder, cause);
   });
-  // Without an index, the whole mirror is missing: its drive may be unplugged.
+  // If the index is missing too, the whole mirror is gone. Its drive may be unplugged.
   if (file !== null || existsSync(join(folder, mirrorPath.index))) return file;
   throw new AppError("unreachable", "there is no mirror in this folder", {
     where: folder,

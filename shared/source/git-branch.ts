@@ -1,6 +1,6 @@
 /**
- * The objects of one branch. They are fetched whole or not at all, and read by id: there is no work
- * tree.
+ * Caches the Git objects of one branch. A fetch either completes or leaves nothing behind. Objects
+ * are read by id, and there is no work tree.
  */
 import { promises } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
@@ -17,29 +17,29 @@ import type { RecentObjects } from "./git-pack-reader.ts";
 import { type Wanted } from "./git-protocol.ts";
 
 /**
- * Each fetch adds a pack with an index, which costs memory. From so many packs on, fetching
- * everything again is cheaper.
+ * Each fetch adds a pack with an index, which costs memory. With this many packs, it is cheaper to
+ * fetch everything again.
  */
 const MAX_PACKS = 64;
 const MAX_COMMITS = 1_000;
 const TEXT_MAX_CHARS = 200;
-/** How far back the last change of a file is looked for, in commits. */
+/** How many commits are searched for the last change of a file. */
 const MAX_HISTORY = 200;
-/** Of `main`, these numbers of commits are tried where its whole history is too large. */
+/** If the whole history of `main` is too large, shallow fetches with these depths are tried. */
 const SHORT_HISTORIES = [50, 3, 1];
-/** Entries of all folders of a commit. */
+/** The limit for the entries in all folders of a commit together. */
 const MAX_ENTRIES = 100_000;
 const MAX_DEPTH = 64;
 
-/** Blob id by path. */
+/** Maps each file's path to the id of its blob. */
 export type Files = ReadonlyMap<string, string>;
 
 export interface BranchOptions {
   branch: string;
-  /** A cache: it is created when needed and may be deleted at any time. */
+  /** The cache folder. It is created when needed, and may be deleted at any time. */
   dir: string;
   download(request: Download): Promise<void>;
-  /** Limit on the size of all packs together, as they were sent. */
+  /** The limit for the size of all packs together, as the server sent them. */
   maxBytes: number;
   limits: PackLimits;
   recent: RecentObjects;
@@ -85,8 +85,8 @@ export class GitBranch {
   }
 
   /**
-   * The subjects of a commit and those before it, newest first. A shallow clone of the server ends
-   * them early.
+   * Returns a commit and its ancestors with their subjects, newest first. The list ends early if
+   * the history is shallow.
    */
   async history(commit: string): Promise<(GitCommit & { subject: string })[]> {
     const commits: (GitCommit & { subject: string })[] = [];
@@ -100,9 +100,9 @@ export class GitBranch {
   }
 
   /**
-   * The commit that last changed each of these files, by path. Only first parents are followed, so
-   * the change of a merged branch counts for the merge. Files without a known last change are left
-   * out.
+   * Finds the commit that last changed each of these files. Only first parents are followed, so a
+   * change on a merged branch is attributed to the merge commit. Files without a known last change
+   * are left out.
    */
   async lastChanges(commit: string, paths: readonly string[]): Promise<[string, GitCommit][]> {
     const changes: [string, GitCommit][] = [];
@@ -141,7 +141,8 @@ export class GitBranch {
     if (packs.length >= MAX_PACKS || (await this.#packBytes(packs)) >= this.#options.maxBytes) await this.clear();
     const stored = await readFile(this.#path("have"), "utf8").catch(() => "");
     const have = /^[0-9a-f]{40}$/.test(stored) ? stored : null;
-    // In other branches each commit is a version, and `skerry` keeps them short.
+    // Only `main` needs the shallow fallback. In other branches each commit is a version, and
+    // `skerry` keeps their history short.
     if (this.#options.branch !== "main") return this.#fetchPack({ want: commit, have });
     const attempts: Wanted[] = SHORT_HISTORIES.map((depth) => ({ want: commit, have: null, depth }));
     if (have !== null || !this.#isHistoryTooLarge) attempts.unshift({ want: commit, have });
@@ -194,8 +195,8 @@ export class GitBranch {
   }
 
   /**
-   * The files at a commit. With `only`, just those files, and only the folders that hold them are
-   * read.
+   * Lists the files at a commit. With `only`, it lists just those files, and reads only the folders
+   * that contain them.
    */
   async #readFiles(commit: string, only?: readonly string[]): Promise<Files> {
     const files = new Map<string, string>();
@@ -222,8 +223,8 @@ export class GitBranch {
 }
 
 /**
- * Whether objects of the cache are damaged or missing, as opposed to a full disk or a lost
- * connection.
+ * Whether the error means that cached objects are damaged or missing, as opposed to a full disk or
+ * a lost connection.
  */
 function isCorruption(error: unknown): boolean {
   if (error instanceof AppError) return error.code === "malformed";
@@ -236,8 +237,8 @@ function authorOf({ name, email }: git.CommitObject["author"]): Pick<GitCommit, 
 }
 
 /**
- * A file system for isomorphic-git in which each object is a file of its own, as Git stores new
- * ones. So it parses the objects that our own code has found in the packs.
+ * Returns a virtual file system that presents each object as a loose object file. With it,
+ * isomorphic-git can parse the objects that Skerry's own code has found in the packs.
  */
 function looseObjects(find: (id: string) => GitObject | null): { promises: typeof promises } {
   const readFile = async (path: string): Promise<Buffer> => {

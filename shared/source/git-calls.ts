@@ -5,48 +5,51 @@ import { memoryExceeded } from "./git-pack.ts";
 import type { Wanted } from "./git-protocol.ts";
 
 /**
- * The calls to the child process that reads packs. Heads and version ids are Git's commit ids here.
+ * Defines the calls to the child process that reads Git packs. Here, heads and version ids are Git
+ * commit ids.
  */
 
 export interface GitCache {
   dir: string;
-  /** Limit on one response of the server. */
+  /** The size limit for one response from the server. */
   maxResponseBytes: number;
 }
 
-/** A pack that the child needs, and where its parent is to store it. */
+/** A pack that the child process needs, and the file in which the parent process must store it. */
 export interface Download {
   wanted: Wanted;
   file: string;
 }
 
-/** The child asks for a commit that it does not have yet. */
+/** Names a commit to read. If the child process does not have it yet, it asks for a download. */
 export interface BranchCommit {
   branch: string;
   commit: string;
 }
 
-/** The author as the commit names them: Git does not verify that. */
+/** A commit with its author. Git does not verify the author's name and email. */
 export interface GitCommit {
   commit: string;
   name: string;
   email: string;
-  /** When it was committed, by its own account, ms. Only `changed` gives it. */
+  /** The commit time that the commit itself states, in ms since 1970. Only `changed` sets it. */
   at?: number;
 }
 
 export interface GitCalls {
-  /** Signed JSON documents in a folder, by file name without `.json`. */
+  /** Reads the signed JSON documents in a folder, keyed by file name without `.json`. */
   documents: { params: BranchCommit & { folder: string; names: string[] | "all" }; result: [string, SignedDocument][] };
-  /** Commits with their subjects, newest first. */
+  /** Lists commits with their subjects, newest first. */
   log: { params: BranchCommit; result: (GitCommit & { subject: string })[] };
-  /** The first `maxBytes` bytes of a file; null where there is none. */
+  /** Reads the first `maxBytes` bytes of a file. The result is null if the file does not exist. */
   read: { params: BranchCommit & { path: string; maxBytes: number }; result: Uint8Array | null };
-  /** The commit that last changed each file; files without a known last change are left out. */
+  /**
+   * Finds the commit that last changed each file. Files without a known last change are left out.
+   */
   changed: { params: BranchCommit & { paths: readonly string[] }; result: [string, GitCommit][] };
   /**
-   * Files below a folder, sorted by path, without the first `skip` of them: at least one, and no
-   * more than some megabytes. `total` is how many there are.
+   * Reads the files below a folder, sorted by path, skipping the first `skip`. One call returns at
+   * least one file, and at most a few megabytes. `total` counts all files below the folder.
    */
   files: {
     params: BranchCommit & { folder: string; skip: number; maxBytes: number };
@@ -63,14 +66,14 @@ export interface GitFailure {
   waitMs: number;
 }
 
-/** A call, or the end of a download: null where the file is whole. */
+/** Either a call or the end of a download. `downloadFailure` is null if the file is complete. */
 export type ToChild = { cache: GitCache; call: GitCall } | { downloadFailure: GitFailure | null };
 
 export type GitReply = { result: GitCalls[keyof GitCalls]["result"] } | GitFailure;
 
 export type FromChild = GitReply | { download: Download };
 
-/** An error as it goes to the other process. */
+/** Converts an error to plain data that can be sent to the other process. */
 export function failureOf(cause: unknown): GitFailure {
   const { code, message, fix } = cause instanceof AppError ? cause : gitError(cause);
   return { code, message, fix, waitMs: requestedWaitMs(cause) };
@@ -87,7 +90,10 @@ function gitError(cause: unknown): AppError {
   return new AppError("malformed", `the data from the Git server is damaged or incomplete: ${message}`, { cause });
 }
 
-/** In the cache. Branch names of a fleet have at most one `/`, and no `+`. */
+/**
+ * Returns the name of a branch's cache folder. A fleet's branch names have at most one `/`, and no
+ * `+`.
+ */
 export function branchFolder(branch: string): string {
   return branch.replace("/", "+");
 }

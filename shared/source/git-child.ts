@@ -1,6 +1,7 @@
 /**
- * The child process that reads packs, and answers one call at a time. Its memory is limited, so a
- * pack that unpacks to gigabytes cannot stop the agent or the hub. Its parent talks to the server.
+ * The child process that reads Git packs. It answers one call at a time. Its memory is limited, so
+ * a pack that unpacks to gigabytes cannot bring down the agent or the hub. Only the parent process
+ * talks to the server.
  */
 import { assertNever } from "../errors.ts";
 import {

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { AppError } from "../errors.ts";
 
-/** Each at its number in a pack. */
+/** The index of each type is its number in a pack. */
 export const OBJECT_TYPES = [null, "commit", "tree", "blob", "tag"] as const;
 export type GitObjectType = NonNullable<(typeof OBJECT_TYPES)[number]>;
 
@@ -11,14 +11,14 @@ export interface GitObject {
   content: Buffer;
 }
 
-/** Of an id, and of the checksum of a pack. */
+/** The size of an object id, and of a pack's checksum. */
 export const SHA1_BYTES = 20;
 
 export function idOf(object: GitObject): string {
   return sha1(headerOf(object), object.content).toString("hex");
 }
 
-/** As Git stores an object outside of a pack. */
+/** Returns an object with its header, as Git stores a loose object before compression. */
 export function wrapped(object: GitObject): Buffer {
   return Buffer.concat([headerOf(object), object.content]);
 }
@@ -33,7 +33,7 @@ export function sha1(...parts: readonly Buffer[]): Buffer {
   return hash.digest();
 }
 
-/** Of what the server sent, or of what is left of it in the cache. */
+/** Creates the error for a damaged pack, whether it just came from the server or from the cache. */
 export function damaged(why: string, cause?: unknown): AppError {
   return new AppError("malformed", `the pack from the Git server is damaged: ${why}`, { cause });
 }

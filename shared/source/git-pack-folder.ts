@@ -1,6 +1,6 @@
 /**
- * The packs of a branch on disk, each with its index. It reads synchronously: the process that
- * speaks Git answers one call at a time.
+ * Reads the packs of a branch from disk, each with its index. Reads are synchronous, because the
+ * Git child process answers only one call at a time.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { PackReader, type RecentObjects } from "./git-pack-reader.ts";
 
 interface StoredPack {
   offsets: ReadonlyMap<string, number>;
-  /** Keeps the whole pack in memory from the first call on. */
+  /** The first call loads the whole pack, which then stays in memory. */
   read(offset: number): GitObject;
 }
 
@@ -29,7 +29,7 @@ export class PackFolder {
     return [...this.#open().values()].some(({ offsets }) => offsets.has(id));
   }
 
-  /** Null for an object that is in no pack. */
+  /** Returns null if no pack contains the object. */
   find(id: string): GitObject | null {
     for (const { offsets, read } of this.#open().values()) {
       const offset = offsets.get(id);
@@ -38,14 +38,14 @@ export class PackFolder {
     return null;
   }
 
-  /** Throws `malformed` for a missing object, and for one of another type. */
+  /** Throws `malformed` if the object is missing or has another type. */
   read(id: string, type: GitObjectType): Buffer {
     const object = this.find(id);
     if (object?.type === type) return object.content;
     throw damaged(`the ${type} ${id} is missing`);
   }
 
-  /** A pack `<name>.pack` with its index was put into the folder. */
+  /** Loads `<name>.pack` and its index, which the caller has just put into the folder. */
   add(name: string): void {
     this.#open().set(name, this.#load(name));
   }
@@ -68,7 +68,7 @@ export class PackFolder {
   }
 }
 
-/** A pack without an index is not complete. */
+/** Only packs with an index are listed, because a pack without an index is incomplete. */
 function indexNames(folder: string): string[] {
   const names = existsSync(folder) ? readdirSync(folder) : [];
   return names.filter((name) => name.endsWith(".idx")).map((name) => name.slice(0, -".idx".length));

@@ -1,4 +1,7 @@
-/** The index of a pack (gitformat-pack(5), version 2): where each object begins, by its id. */
+/**
+ * Builds and parses the index of a pack (gitformat-pack(5), version 2), which maps each object's id
+ * to its offset.
+ */
 
 import { deflateSync } from "node:zlib";
 import { damaged, type GitObject, type GitObjectType, idOf, OBJECT_TYPES, SHA1_BYTES, sha1 } from "./git-object.ts";
@@ -9,8 +12,8 @@ const MAGIC = Buffer.from("ff744f6300000002", "hex");
 const IDS_AT = MAGIC.length + 256 * 4;
 
 /**
- * Checks a pack and makes its index. `stored` returns an object that the pack may build on, or
- * null. Throws `malformed` or `too-large`.
+ * Checks a pack and builds its index. `stored` looks up an object from earlier packs, on which
+ * deltas may be based. Throws `malformed` or `too-large`.
  */
 export function indexPack(
   received: Buffer,
@@ -44,7 +47,7 @@ function basesOutside(
 function formatIndex(pack: Buffer, objects: readonly CheckedObject[], recent: RecentObjects): Buffer {
   const checksums = new Map(objects.map(({ offset, crc32 }) => [offset, crc32]));
   const sorted = [...findOffsets(pack, objects, recent)].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  // How many ids begin with each byte or a lower one.
+  // For each byte value, the table counts the ids whose first byte is at most that value.
   const fanout = Array.from({ length: 256 }, () => 0);
   for (const [id] of sorted) fanout[Number.parseInt(id.slice(0, 2), 16)]! += 1;
   for (let byte = 1; byte < 256; byte += 1) fanout[byte]! += fanout[byte - 1]!;
@@ -60,8 +63,9 @@ function formatIndex(pack: Buffer, objects: readonly CheckedObject[], recent: Re
 }
 
 /**
- * The offset of each object by its id, which for a delta depends on its base. A base is read once
- * for all deltas that build on it: a hostile pack may have 100,000 of them.
+ * Maps each object's id to its offset. The id of a delta is known only after it is applied to its
+ * base. Each base is read once for all of its deltas, because a hostile pack may have 100,000 of
+ * them.
  */
 function findOffsets(pack: Buffer, objects: readonly CheckedObject[], recent: RecentObjects): Map<string, number> {
   const deltas = Map.groupBy(
@@ -119,8 +123,9 @@ function uint32s(numbers: readonly number[]): Buffer {
  */
 
 /**
- * Appends these objects to the pack, as `git index-pack --fix-thin` does. So each pack can be read
- * alone: after a revert, the deltas of two packs could otherwise build on each other.
+ * Appends the base objects to the pack, as `git index-pack --fix-thin` does, so that each pack can
+ * be read on its own. Otherwise, after a `git revert`, the deltas in two packs could depend on each
+ * other.
  */
 function completeThinPack(pack: Buffer, bases: readonly GitObject[]): Buffer {
   const head = Buffer.from(pack.subarray(0, pack.length - SHA1_BYTES));
@@ -133,8 +138,8 @@ function completeThinPack(pack: Buffer, bases: readonly GitObject[]): Buffer {
 }
 
 /**
- * The type and the size: its lowest four bits, then seven per byte; the top bit is set where more
- * bytes follow.
+ * Encodes the type and the size. The first byte holds the lowest four bits of the size, and each
+ * further byte holds seven more. The top bit is set if more bytes follow.
  */
 function objectHeader(type: GitObjectType, size: number): Buffer {
   const bytes = [(OBJECT_TYPES.indexOf(type) << 4) | (size & 15)];

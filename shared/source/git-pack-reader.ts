@@ -1,4 +1,4 @@
-/** Reads single objects of a pack that was checked before, and applies their deltas. */
+/** Reads single objects from a pack that has passed `checkPack`, and applies their deltas. */
 import { damaged, type GitObject, SHA1_BYTES } from "./git-object.ts";
 import { applyDelta, type PackedObject, readContent, readObjectHeader } from "./git-pack.ts";
 
@@ -6,10 +6,10 @@ export class PackReader {
   readonly #pack: Buffer;
   readonly #offsets: ReadonlyMap<string, number>;
   readonly #recent: RecentObjects;
-  /** The same offset means another object in another pack. */
+  /** Identifies this pack in the shared cache, where an offset alone would be ambiguous. */
   readonly #name: string;
 
-  /** `offsets`: of the objects of this pack, by id. */
+  /** `offsets` maps the id of each object in this pack to its offset. */
   constructor(pack: Buffer, offsets: ReadonlyMap<string, number>, recent: RecentObjects) {
     this.#pack = pack;
     this.#offsets = offsets;
@@ -17,7 +17,7 @@ export class PackReader {
     this.#name = pack.toString("latin1", pack.length - SHA1_BYTES);
   }
 
-  /** An object may be a delta to another delta, and so on. The last of them is none. */
+  /** Follows the chain of deltas down to a complete object, and then applies the deltas to it. */
   read(offset: number): GitObject {
     const deltas: (PackedObject & { offset: number })[] = [];
     let at = offset;
@@ -53,7 +53,7 @@ export class PackReader {
   }
 }
 
-/** Objects that deltas build on: many deltas have the same base. */
+/** An LRU cache for the base objects of deltas, because many deltas have the same base. */
 export class RecentObjects {
   readonly #maxBytes: number;
   readonly #objects = new Map<string, GitObject>();
@@ -66,7 +66,7 @@ export class RecentObjects {
   get(key: string): GitObject | undefined {
     const object = this.#objects.get(key);
     if (object === undefined) return undefined;
-    // The order in the map is that of the last use.
+    // Inserting the entry again keeps the map ordered by last use.
     this.#objects.delete(key);
     this.#objects.set(key, object);
     return object;

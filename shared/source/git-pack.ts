@@ -1,37 +1,37 @@
 /**
- * Reads packs of Git objects (gitformat-pack(5)). They come from a server that is not trusted, so
- * each is checked before its objects are used.
+ * Reads packs of Git objects (gitformat-pack(5)). Packs come from an untrusted server, so each pack
+ * is checked before its objects are used.
  */
 import { crc32, inflateSync } from "node:zlib";
 import { AppError } from "../errors.ts";
 import { damaged, type GitObjectType, idOf, OBJECT_TYPES, SHA1_BYTES, sha1 } from "./git-object.ts";
 
 export interface PackLimits {
-  /** Of one object, after its deltas are applied. */
+  /** The size limit for one object, after its deltas are applied. */
   objectBytes: number;
-  /** Of all objects together. */
+  /** The size limit for all objects together. */
   totalBytes: number;
   objects: number;
 }
 
-/** What a pack has before the content of an object. */
+/** The header that precedes an object's content in a pack. */
 export interface PackedObject {
-  /** Null for a delta: it has the type of its base. */
+  /** This is null for a delta, which has the type of its base. */
   type: GitObjectType | null;
-  /** What a delta builds on: the offset of an earlier object of the pack, or an id. */
+  /** The base of a delta, as the offset of an earlier object in the pack or as an object id. */
   base: number | string | null;
-  /** Of the content, or of the delta. */
+  /** The uncompressed size of the content or the delta. */
   size: number;
   /** Where the compressed content begins. */
   start: number;
 }
 
 export interface CheckedObject extends PackedObject {
-  /** Null for a delta. */
+  /** This is null for a delta, whose id depends on its base. */
   id: string | null;
-  /** Where it begins in the pack. */
+  /** Where the object begins in the pack. */
   offset: number;
-  /** Of its bytes in the pack. */
+  /** The checksum of the object's bytes in the pack. */
   crc32: number;
 }
 
@@ -39,8 +39,8 @@ const HEADER_BYTES = 12;
 const [OFFSET_DELTA, REFERENCE_DELTA] = [6, 7];
 
 /**
- * Throws `malformed` or `too-large`. Needs at most `objectBytes` of memory: it inflates one object
- * at a time, and no further than the size that its header announces.
+ * Throws `malformed` or `too-large`. It needs at most `objectBytes` of memory, because it inflates
+ * one object at a time, and never beyond the size in the object's header.
  */
 export function checkPack(pack: Buffer, limits: PackLimits): CheckedObject[] {
   const end = pack.length - SHA1_BYTES;
@@ -103,8 +103,8 @@ export function readContent(pack: Buffer, { start, size }: PackedObject): Buffer
 }
 
 /**
- * The content that a delta makes of its base, by instructions to copy a part of the base, or to
- * insert bytes.
+ * Applies a delta to its base. A delta consists of instructions that either copy a part of the base
+ * or insert new bytes.
  */
 export function applyDelta(delta: Buffer, base: Buffer): Buffer {
   const sizes = deltaSizes(delta);
@@ -118,7 +118,7 @@ export function applyDelta(delta: Buffer, base: Buffer): Buffer {
     let [from, start, size] = [delta, at, instruction];
     if (instruction >= 128) {
       [from, start, size] = [base, 0, 0];
-      // Each bit says whether a byte of the offset or the size follows; the others are zero.
+      // Each bit says whether one byte of the offset or the size follows. Omitted bytes are zero.
       for (let bit = 0; bit < 4; bit += 1) if (instruction & (1 << bit)) start += byte() * 2 ** (8 * bit);
       for (let bit = 0; bit < 3; bit += 1) if (instruction & (16 << bit)) size += byte() << (8 * bit);
       if (size === 0) size = 0x10000;
@@ -141,7 +141,10 @@ function deltaSizes(delta: Buffer): { base: number; result: number; next: number
   return { base: base.value, result: result.value, next: result.next };
 }
 
-/** Seven bits per byte, the lowest first; the top bit is set where more bytes follow. */
+/**
+ * Reads a number with seven bits per byte, lowest bits first. The top bit is set if more bytes
+ * follow.
+ */
 function varint(bytes: Buffer, at: number): { value: number; next: number } {
   let value = 0;
   for (let index = 0; index < 7; index += 1) {
@@ -153,7 +156,7 @@ function varint(bytes: Buffer, at: number): { value: number; next: number } {
   throw damaged("a number in it does not end");
 }
 
-/** As `varint`, but the highest bits come first, and each further byte adds one. */
+/** Works like `varint`, but the highest bits come first, and each further byte adds one. */
 function readDistance(bytes: Buffer, at: number): { value: number; next: number } {
   let value = -1;
   for (let index = 0; index < 7; index += 1) {
@@ -167,7 +170,7 @@ function readDistance(bytes: Buffer, at: number): { value: number; next: number 
 
 function inflate(packed: Buffer, size: number): { bytes: Buffer; read: number } {
   try {
-    // One byte more than needed: a full buffer makes Node allocate another one.
+    // The chunk is one byte larger than needed, because a full buffer makes Node allocate another.
     const chunkSize = Math.min(Math.max(size + 1, 64), 64 * 1024);
     const options = { maxOutputLength: Math.max(size, 1), chunkSize, info: true };
     // With `info`, Node also returns how far it read, which its types leave out.

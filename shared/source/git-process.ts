@@ -1,5 +1,6 @@
 /**
- * Starts, calls, watches and stops the child process that reads packs, and downloads them for it.
+ * Manages the child process that reads Git packs: starts it, calls it, watches its memory and stops
+ * it. This module also downloads the packs for the child.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -24,20 +25,20 @@ import { type GitRemote, GitServer } from "./git-server.ts";
 
 export interface GitProcessOptions {
   remote: GitRemote & GitCache;
-  /** Path of the child's script. */
+  /** The path of the child's script. */
   child: string;
-  /** Memory limit of the child in MiB; without any data it takes 64. */
+  /** The child's memory limit, in MiB. An idle child takes 64 MiB. */
   memoryMb: number;
-  /** Milliseconds without a call after which the child is stopped. */
+  /** The child is stopped after this many milliseconds without a call. */
   idleMs: number;
-  /** Milliseconds that one call may take. */
+  /** The time limit for one call, in milliseconds. */
   deadlineMs: number;
 }
 
 /**
- * The kernel counts 582 MiB of data for an idle Node 24, mostly what V8 reserves for code and never
- * touches. So the kernel's limit only stops sudden growth; `WATCH_MS` checks the memory that is
- * really used.
+ * The kernel counts 582 MiB of data for an idle Node 24, most of which V8 reserves for code and
+ * never touches. The kernel's limit therefore only stops sudden growth. The memory that is really
+ * in use is checked every `WATCH_MS`.
  */
 const IDLE_DATA_MB = 600;
 const WATCH_MS = 100;
@@ -49,7 +50,7 @@ export class GitProcess {
   #idle: NodeJS.Timeout | undefined;
   readonly #calls = new TurnQueue();
   #closed = false;
-  /** Ends the request for the heads that is running. */
+  /** Aborts the request for the branch heads, if one is running. */
   #abortPoll = (_error: AppError): void => {};
 
   constructor(options: GitProcessOptions) {
@@ -57,8 +58,8 @@ export class GitProcess {
   }
 
   /**
-   * The commits of the branches with these prefixes. This starts no child. It deletes the caches of
-   * all other branches.
+   * Returns the head commit of each branch with one of these prefixes, without starting a child. It
+   * also deletes the caches of all other branches.
    */
   heads(prefixes: readonly string[]): Promise<Map<string, string>> {
     return this.#inTurn(async () => {
@@ -66,20 +67,20 @@ export class GitProcess {
       const { dir } = this.#options.remote;
       const kept = new Set([...heads.keys()].map(branchFolder));
       const unused = (await readdir(dir).catch(() => [])).filter((folder) => !kept.has(folder));
-      // The child remembers which packs it has.
+      // The child is stopped first, because it remembers which packs it has.
       if (unused.length > 0) await this.#stop();
       for (const folder of unused) await rm(join(dir, folder), { recursive: true, force: true });
       return heads;
     });
   }
 
-  /** Throws the error of the child, `too-large` where it exceeds its memory. */
+  /** Rethrows the child's error, or throws `too-large` if the child exceeds its memory limit. */
   call<C extends keyof GitCalls>(method: C, params: GitCalls[C]["params"]): Promise<GitCalls[C]["result"]> {
     const result = this.#inTurn(() => this.#run({ method, ...params } as unknown as GitCall));
     return result as Promise<GitCalls[C]["result"]>;
   }
 
-  /** The current call and all later ones fail with `unreachable`. */
+  /** After this, the current call and all later calls fail with `unreachable`. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#abortPoll(closedError());
@@ -87,7 +88,7 @@ export class GitProcess {
     await this.#stop();
   }
 
-  /** One call at a time. Errors get the address of the server. */
+  /** Runs one call at a time, and adds the server's address to errors. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     return this.#calls.run(async () => {
       if (this.#closed) throw closedError();
@@ -186,7 +187,7 @@ export class GitProcess {
     } finally {
       clearTimeout(deadline);
       clearInterval(memoryWatch);
-      // Not all listeners: `#stop` may be waiting for the exit.
+      // Only these listeners are removed, because `#stop` may also be waiting for the exit.
       child.off("message", onMessage).off("exit", onExit).off("error", onError);
     }
   }
@@ -213,14 +214,17 @@ function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;
 }
 
-/** Node without memory ends by a trap or an abort; `sh` may report that as 128 + the signal. */
+/**
+ * When Node runs out of memory, it ends with SIGTRAP or SIGABRT. `sh` may report that as 128 plus
+ * the signal's number.
+ */
 function exitError(code: number | null, signal: string | null): Error {
   if (signal === "SIGTRAP" || signal === "SIGABRT" || code === 133 || code === 134) return new ChildMemoryExceeded();
   if (signal !== null) return new AppError("unreachable", `the Git process ended with ${signal}`);
   return new AppError("malformed", `Git cannot handle the server's data (exit code ${code})`);
 }
 
-/** 0 where the system has no `/proc`. */
+/** Returns 0 if the system has no `/proc`. */
 function residentMb(pid: number | undefined): number {
   try {
     return Number(/^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;

@@ -1,11 +1,12 @@
 /**
- * The part of Git's protocol that reads branches: pkt-lines (gitprotocol-common(5)), `ls-refs` and
- * `fetch` of version 2 (gitprotocol-v2(5)), and the same in version 1 for older servers.
+ * Implements the part of Git's protocol that reads branches: pkt-lines (gitprotocol-common(5)),
+ * `ls-refs` and `fetch` in version 2 (gitprotocol-v2(5)), and their equivalents in version 1 for
+ * older servers.
  */
 import { AppError } from "../errors.ts";
 
 export const SERVICE = "git-upload-pack";
-/** The branches of a fleet; the repository may have others. */
+/** Matches the branches that belong to a fleet. The repository may have other branches too. */
 const BRANCH = /^refs\/heads\/(main|trust|sites-[0-9a-f]|bundles\/[a-z0-9-]{1,63})$/;
 export const BRANCHES = ["main", "trust", "sites-", "bundles/"];
 const FLUSH = "0000";
@@ -17,20 +18,22 @@ function packetLine(text: string): string {
   return `${(text.length + 5).toString(16).padStart(4, "0")}${text}\n`;
 }
 
-/** Lists the branches with these prefixes. */
+/** Builds the request that lists the branches with these prefixes. */
 export function lsRefsRequest(prefixes: readonly string[]): Uint8Array {
   const lines = prefixes.map((prefix) => packetLine(`ref-prefix refs/heads/${prefix}`));
   return Buffer.from([packetLine("command=ls-refs"), DELIMITER, ...lines, FLUSH].join(""));
 }
 
-/** With `thin-pack`, deltas may build on objects that we already have. */
+/** With `thin-pack`, deltas may be based on objects that the client already has. */
 const FETCH = ["thin-pack", "ofs-delta", "no-progress"];
 
-/** A commit with all its objects, except those of `have`. */
+/**
+ * Asks for the commit `want` with all its objects, except those that the commit `have` includes.
+ */
 export interface Wanted {
   want: string;
   have: string | null;
-  /** Only so many commits of its history. */
+  /** Limits the history to this many commits. */
   depth?: number | undefined;
 }
 
@@ -47,8 +50,9 @@ export function fetchRequest({ want, have, depth }: Wanted): Uint8Array {
 }
 
 /**
- * The same in version 1. Some servers answer 400 to a capability that they do not offer; Azure
- * DevOps answers 400 without `multi_ack`, which only changes the lines before the pack.
+ * Builds the fetch request for protocol version 1. Some servers answer 400 to a capability that
+ * they did not offer. Azure DevOps answers 400 without `multi_ack`, which only changes the lines
+ * before the pack.
  */
 export function fetchRequestV1(offered: ReadonlySet<string>, { want, have, depth }: Wanted): Uint8Array {
   const sideBand = ["side-band-64k", "side-band"].find((name) => offered.has(name));
@@ -91,7 +95,7 @@ export async function* readPackets(body: AsyncIterable<Uint8Array> | Iterable<Ui
   if (rest.length > 0) throw new AppError("unreachable", "the Git server's response is incomplete");
 }
 
-/** With its own four digits. 0 to 2 are markers without content. */
+/** The size includes its own four digits. The sizes 0 to 2 are markers without content. */
 function packetSize(bytes: Buffer): number {
   const digits = bytes.toString("latin1", 0, 4);
   const size = /^[0-9a-f]{4}$/i.test(digits) ? Number.parseInt(digits, 16) : 3;
@@ -100,7 +104,7 @@ function packetSize(bytes: Buffer): number {
 }
 
 export interface RefListing {
-  /** Commit by branch; null where the server only announces version 2. */
+  /** The head commit of each branch, or null if the server only announces version 2. */
   heads: Map<string, string> | null;
   capabilities: ReadonlySet<string>;
 }
@@ -141,8 +145,8 @@ function sha256Repository(): AppError {
 }
 
 /**
- * The bytes of the pack. Throws `unreachable` where it is incomplete or the server reports an
- * error, `not-found`, `malformed`.
+ * Yields the bytes of the pack. Throws `unreachable` if the pack is incomplete or the server
+ * reports an error, and otherwise `not-found` or `malformed`.
  */
 export async function* readPack(packets: AsyncIterable<Packet>): AsyncGenerator<Uint8Array> {
   let hasStarted = false;

@@ -1,6 +1,6 @@
 /**
- * Answers the calls to the child process: the branches of one server, each cached in its own
- * folder.
+ * Answers the calls inside the Git child process. It holds the branches of one server, each cached
+ * in its own folder.
  */
 import { join } from "node:path";
 import { BUNDLE_MAX_BYTES } from "../documents/bundle-manifest.ts";
@@ -12,14 +12,14 @@ import { RecentObjects } from "./git-pack-reader.ts";
 
 const MAX_SIGNATURES = 64;
 const SIGNATURE_MAX_BYTES = 16 * 1024;
-/** Limit on one result, which the parent process holds whole. */
+/** The size limit for one result, which the parent process holds in memory as a whole. */
 const DOCUMENTS_MAX_BYTES = 2 * BUNDLE_MAX_BYTES;
-/** After so many bytes, `files` leaves the others to the next call. */
+/** After this many bytes, `files` leaves the remaining files to the next call. */
 const FILES_BYTES = 8 * 1024 * 1024;
-/** Of the objects that deltas build on, for all branches. */
+/** The size of the cache for delta bases, which all branches share. */
 const RECENT_BYTES = 16 * 1024 * 1024;
 const MAX_OBJECTS = 100_000;
-/** Limits the time to check a pack; its objects are not in memory together. */
+/** This limits the time to check a pack, not the memory: its objects are never all in memory. */
 const PACK_MAX_BYTES = 1024 * 1024 * 1024;
 
 type Params<M extends keyof GitCalls> = GitCalls[M]["params"];
@@ -107,7 +107,10 @@ function documentNames(files: Files, prefix: string): string[] {
   );
 }
 
-/** A document `<path>` with its signatures `<path>.<key>.sig`; null where it does not exist. */
+/**
+ * Reads the document `<path>` with its signatures `<path>.<key>.sig`. Returns null if the document
+ * does not exist.
+ */
 function readDocument(branch: GitBranch, files: Files, path: string): SignedDocument | null {
   const oid = files.get(path);
   if (oid === undefined) return null;

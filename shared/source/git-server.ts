@@ -25,24 +25,26 @@ import {
   type Wanted,
 } from "./git-protocol.ts";
 
-/** About 60,000 branches; those of a fleet are tens. */
+/** This is enough for about 60,000 branches. A fleet has a few dozen. */
 const HEADS_MAX_BYTES = 4 * 1024 * 1024;
 /** Some servers recognise Git clients by this user agent. */
 const HEADERS = { "user-agent": "git/skerry", "accept-encoding": "gzip" };
 
 export interface GitRemote extends Omit<HttpClientOptions, "pins"> {
-  /** Limit on one response of the server. */
+  /** The size limit for one response from the server. */
   maxResponseBytes: number;
 }
 
 /**
- * One repository on a server, over one kept connection. It never opens a pack, and holds at most
- * `HEADS_MAX_BYTES` of a response, so it may run outside of the child process.
+ * Talks to one repository on a server, over a persistent connection. It never opens a pack, and
+ * holds at most `HEADS_MAX_BYTES` of a response, so it can safely run outside the child process.
  */
 export class GitServer {
   readonly #remote: GitRemote;
   readonly #client: HttpClient;
-  /** Values of the header `Authorization`, the one that worked last at the front. */
+  /**
+   * The candidate values for the `Authorization` header. The value that worked last comes first.
+   */
   #logins: readonly string[];
   /** Version 2 of the protocol, or the capabilities of a server that only speaks version 1. */
   #protocol: 2 | { capabilities: ReadonlySet<string> } | undefined;
@@ -56,9 +58,9 @@ export class GitServer {
   }
 
   /**
-   * The heads of the branches with these prefixes; a server that only speaks version 1 lists all.
-   * Version 2 is tried first, without asking whether the server speaks it: that saves one request
-   * at each poll.
+   * Returns the heads of the branches with these prefixes. A server that only speaks version 1
+   * lists all branches. Version 2 is tried first, without asking whether the server speaks it,
+   * which saves one request per poll.
    */
   async heads(prefixes: readonly string[]): Promise<Map<string, string>> {
     const listed = typeof this.#protocol === "object" ? null : await this.#listRefs(prefixes);
@@ -70,15 +72,12 @@ export class GitServer {
     return heads;
   }
 
-  /**
-   * Writes the pack with a commit and its objects, except those of `have`. It is whole only if this
-   * ends without an error.
-   */
+  /** Downloads the wanted pack into a file. The file is complete only if the promise resolves. */
   download({ wanted, file }: Download, signal: AbortSignal): Promise<void> {
     return pipeline(this.#pack(wanted), createWriteStream(file), { signal });
   }
 
-  /** Also ends a running request. The next one connects again. */
+  /** Also aborts a running request. The next request connects again. */
   disconnect(): void {
     this.#client.close();
   }
@@ -92,7 +91,10 @@ export class GitServer {
     yield* readPack(readPackets(response.body));
   }
 
-  /** The heads by version 2, or why the server does not seem to speak it. */
+  /**
+   * Lists the heads with protocol version 2. Returns an error if the server does not seem to speak
+   * that version.
+   */
   async #listRefs(prefixes: readonly string[]): Promise<Map<string, string> | AppError> {
     const response = await this.#post(lsRefsRequest(prefixes), HEADS_MAX_BYTES);
     if (response.status !== 200) return responseError(response);
@@ -109,8 +111,8 @@ export class GitServer {
   }
 
   /**
-   * The first request of every Git client: version 1 lists all refs, version 2 only announces
-   * itself.
+   * Sends the request with which Git clients normally start. A version 1 server answers with all
+   * refs, and a version 2 server only announces its version.
    */
   async #advertisedRefs(): Promise<RefListing> {
     const url = `${this.#remote.url}/info/refs?service=${SERVICE}`;
@@ -159,7 +161,7 @@ function formsOf(authorization: string): string[] {
   return [authorization, authorizationHeader({ basic: { user: "x-access-token", password } })];
 }
 
-/** Quotes the server where it explains itself in plain text. */
+/** Includes the server's explanation in the error, if the server sent plain text. */
 async function responseError(response: HttpResponse): Promise<AppError> {
   const { code, message } = statusError(response.status, "such repository");
   const isText = /^(?:text\/plain|application\/x-git)/.test(response.headers["content-type"] ?? "");

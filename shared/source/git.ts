@@ -7,41 +7,41 @@ import { GitProcess } from "./git-process.ts";
 import { BRANCHES } from "./git-protocol.ts";
 import type { BlobChunk, Source, VersionRef } from "./source.ts";
 
-/** Files of the fleet repository's branch `main`, which the hub reads. */
+/** Reads files from the fleet repository's branch `main`, for the hub. */
 export interface FleetFiles {
-  /** Files below a folder, sorted by path. */
+  /** Returns the files below a folder, sorted by path. */
   files(head: string, folder: string): Promise<{ path: string; bytes: Uint8Array }[]>;
   /**
-   * The commit that last changed each file, by path; files without a known last change are left
-   * out.
+   * Returns the commit that last changed each file, by path. Files without a known last change are
+   * left out.
    */
   lastCommits(head: string, paths: readonly string[]): Promise<ReadonlyMap<string, GitCommit>>;
 }
 
 export interface GitSourceOptions {
-  /** `https://host/path`. Credentials in it are sent and never shown. */
+  /** An address such as `https://host/path`. Credentials in it are sent, but never displayed. */
   url: string;
-  /** Used where `url` has no credentials. */
+  /** Used if `url` has no credentials. */
   auth?: HttpAuth;
-  /** Certificates of trusted authorities (PEM). Default: those that Node trusts. */
+  /** The trusted certificate authorities, as PEM. The default is those that Node trusts. */
   ca?: string;
-  /** Variables such as `HTTPS_PROXY` and `NO_PROXY`. Default: no proxy. */
+  /** Environment variables such as `HTTPS_PROXY` and `NO_PROXY`. By default, no proxy is used. */
   proxy?: ProxyEnv;
-  /** Cache of fetched objects; may be deleted at any time. */
+  /** The cache folder for fetched objects. It may be deleted at any time. */
   dir: string;
-  /** Path of the child process's script. */
+  /** The path of the child process's script. */
   child: string;
-  /** Memory limit of the child process in MiB. Default 256. */
+  /** The memory limit of the child process, in MiB. The default is 256. */
   memoryMb?: number;
-  /** Milliseconds without a byte after which a connection counts as lost. Default 30 s. */
+  /** A connection counts as lost after this many ms without data. The default is 30 s. */
   idleTimeoutMs?: number;
   minimumRate?: TransferRate;
   /**
-   * Milliseconds that one call may take. Default 1 h: Git cannot resume, and fetching 300 KB at 100
-   * B/s takes that long.
+   * The time limit for one call, in ms. The default is 1 h, because Git cannot resume a fetch, and
+   * 300 KB take about that long at 100 B/s.
    */
   deadlineMs?: number;
-  /** Milliseconds without a call after which the child process is stopped. Default 10 s. */
+  /** The child process is stopped after this many ms without a call. The default is 10 s. */
   idleMs?: number;
 }
 
@@ -50,8 +50,8 @@ const CHUNK_BYTES = 64 * 1024;
 const FLEET_FILE_MAX_BYTES = MiB;
 
 /**
- * Port `source` over a Git server. A head is `<branch>@<commit>`, the id of a version is its
- * commit. Throws `config` for an invalid address, without showing it.
+ * A `Source` that reads from a Git server. A head is `<branch>@<commit>`, and a version's id is its
+ * commit. Throws `config` for an invalid address, without quoting the address.
  */
 export function gitSource(options: GitSourceOptions): Source & FleetFiles {
   const { url, auth = options.auth } = splitCredentials(options.url);
@@ -111,7 +111,7 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
       throw new AppError("not-found", "the version has no bundle.json", { where: `${ref.branch} ${ref.version}` });
     },
     blobs: (ref, wanted) => readBlobs(git, ref, wanted),
-    // The deltas of a Git pack already do this.
+    // Git needs no bundle deltas, because its packs already contain deltas.
     delta: async () => null,
     files: async (head, folder) => {
       const request = { ...parseHead(head), folder, maxBytes: FLEET_FILE_MAX_BYTES + 1 };

@@ -20,29 +20,33 @@ import type { Source } from "./source.ts";
 
 export interface HttpMirrorOptions {
   /**
-   * `https://host/path` of the folder with `index.zst`. Credentials in it are sent and never shown.
+   * The address of the folder that contains `index.zst`, such as `https://host/path`. Credentials
+   * in it are sent, but never displayed.
    */
   url: string;
-  /** Used where `url` has no credentials. */
+  /** Used if `url` has no credentials. */
   auth?: HttpAuth;
-  /** Certificates of trusted authorities (PEM), in place of those that Node trusts. */
+  /** Certificate authorities, as PEM. They replace the authorities that Node trusts. */
   ca?: string;
   /** See `HttpClientOptions`. */
   pins?: string;
   /**
-   * Signs the nonce with which a hub answers 401. Returns the header `Authorization`, which is sent
-   * until the hub asks again.
+   * Signs the nonce that a hub sends with a 401. Returns the `Authorization` header, which is
+   * reused until the hub sends a new challenge.
    */
   login?(nonce: string, host: string): string;
-  /** Another way to the same files, which is tried first. */
+  /** Requests a file over the MQTT connection to the hub. This is tried before HTTP. */
   askForFile?: AskForFile;
   proxy?: ProxyEnv;
-  /** Milliseconds without a byte after which a connection counts as lost. Default 30 s. */
+  /** A connection counts as lost after this many ms without data. The default is 30 s. */
   idleTimeoutMs?: number;
   minimumRate?: TransferRate;
 }
 
-/** How often in a row a connection may break after fewer bytes than the minimum rate brings. */
+/**
+ * How many times in a row a download is resumed after an attempt that delivered fewer bytes than
+ * the minimum rate requires.
+ */
 const MAX_ATTEMPTS_WITHOUT_PROGRESS = 3;
 /** Lets the logs of a web server tell sites from other clients. */
 const USER_AGENT = `skerry-agent/${VERSION}`;
@@ -53,8 +57,8 @@ const USER_AGENT = `skerry-agent/${VERSION}`;
 const DRAIN_MAX_BYTES = 64 * 1024;
 
 /**
- * Port `source` over a web server with the files of a mirror. An interrupted file is resumed where
- * it broke off.
+ * A `Source` that reads a mirror from a web server. An interrupted download is resumed where it
+ * stopped.
  */
 export function httpMirrorSource(options: HttpMirrorOptions): Source {
   const { url, auth = options.auth } = splitCredentials(options.url);
@@ -125,7 +129,7 @@ class HttpFiles {
     const response = await this.#get(path, maxBytes, range, this.#mayRead ? [403] : []);
     if (response.status === 200 || response.status === 206) return this.#readResuming(path, maxBytes, response, start);
     const error = await this.#responseError(response, path);
-    // The file has no bytes after `start`.
+    // The status 416 means that the file has no bytes after `start`.
     if (response.status === 416 && start > 0) return (async function* () {})();
     if (response.status === 403 || error.code === "not-found") return null;
     throw error;
@@ -157,7 +161,10 @@ class HttpFiles {
     }
   }
 
-  /** The bytes from `start` on. A server without support for ranges sends all of them again. */
+  /**
+   * Yields the bytes from `start` on. A server without support for ranges sends the whole file
+   * again, so the beginning is skipped.
+   */
   async *#bytesFrom({ status, headers, body }: HttpResponse, start: number, path: string): AsyncGenerator<Uint8Array> {
     let skip = status === 206 ? 0 : start;
     if (status === 206 && !headers["content-range"]?.startsWith(`bytes ${start}-`)) {

@@ -4,12 +4,12 @@ import { decompressZstdChunks } from "../files/zstd.ts";
 import { mirrorPath, packedMaxBytes } from "./mirror-layout.ts";
 import type { BlobChunk, OpenFile } from "./source.ts";
 
-/** Files that are requested ahead, so that the latency of the line is not paid for each of them. */
+/** This many files are requested ahead, so that not every file has to wait for a round trip. */
 const PREFETCHED_FILES = 4;
 
 /**
- * The wanted files of a version, in that order: from the frame with all its files where most are
- * wanted, otherwise one by one.
+ * Yields the wanted files of a version, in the given order. If most of the version is wanted, they
+ * come from the single frame that holds all its files. Otherwise they are fetched one by one.
  */
 export async function* mirrorBlobs(
   open: OpenFile,
@@ -23,7 +23,7 @@ export async function* mirrorBlobs(
   else yield* extractFiles(all, files, wanted, path);
 }
 
-/** Whether at least half of all bytes are wanted, in the order of the frame. */
+/** Whether the wanted files make up at least half of all bytes, and are in the frame's order. */
 export function isMostOfVersion(files: readonly BundleFile[], wanted: readonly BundleFile[]): boolean {
   let next = 0;
   for (const file of files) {
@@ -33,7 +33,7 @@ export function isMostOfVersion(files: readonly BundleFile[], wanted: readonly B
   return wanted.length > 1 && next === wanted.length && bytesOf(wanted) > 0 && 2 * bytesOf(wanted) >= bytesOf(files);
 }
 
-/** Cuts the wanted files out of the frame with all of them. */
+/** Cuts the wanted files out of the frame that holds all files of a version. */
 async function* extractFiles(
   frame: AsyncIterable<Uint8Array>,
   files: readonly BundleFile[],
@@ -83,7 +83,10 @@ async function* fetchOneByOne(open: OpenFile, wanted: readonly BundleFile[]): As
   }
 }
 
-/** At least one chunk. Stops at the first surplus byte, which the caller then sees. */
+/**
+ * Returns at least one chunk. Stops as soon as the file exceeds its size, and leaves it to the
+ * caller to notice the surplus.
+ */
 async function fetchFile(open: OpenFile, { path, sha256, size }: BundleFile): Promise<Uint8Array[]> {
   const where = mirrorPath.blob(sha256);
   const frame = await open(where, packedMaxBytes(size));

@@ -7,7 +7,7 @@ import type { OpenFile } from "./source.ts";
  */
 export interface MirrorFiles {
   readonly address: string;
-  /** Cheap where the index has not changed since the last call. */
+  /** This is cheap if the index has not changed since the last call. */
   index(): Promise<MirrorIndex>;
   open: OpenFile;
   close(): Promise<void>;

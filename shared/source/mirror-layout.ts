@@ -27,13 +27,19 @@ import { deltaName } from "./source.ts";
 
 const shortId = textPattern("must be 12 digits from 0 to 9 and a to f", /^[0-9a-f]{12}$/);
 
-/** What a site polls: half a kilobyte for 10 bundles and 16 groups of site records. */
+/**
+ * The index is the file that sites poll. It takes half a kilobyte for 10 bundles and 16 groups of
+ * site records.
+ */
 const index = z.strictObject({
-  /** The newest version, the first half of its digest, and the number of deltas that lead to it. */
+  /**
+   * For each bundle: the newest version, the first half of its digest, and the number of deltas
+   * that lead to it.
+   */
   bundles: z.record(dnsLabel, z.tuple([version, shortDigest, count])),
   /**
-   * By the first hex digit of the SHA-256 of a site's id; the value changes with any record of the
-   * group.
+   * Sites are grouped by the first hex digit of the SHA-256 of their id. A group's value changes
+   * whenever one of its records does.
    */
   sites: z.record(textPattern("must be one digit from 0 to 9 or a to f", /^[0-9a-f]$/), shortId),
   /** The number of the newest root, and an id that changes with any root or fleet head. */
@@ -42,11 +48,11 @@ const index = z.strictObject({
 export type MirrorIndex = z.infer<typeof index>;
 export const INDEX_MAX_BYTES = 1024 * 1024;
 
-/** Versions of a bundle, the newest first. */
+/** The versions of a bundle, newest first. */
 const versionList = z.array(z.strictObject({ digest: sha256, pair: versionOrder, version }));
 export type VersionList = z.infer<typeof versionList>;
 
-/** Throws `malformed` for a name, version or digest that does not have the form of one. */
+/** Each function throws `malformed` if its name, version or digest is not valid. */
 export const mirrorPath = {
   index: "index.zst",
   root: (number: number) => `root/${pathPart(count, number)}.zst`,
@@ -66,12 +72,12 @@ function pathPart<T>(kind: z.ZodMiniType<T>, value: T): T {
   throw new AppError("malformed", `${JSON.stringify(value)} cannot be part of a path`);
 }
 
-/** The copy for people of a file for programs. */
+/** Returns the path of the readable `.json` copy of a `.zst` file. */
 export function humanReadablePath(path: string): string {
   return path.replace(/\.zst$/, ".json");
 }
 
-/** Tells one content of a file from another. */
+/** Identifies a file's content, so that a site can ask whether its copy is still current. */
 export function fileId(bytes: Uint8Array): string {
   return shortenDigest(sha256Hex(bytes));
 }
@@ -104,8 +110,8 @@ export function unpackSignedDocument(bytes: Uint8Array): SignedDocument {
 }
 
 /**
- * The largest possible zstd frame of so many bytes: incompressible data grows a little, and the
- * frame has a header.
+ * Returns the largest size that a zstd frame of `size` bytes can have. Incompressible data grows a
+ * little, and the frame has a header.
  */
 export function packedMaxBytes(size: number): number {
   return size + Math.ceil(size / 128) + 1024;

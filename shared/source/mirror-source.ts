@@ -24,11 +24,11 @@ const MAX_ROOTS = 1024;
 const ROOTS_MAX_BYTES = 16 * 1024 * 1024;
 
 /**
- * Port `source` over the files of a mirror. A head is the name of the branch that Git would have,
- * `@`, and its entry of the index. The id of a version is its digest.
+ * A `Source` that reads the files of a mirror. A head consists of the name that the branch would
+ * have in Git, `@`, and the branch's entry in the index. A version's id is its digest.
  */
 export function mirrorSource(files: MirrorFiles): Source {
-  /** Usually the files of this manifest are read next. */
+  /** The last manifest is remembered, because its files are usually read next. */
   let lastManifest: { id: string; files: readonly BundleFile[] } | null = null;
   const manifest = async ({ branch, id, version }: VersionRef): Promise<SignedDocument> => {
     const path = mirrorPath.manifest(bundleOf(branch), version);
@@ -120,7 +120,7 @@ function bytesOf({ body, signatures }: SignedDocument): number {
   return [...signatures.values()].reduce((sum, text) => sum + text.length, body.length);
 }
 
-/** The files that an unverified manifest lists; none where it is malformed. */
+/** Returns the files that an unverified manifest lists, or none if the manifest is malformed. */
 function unverifiedFileList(body: Uint8Array): BundleFile[] {
   try {
     return bundleManifest.shape.files.parse(JSON.parse(Buffer.from(body).toString())["files"]);

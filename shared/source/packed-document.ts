@@ -18,7 +18,7 @@ export function packDocument({ body, signatures }: SignedDocument): Buffer {
   return Buffer.concat([uint32(body.length), body, Buffer.from(JSON.stringify(Object.fromEntries(sorted)))]);
 }
 
-/** Unverified. Throws `malformed`. */
+/** The result is not verified. Throws `malformed`. */
 export function unpackDocument(frame: Buffer): SignedDocument {
   const [body, rest] = splitAtLength(frame);
   const parsed = parse(rest);
@@ -36,7 +36,7 @@ export function uint32(value: number): Buffer {
   return bytes;
 }
 
-/** Splits a part that follows its own length from what comes after it. Throws `malformed`. */
+/** Splits a buffer into its first, length-prefixed part and the rest. Throws `malformed`. */
 export function splitAtLength(frame: Buffer): [Buffer, Buffer] {
   const size = frame.length < 4 ? -1 : frame.readUInt32BE(0);
   if (size < 0 || size > frame.length - 4) throw formatError();

@@ -2,10 +2,10 @@ import type { FileAnswer, FileRequest } from "../messages/mirror-file.ts";
 import type { MirrorFiles } from "./mirror-files.ts";
 import { fileId, type MirrorIndex, mirrorPath, readIndex } from "./mirror-layout.ts";
 
-/** Over the connection to the hub. Never rejects. */
+/** Requests a file over the MQTT connection to the hub. Never rejects. */
 export type AskForFile = (request: FileRequest) => Promise<FileAnswer>;
 
-/** Uses `files` only for what `ask` does not bring. */
+/** Tries `ask` first, and falls back to `files` for what `ask` cannot deliver. */
 export function smallFilesFirst(files: MirrorFiles, ask: AskForFile): MirrorFiles {
   let last: { id: string; index: MirrorIndex } | null = null;
   return {
@@ -17,7 +17,7 @@ export function smallFilesFirst(files: MirrorFiles, ask: AskForFile): MirrorFile
       return last.index;
     },
     open: async (path, maxBytes, start = 0) => {
-      // Images are large, so asking would only take time.
+      // Image files are too large for MQTT, so asking would only waste time.
       const answer = start > 0 || path.startsWith("images/") ? null : await ask({ path });
       if (answer?.kind === "missing") return null;
       if (answer?.kind !== "content") return files.open(path, maxBytes, start);

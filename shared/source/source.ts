@@ -2,82 +2,83 @@ import type { BundleFile } from "../documents/bundle-manifest.ts";
 import type { SignedDocument } from "../ports.ts";
 
 /**
- * Port `source`: where documents and bundles are pulled from. Everything that it returns is
- * untrusted and must be verified. `test/contract/source` holds the contract. Calls throw
- * `AppError`: `unreachable` (try again), `not-found`, `malformed` (a lying or broken source) and
- * `too-large`.
+ * A place from which documents and bundles are pulled. Everything that a source returns is
+ * untrusted and must be verified. The contract tests are in `test/contract/source`. Calls throw
+ * `AppError` with `unreachable` (try again), `not-found`, `malformed` (a hostile or broken source)
+ * or `too-large`.
  */
 export interface Source {
-  /** For logs and messages, without credentials. */
+  /** The address without credentials, for logs and messages. */
   readonly address: string;
   /**
-   * The poll: one small request that fetches nothing. Returns an opaque id by ref name, for
-   * `trust`, `sites-<h>`, `bundles/<name>`, `main`, and `deltas/<name>` where the source has
-   * deltas. The same id means that nothing has changed. With `only`, refs without one of these
-   * prefixes may be left out.
+   * Polls the source with one small request that downloads no content. Returns an opaque id for
+   * each ref: `trust`, `sites-<h>`, `bundles/<name>`, `main`, and `deltas/<name>` if the source has
+   * deltas. An unchanged id means that nothing has changed. With `only`, refs that have none of
+   * these prefixes may be left out.
    */
   heads(only?: readonly string[]): Promise<ReadonlyMap<string, string>>;
-  /** Roots with a number above `after`, in ascending order, at a head of `trust`. */
+  /** Returns the roots with a number above `after`, in ascending order. `head` is from `trust`. */
   roots(head: string, after: number): Promise<SignedDocument[]>;
-  /** The fleet head (`head.json`) at a head of `trust`; null where there is none. */
+  /** Returns the fleet head (`head.json`), or null if there is none. `head` is from `trust`. */
   fleetHead(head: string): Promise<SignedDocument | null>;
-  /** The record of one site at a head of its `sites-<h>`; null where there is none. */
+  /** Returns a site's record, or null if there is none. `head` is from the site's `sites-<h>`. */
   record(head: string, site: string): Promise<SignedDocument | null>;
   /**
-   * Versions at a head of `bundles/<name>`, newest first, with unverified names. The content of an
-   * id never changes.
+   * Returns the versions at a head of `bundles/<name>`, newest first. Their names are not verified.
+   * The content behind an id never changes.
    */
   versions(head: string): Promise<VersionRef[]>;
   manifest(ref: VersionRef): Promise<SignedDocument>;
   /**
-   * The files of a version, in the given order and in chunks. The caller stops at the first byte
-   * beyond `size`. Throws `not-found` for a missing file.
+   * Yields the files of a version in chunks, in the given order. The caller stops at the first byte
+   * beyond a file's `size`. Throws `not-found` for a missing file.
    */
   blobs(ref: VersionRef, wanted: readonly BundleFile[]): AsyncIterable<BlobChunk>;
   /**
-   * The delta (`shared/source/bundle-delta.ts`) from the version with digest `from` to the newest
-   * one, at a head of `deltas/<name>`; null where there is none. At most `DELTA_MAX_BYTES`.
+   * Returns the delta (`shared/source/bundle-delta.ts`) from the version with the digest `from` to
+   * the newest version, or null if there is none. `head` is from `deltas/<name>`. A delta has at
+   * most `DELTA_MAX_BYTES`.
    */
   delta(head: string, from: string): Promise<Uint8Array | null>;
-  /** Opens a file of an image (`shared/images/image-layout.ts`). Git has none. */
+  /** Opens a file of an image (`shared/images/image-layout.ts`). Git sources have no images. */
   imageFile?: OpenFile;
   close(): Promise<void>;
 }
 
 /**
- * Opens a file of a mirror; null where it does not exist. Reading throws `too-large` above
- * `maxBytes`, since an endless frame may unpack to nothing. The caller must read at least the first
- * chunk. `start`: the bytes to leave out, of a file that never changes.
+ * Opens a file in a mirror, or returns null if it does not exist. Reading throws `too-large` after
+ * `maxBytes`, because an endless zstd frame may unpack to nothing. The caller must read at least
+ * the first chunk. `start` skips that many bytes, and is only for files that never change.
  */
 export type OpenFile = (path: string, maxBytes: number, start?: number) => Promise<AsyncIterable<Uint8Array> | null>;
 
 export interface VersionRef {
-  /** `bundles/<name>`. */
+  /** The branch, which has the form `bundles/<name>`. */
   branch: string;
-  /** Opaque: a Git commit or a digest. */
+  /** An opaque id, which is a Git commit or a digest. */
   id: string;
-  /** Unverified, for people. */
+  /** The version's name. It is not verified, and is only for display. */
   version: string;
-  /** Of its Git commit, which does not prove it. Left out by other sources. */
+  /** The author that the Git commit names, which proves nothing. Other sources leave it out. */
   author?: { name: string; email: string };
 }
 
 export interface BlobChunk {
   path: string;
   bytes: Uint8Array;
-  /** An empty file is one last chunk without bytes. */
+  /** An empty file consists of a single chunk that has no bytes and is the last. */
   last: boolean;
 }
 
 /**
- * The branch with a site's record: one of 16, by the first hex digit of the SHA-256 of the site's
- * id.
+ * Returns the branch that holds a site's record. There are 16 such branches, chosen by the first
+ * hex digit of the SHA-256 of the site's id.
  */
 export function recordBranch(siteSha256: string): string {
   return `sites-${siteSha256.slice(0, 1)}`;
 }
 
-/** File name of the delta from the version with this digest to the newest one. */
+/** Returns the file name of the delta from the version with this digest to the newest version. */
 export function deltaName(from: string): string {
   return `from-${from.slice(0, 32)}.zst`;
 }

@@ -3,8 +3,8 @@ import { type CredentialFiles, readCredentials } from "../http/credential-files.
 import type { Source } from "./source.ts";
 
 /**
- * A source that is opened again when its credential files have changed, at the start of a poll.
- * Throws `config` where they cannot be read now.
+ * Wraps a source so that it is reopened at the start of a poll if its credential files have
+ * changed. Throws `config` if the files cannot be read initially.
  */
 export function withCredentials<S extends Source>(
   files: CredentialFiles,
@@ -19,7 +19,7 @@ export function withCredentials<S extends Source>(
   const heads: Source["heads"] = async (only) => {
     const opened = current();
     Object.assign(source, opened, { heads });
-    // Both would use the same cache.
+    // The old source must be closed first, because the old and the new source use the same cache.
     await closed;
     return opened.heads(only);
   };

@@ -8,7 +8,7 @@ import { roleSigners, type TrustedRoot } from "./root.ts";
 declare const verified: unique symbol;
 export type VerifiedAssignment = AssignmentSet & { readonly [verified]: true };
 
-/** `last` is the last accepted set; `key` identifies the key that signed it. */
+/** `last` describes the last accepted assignment set. Its `key` identifies the signing key. */
 export interface AssignmentContext {
   site: string;
   root: TrustedRoot;
@@ -16,9 +16,9 @@ export interface AssignmentContext {
 }
 
 /**
- * Verifies a received assignment set. null for the last accepted set, which the broker sends again
- * after each connect; throws `assignment` for an older one by the same key. Whether an item may
- * start is checked when it starts.
+ * Verifies a received assignment set. Returns null for the last accepted set, which the broker
+ * sends again after each connect. Throws `assignment` for an older set from the same key. Whether
+ * an item may start is checked later, when it is about to start.
  */
 export function verifyAssignment(
   frame: Uint8Array,

@@ -13,7 +13,7 @@ export interface VerifiedFile {
   readonly [checked]: true;
 }
 
-/** Pass each chunk to `addChunk`, then call `finishFile`. */
+/** A file that is being downloaded. Pass each chunk to `addChunk`, then call `finishFile`. */
 export interface FileDownload {
   readonly file: BundleFile;
   readonly chunks: Uint8Array[];
@@ -53,7 +53,7 @@ export function verifyStoredFile(sha256: string, bytes: Uint8Array): VerifiedFil
   return { sha256, size: bytes.byteLength, bytes } as VerifiedFile;
 }
 
-/** More than any custom resource needs, and few enough for recursive functions. */
+/** This is deeper than any custom resource needs, and shallow enough for recursive functions. */
 const MAX_DEPTH = 256;
 
 /** Each file of a bundle is one Kubernetes object as JSON. */

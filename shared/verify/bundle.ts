@@ -30,9 +30,9 @@ export interface VerifiedManifest {
   readonly manifest: BundleManifest;
   readonly digest: string;
   readonly delegation: Delegation;
-  /** Number of the root that was used. */
+  /** The number of the root with which the manifest was verified. */
   readonly root: number;
-  /** Names of the keys that signed it. */
+  /** The names of the keys that signed the manifest. */
   readonly signedBy: readonly string[];
   readonly [opened]: true;
 }
@@ -43,7 +43,7 @@ export interface VerifiedBundle {
   readonly digest: string;
   readonly delegation: Delegation;
   readonly root: number;
-  /** In the order of the manifest. */
+  /** The files in the order of the manifest. */
   readonly files: readonly { path: string; object: KubeObject }[];
   readonly [verified]: true;
 }
@@ -51,23 +51,29 @@ export interface VerifiedBundle {
 /** What the site knows, for the checks in `verifyForSite`. */
 export interface SiteContext {
   record: SiteRecord;
-  /** Highest committed version order and floor of this bundle; null before the first commit. */
+  /**
+   * The order of the bundle's highest committed version, and its floor. It is null until the site
+   * has committed a version.
+   */
   marks: { pair: VersionOrder; floor: VersionOrder } | null;
   /** Other accepted versions of this bundle. */
   known: readonly { pair: VersionOrder; digest: string }[];
-  /** Wall clock in ms; `synced` says whether it is synchronised. */
+  /** The wall clock in ms. `synced` says whether the clock is synchronised. */
   now: number;
   synced: boolean;
 }
 
 const DAY = 86_400_000;
 
-/** The checks that hub and sites make. Each is one function, named after what it refuses. */
+/**
+ * Runs the checks that both the hub and the sites make. Each check is a function that is named
+ * after what it refuses.
+ */
 export function verifyManifest(document: SignedDocument, name: string, root: TrustedRoot): VerifiedManifest {
   const where = `bundles/${name} bundle.json`;
   refuseEndlessData(document, where);
   const delegation = refuseUndelegatedName(name, root);
-  const signedBy = requireThreshold(document, BUNDLE_NAMESPACE, delegationSigners(root, delegation), where); // arbitrary install
+  const signedBy = requireThreshold(document, BUNDLE_NAMESPACE, delegationSigners(root, delegation), where); // refuses arbitrary installs
   const manifest = validate(bundleManifest, parseCanonicalJson(document.body, where, BUNDLE_MAX_BYTES), where);
   refuseOtherFleet(manifest, root, where);
   refuseOtherName(manifest, name, where);
@@ -79,8 +85,8 @@ export function verifyManifest(document: SignedDocument, name: string, root: Tru
 }
 
 /**
- * The checks that only a site can make. `earliestStart` and `requirements.ts` are not among them:
- * they are checked when the version starts, since it may be downloaded before.
+ * Adds the checks that only a site can make. `earliestStart` and `requirements.ts` are not among
+ * them. They are checked when the version starts, because it may be downloaded earlier.
  */
 export function verifyForSite(
   document: SignedDocument,
@@ -99,8 +105,8 @@ export function verifyForSite(
 }
 
 /**
- * Adds the files to a manifest. Throws `digest` for a missing file, `malformed` for one that is not
- * a Kubernetes object.
+ * Adds the files to a manifest. Throws `digest` for a missing file, and `malformed` for a file that
+ * is not a Kubernetes object.
  */
 export function verifyFiles(result: VerifiedManifest, files: ReadonlyMap<string, VerifiedFile>): VerifiedBundle {
   const objects = result.manifest.files.map(({ path, sha256, size }) => {
@@ -114,9 +120,9 @@ export function verifyFiles(result: VerifiedManifest, files: ReadonlyMap<string,
 }
 
 /**
- * Whether an accepted bundle would still be accepted: `key-left` if its signatures are no longer
- * enough, `epoch` if its delegation requires a higher one. Only for people: the bundle keeps
- * running.
+ * Checks whether the current root would still accept a bundle. Returns `key-left` if the bundle's
+ * signatures are no longer enough, and `epoch` if its delegation requires a higher epoch. The flags
+ * only inform people, and the bundle keeps running.
  */
 export function currentFlags(
   manifest: BundleManifest,
@@ -139,7 +145,9 @@ function hasThreshold(document: SignedDocument, delegation: Delegation, root: Tr
   }
 }
 
-/** The signed minimum wait after `createdAt`; null where it is over. */
+/**
+ * Returns when the signed waiting time after `createdAt` ends, or null if there is no need to wait.
+ */
 export function earliestStart(
   manifest: Pick<BundleManifest, "scope" | "createdAt">,
   record: Pick<SiteRecord, "labels">,
@@ -205,8 +213,8 @@ function refuseOldEpoch(manifest: BundleManifest, delegation: Delegation, where:
 }
 
 /**
- * With a high epoch of his own choice, somebody with a stolen key could make all later versions of
- * the owners too old.
+ * Otherwise somebody with a stolen key could sign a very high epoch, which would make all later
+ * versions from the owners count as too old.
  */
 function refuseFutureEpoch(manifest: BundleManifest, delegation: Delegation, where: string): void {
   if (manifest.epoch <= delegation.epoch) return;

@@ -5,7 +5,7 @@ import { validate } from "../documents/validate.ts";
 import { AppError } from "../errors.ts";
 import { DIFF_MAX_BYTES, type Diff, diff } from "../messages/diff.ts";
 
-/** As reports have it. */
+/** Returns the hash by which reports refer to a diff. */
 export function hashDiff(of: Diff): string {
   return shortenDigest(sha256Hex(stringifySorted(of)));
 }

@@ -15,9 +15,9 @@ const WHERE = "head.json";
 const DAY = 86_400_000;
 
 /**
- * Throws `rollback` for a head older than the accepted one, `equivocation` for another head with
- * the same number. After a new root, the accepted head must be verified again, with `accepted`
- * null.
+ * Throws `rollback` if the head is older than the accepted head, and `equivocation` if it has the
+ * same number but other content. After a new root, the accepted head must be verified again, with
+ * `accepted` set to null.
  */
 export function verifyFleetHead(
   document: SignedDocument,
@@ -46,20 +46,23 @@ export function verifyFleetHead(
 
 /** What the sources have shown so far. */
 export interface SourceContents {
-  /** Number of the newest root. */
+  /** The number of the newest root. */
   root: number;
   /**
-   * Highest version order with valid signatures, by bundle that the reader follows; null where
-   * there is none.
+   * For each bundle that the reader follows, the highest version order with valid signatures, or
+   * null if there is none.
    */
   newest: ReadonlyMap<string, VersionOrder | null>;
 }
 
 /**
- * Whether sources may be withholding updates. If the head names something newer than the sources
- * show, that is since the head was signed. If the head is older than `freshFor`, it is since that
- * time passed; without a head, the age of the root counts. `none` means unknown: the root has no
- * role `head`, the clock is not synchronised, or the head is from the future. `now` is in ms.
+ * Decides whether sources may be withholding updates, and since when. If the head names something
+ * newer than the sources have, the time is when the head was signed. If the head is older than
+ * `freshFor`, the time is when it became stale. Without a head, the root's age counts instead.
+ * `now` is in ms.
+ *
+ * `none` means unknown: the root has no role `head`, the clock is not synchronised, or the head is
+ * from the future.
  */
 export function freshness(
   head: VerifiedFleetHead | null,

@@ -14,8 +14,8 @@ export interface Requirement {
 }
 
 /**
- * The first requirement that the site does not meet, with its committed version (null for none);
- * null where it meets all.
+ * Returns the first requirement that the site does not meet, or null if it meets all. `has` is the
+ * site's committed version of the required bundle, or null if it has none.
  */
 export function unmetRequirement(
   { requires = [] }: Pick<BundleManifest, "requires">,
@@ -29,8 +29,8 @@ export function unmetRequirement(
 }
 
 /**
- * The first committed bundle (`by`) whose requirements would break if this version were committed;
- * null where there is none.
+ * Returns the first requirement of another committed bundle (`by`) that would break if this version
+ * were committed, or null if none would.
  */
 export function brokenRequirement(
   next: Pick<BundleManifest, "name" | "version" | "remove">,
@@ -46,8 +46,8 @@ export function brokenRequirement(
 }
 
 /**
- * `from` is the oldest version that can be upgraded. A site without the bundle can install any
- * version.
+ * `from` is the oldest version that a site may upgrade from. A site without the bundle can install
+ * any version.
  */
 export function isUpgradableFrom(from: VersionOrder | undefined, committed: VersionOrder | null): boolean {
   return from === undefined || committed === null || compareVersionOrder(committed, from) >= 0;

@@ -13,7 +13,7 @@ import { requireThreshold } from "./threshold.ts";
 
 /** The authorized content of a rollout file. */
 export interface AuthorizedContent extends Pick<RolloutAuthorization, "number" | "sha256"> {
-  /** The names of the keys; unknown for one that 0.1.0 stored. */
+  /** The names of the signing keys. They are unknown for an authorisation that 0.1.0 stored. */
   signedBy?: readonly string[];
 }
 
@@ -50,8 +50,8 @@ export function verifyRolloutAuthorization(
 }
 
 /**
- * Throws `rollback` for an older number than the accepted one, `equivocation` for the same number
- * with other content.
+ * Throws `rollback` if the number is lower than the accepted number, and `equivocation` if the
+ * number is the same but the content differs.
  */
 export function refuseOlderAuthorization(
   rollout: string,

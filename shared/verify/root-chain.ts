@@ -12,9 +12,9 @@ export interface AcceptedRoot {
 }
 
 /**
- * Extends the accepted chain by roots from a source, until the first that is refused. The chain
- * starts at the pinned root. Pass all roots from the pinned one on, not just new ones: this detects
- * another root with an accepted number (`root-chain`).
+ * Extends the accepted chain with roots from a source, and stops at the first root that is refused.
+ * The chain starts at the pinned root. Pass all roots from the pinned root on, not only the new
+ * ones, so that a different root with an already accepted number is detected (`root-chain`).
  */
 export function extendRootChain(
   accepted: ReadonlyMap<number, TrustedRoot>,
@@ -56,8 +56,9 @@ function verifySuccessor(
 }
 
 /**
- * The error for another root with an accepted number, signed by the threshold of any root of the
- * chain. Its keys may have been revoked since. Other signatures mean nothing.
+ * Detects a fork, which is a different root with an already accepted number. It counts as a fork
+ * only if it meets the threshold of some root in the chain, even if those keys have been revoked
+ * since. Signatures by other keys mean nothing.
  */
 function forkError(document: SignedDocument, chain: ReadonlyMap<number, TrustedRoot>): AppError | null {
   const signed = [...chain.values()].some((root) => isSignedBy(root, document));

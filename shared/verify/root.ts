@@ -18,10 +18,10 @@ import { requireThreshold, type Signers } from "./threshold.ts";
 
 declare const trusted: unique symbol;
 
-/** A root that is pinned, or follows from a pinned one. Only this module creates one. */
+/** A root that is pinned, or that follows from the pinned root. Only this module creates one. */
 export interface TrustedRoot {
   readonly document: RootDocument;
-  /** SHA-256 of the exact bytes. */
+  /** The SHA-256 of the document's exact bytes. */
   readonly digest: string;
   readonly keys: ReadonlyMap<string, PublicKey>;
   readonly [trusted]: true;
@@ -40,7 +40,7 @@ export function verifyPinnedRoot(document: SignedDocument, digest: string): Trus
   return candidate;
 }
 
-/** The next root has the next number, and signatures by the thresholds of both roots. */
+/** The next root must have the next number, and must meet the thresholds of both roots. */
 export function verifyNextRoot(current: TrustedRoot, document: SignedDocument): TrustedRoot {
   const where = rootPath(current.document.number + 1);
   requireThreshold(document, ROOT_NAMESPACE, rootSigners(current), where);
@@ -57,7 +57,7 @@ export function verifyNextRoot(current: TrustedRoot, document: SignedDocument): 
   return candidate;
 }
 
-/** A new root needs two thresholds, so the title says which one is missing. */
+/** A new root must meet two thresholds, so the title names the root whose threshold is not met. */
 function rootSigners(root: TrustedRoot): Signers {
   return { ...roleSigners(root, "root"), title: `role root of root ${root.document.number}` };
 }

@@ -10,7 +10,10 @@ import { requireThreshold } from "./threshold.ts";
 declare const verified: unique symbol;
 export type VerifiedSiteRecord = SiteRecord & { readonly [verified]: true };
 
-/** For readers without an earlier record of the site. `verify`: see `requireThreshold`. */
+/**
+ * Verifies a record without comparing it with an earlier record of the site. See `requireThreshold`
+ * for `verify`.
+ */
 export function verifySiteRecord(
   document: SignedDocument,
   site: string,
@@ -32,14 +35,14 @@ export function verifySiteRecord(
   return record as VerifiedSiteRecord;
 }
 
-/** The caller can prove that these bytes were verified before. */
+/** Skips all checks. The caller must be able to prove that these bytes were verified before. */
 export function parseVerifiedRecord({ body }: SignedDocument): VerifiedSiteRecord {
   return JSON.parse(Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString()) as VerifiedSiteRecord;
 }
 
 /**
- * The site itself also checks that the record is not older than the accepted one, and has its own
- * keys.
+ * A site also checks that its record is not older than the accepted record, and that the record
+ * names the site's own keys.
  */
 export function verifyOwnSiteRecord(
   document: SignedDocument,
@@ -56,8 +59,7 @@ export function verifyOwnSiteRecord(
     });
   }
   if (record.box !== undefined && record.box !== self.box) {
-    // The keys of its groups would be encrypted for another key, so bundles with secrets would fail
-    // later.
+    // The site could not decrypt the keys of its groups, so bundles with secrets would fail later.
     throw new AppError("record", "the site record has another `box` than this site", {
       where: `${where} /box`,
       fix: `sign a record with \`box: ${self.box}\`, and encrypt the keys of its groups again`,
@@ -73,8 +75,8 @@ export function verifyOwnSiteRecord(
 const MAX_NUMBER_STEP = 1_000_000;
 
 /**
- * Throws `record` for a number that is too low or too high, `equivocation` for the same number with
- * other content.
+ * Throws `record` if the number is too low or too high, and `equivocation` if the number is the
+ * same but the content differs.
  */
 export function refuseOlderRecord(record: SiteRecord, accepted: SiteRecord | null, where: string): void {
   if (accepted === null || (record.number > accepted.number && record.number <= accepted.number + MAX_NUMBER_STEP))

@@ -4,24 +4,25 @@ import { verifySsh } from "../crypto/sshsig.ts";
 import { AppError } from "../errors.ts";
 import type { SignedDocument } from "../ports.ts";
 
-/** More than any document needs; limits the work that a document can cause. */
+/** Limits the work that a document can cause. No real document needs this many signatures. */
 const MAX_SIGNATURES = 32;
 
 export interface Signers {
-  /** For messages: `role site`, `bundles pos*`. */
+  /** Names the signers in messages, such as `role site` or `bundles pos*`. */
   title: string;
   keys: readonly PublicKey[];
-  /** The names of the keys in the root, in the same order. */
+  /** The names that the root gives the keys, in the same order as `keys`. */
   names: readonly string[];
   threshold: number;
 }
 
 /**
- * Requires signatures over these exact bytes by at least `threshold` distinct keys. Keys are
- * distinct by their SPKI, so one key under two names counts once. A key of a security token only
- * counts with a signature by the token. Signatures by other keys are ignored. Returns the names of
- * the keys that signed. Throws `threshold`, or the error of an invalid signature. `verify` may know
- * results that other threads found before.
+ * Requires that at least `threshold` distinct keys signed these exact bytes, and returns their
+ * names. Keys are compared by their SPKI, so one key under two names counts once. A key in a
+ * security token counts only if the token itself signed. Signatures by other keys are ignored.
+ * Throws `threshold`, or the error of an invalid signature.
+ *
+ * A caller can pass a `verify` that knows the results of checks in other threads.
  */
 export function requireThreshold(
   document: SignedDocument,
@@ -60,7 +61,10 @@ export function requireThreshold(
   });
 }
 
-/** The keys that made a signature, which is either a DSSE envelope or an SSH signature. */
+/**
+ * Returns the trusted keys that made a signature, which is either a DSSE envelope or an SSH
+ * signature.
+ */
 function signersIn(
   body: Uint8Array,
   text: string,

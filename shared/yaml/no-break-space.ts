@@ -7,7 +7,10 @@ export const NO_BREAK_SPACE = {
   fix: "replace it with a normal space",
 };
 
-/** YAML takes a no-break space before a key, or between its colon and its value, for a letter. */
+/**
+ * YAML treats a no-break space as a letter if it comes before a key, or between the colon and the
+ * value.
+ */
 export function hasNoBreakSpace(line: string): boolean {
   return /^[ -]*(?:[\u00a0\u2007\u202f\u3000]|[\w./-]+: *[\u00a0\u2007\u202f\u3000])/.test(line);
 }

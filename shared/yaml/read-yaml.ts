@@ -5,15 +5,18 @@ import { AppError } from "../errors.ts";
 import { readYamlDocuments } from "./yaml-documents.ts";
 
 /**
- * Reads a YAML file of one document that must fit a schema. Throws `malformed`, `unsupported`
- * (anchors, aliases, tags) or `too-large` with `file:line`, and `schema` with `file:line
- * /json/pointer` and all findings in `errors`.
+ * Reads a YAML file with one document that must match a schema. Throws `malformed`, `unsupported`
+ * (anchors, aliases, tags) or `too-large` with `file:line`. Throws `schema` with
+ * `file:line /json/pointer`, and with all findings in `errors`.
  */
 export function readYaml<T>(text: string, file: string, schema: z.ZodMiniType<T>): T {
   return readYamlWithLines(text, file, schema).value;
 }
 
-/** Also returns where in the file a part of the value stands: `file:line /json/pointer`. */
+/**
+ * Works like `readYaml`, and also returns a function that locates a part of the value in the file,
+ * as `file:line /json/pointer`.
+ */
 export function readYamlWithLines<T>(
   text: string,
   file: string,
@@ -42,7 +45,7 @@ export function readYamlWithLines<T>(
   );
 }
 
-/** The keys of a schema at all its levels. */
+/** Returns the keys of a schema at all levels of nesting. */
 function allKeys(schema: z.core.$ZodType): string[] {
   const { def } = schema._zod as {
     def: { shape?: object; options?: readonly z.core.$ZodType[] } & Partial<

@@ -1,15 +1,15 @@
 import { AppError } from "../errors.ts";
 
 /**
- * Limits what all aliases of a file expand to, in characters: far more than any hand-written file
- * needs.
+ * Limits how many characters all aliases in a file expand to. It is far more than any hand-written
+ * file needs.
  */
 const MAX_EXPANSION = 4 * 1024 * 1024;
 export const YAML_MAX_DEPTH = 64;
 
 interface Anchor {
   value: unknown;
-  /** Roughly the length of its JSON. */
+  /** The approximate length of the value as JSON. */
   size: number;
   depth: number;
 }
@@ -19,11 +19,11 @@ interface Anchor {
  * cannot fill the memory.
  */
 export class Anchors {
-  /** null while the anchor's own value is being read. */
+  /** An entry is null while the anchor's own value is still being read. */
   readonly #anchors = new Map<string, Anchor | null>();
   #left = MAX_EXPANSION;
 
-  /** An anchor ends with its document; the size limit is for the whole file. */
+  /** Anchors are local to a document, but the size limit applies to the whole file. */
   nextDocument(): void {
     this.#anchors.clear();
   }
@@ -36,7 +36,10 @@ export class Anchors {
     this.#anchors.set(name, { value, ...measure(value) });
   }
 
-  /** A copy of the anchor's value for an alias at this depth. Throws `malformed` or `too-large`. */
+  /**
+   * Returns a copy of the anchor's value for an alias at this depth. Throws `malformed` or
+   * `too-large`.
+   */
   copy(name: string, aliasDepth: number, where: string): unknown {
     const anchor = this.#anchors.get(name);
     if (anchor === undefined) throw new AppError("malformed", `the alias *${name} has no anchor &${name}`, { where });

@@ -4,7 +4,7 @@ import { hasNoBreakSpace, NO_BREAK_SPACE } from "./no-break-space.ts";
 import { YAML_MAX_DEPTH } from "./yaml-alias.ts";
 import { type YamlDialect, type YamlDocument, YamlReader, type YamlWarning } from "./yaml-reader.ts";
 
-/** For configuration files, rollouts and the like. */
+/** The size limit for configuration files, rollout files and similar files. */
 const YAML_MAX_BYTES = 1024 * 1024;
 /** One Kubernetes object may take 1.5 MiB, and a file may hold many. */
 const MANIFEST_MAX_BYTES = 64 * 1024 * 1024;
@@ -12,18 +12,18 @@ const MANIFEST_MAX_BYTES = 64 * 1024 * 1024;
 const REPARSED_MAX_BYTES = 64 * 1024 * 1024;
 
 /**
- * The documents of a configuration file, without empty ones. Refuses anchors, aliases, tags, and
- * text that YAML 1.1 and 1.2 read differently. Throws `too-large`, `malformed` or `unsupported`,
- * each with `file:line`.
+ * Returns the non-empty documents of a configuration file. Refuses anchors, aliases, tags, and text
+ * that YAML 1.1 and 1.2 read differently. Throws `too-large`, `malformed` or `unsupported`, each
+ * with `file:line`.
  */
 export function readYamlDocuments(text: string, file: string): YamlDocument[] {
   return documentsOf(read(text, file, "strict"));
 }
 
 /**
- * The documents of a file of Kubernetes objects as kubectl reads them (recorded in
- * `test/golden/yaml`), without empty ones, and a warning for each text that YAML 1.2 reads
- * differently. Refuses what kubectl would silently drop or overwrite.
+ * Reads the non-empty documents in a file of Kubernetes objects as kubectl does, whose behaviour is
+ * recorded in `test/golden/yaml`. Returns a warning for each text that YAML 1.2 reads differently.
+ * Refuses what kubectl would silently drop or overwrite.
  */
 export function readYamlAsKubectl(text: string, file: string): { documents: YamlDocument[]; warnings: YamlWarning[] } {
   const reader = read(text, file, "kubectl");
@@ -42,9 +42,9 @@ function read(text: string, file: string, dialect: YamlDialect): YamlReader {
 }
 
 /**
- * The parser requires white space that kubectl does without: before the `#` of a comment and, in
- * manifests, before the lines of a list or mapping between brackets. A line that fails gets this
- * space, and the text is parsed again.
+ * The parser requires white space in two places where kubectl does not: before the `#` of a comment
+ * and, in manifests, before the lines of a list or mapping in brackets. If a line fails for this
+ * reason, the space is inserted and the text is parsed again.
  */
 function parse(text: string, file: string, dialect: YamlDialect): { text: string; events: Event[] } {
   const lines = text.split("\n");
@@ -81,15 +81,15 @@ function documentsOf(reader: YamlReader): YamlDocument[] {
 
 function yamlError({ reason, mark }: YAMLException, lines: readonly string[], file: string): AppError {
   if (mark === undefined) return new AppError("malformed", `not YAML: ${reason}`, { where: file });
-  // The parser takes a no-break space for a letter, and fails only some lines later.
+  // The parser treats a no-break space as a letter, and fails only some lines later.
   const index = lines.slice(0, mark.line + 1).findLastIndex((line) => hasNoBreakSpace(line));
   if (index === -1) return new AppError("malformed", `not YAML: ${reason}`, { where: `${file}:${mark.line + 1}` });
   return new AppError("malformed", NO_BREAK_SPACE.message, { where: `${file}:${index + 1}`, fix: NO_BREAK_SPACE.fix });
 }
 
 /**
- * Before it parses any YAML, kubectl cuts a file at lines that begin with `---`, and ends lines
- * where YAML 1.1 does.
+ * Before it parses any YAML, kubectl splits a file at lines that begin with `---`. It also ends
+ * lines at the additional line breaks of YAML 1.1.
  */
 function refuseKubectlLines(text: string, file: string): void {
   text.split("\n").forEach((line, index) => {

@@ -9,20 +9,22 @@ import { asKubectl, asYaml12, describeValue, keyText, type ScalarValue } from ".
 export interface YamlDocument {
   value: unknown;
   /**
-   * The line of a JSON pointer, from 1. A pointer to nothing has the line of the nearest value
-   * above it.
+   * Returns the line of a JSON pointer, counted from 1. If the pointer leads to nothing, the line
+   * of its nearest parent is returned.
    */
   lineOf(pointer: string): number;
-  /** Of the text at a JSON pointer, if it holds `${`. */
+  /** Returns how the string at a JSON pointer is quoted, if the string contains `${`. */
   quotingOf(pointer: string): Quoting | undefined;
 }
 
-/** `quoted`: between quotes or in a block. `tagged`: the same after `!!str`. */
+/**
+ * `quoted` means between quotes or in a block scalar. `tagged` means the same, but after `!!str`.
+ */
 export type Quoting = "quoted" | "tagged";
 
 /** Text that kubectl and YAML 1.2 read differently. */
 export interface YamlWarning {
-  /** `file:line`. */
+  /** The location, as `file:line`. */
   where: string;
   text: string;
   asKubectl: string;
@@ -47,7 +49,7 @@ export class YamlReader {
   readonly #dialect: YamlDialect;
   readonly #lineEnds: readonly number[];
   readonly #anchors = new Anchors();
-  /** Index of the next event. */
+  /** The index of the next event. */
   #at = 0;
   /** Where each value of the current document starts, by JSON pointer. */
   #offsets = new Map<string, number>();
@@ -89,7 +91,7 @@ export class YamlReader {
   #node(pointer: string): unknown {
     const event = this.#nextNode();
     const offset = startOf(event);
-    // An entry of a mapping is found at its key, where people look for it.
+    // For an entry of a mapping, the key's offset is kept, because people look for the entry there.
     if (!this.#offsets.has(pointer)) this.#offsets.set(pointer, offset);
     if (event.type !== EVENT_ID.ALIAS && event.anchorStart === -1) return this.#content(event, pointer);
     if (this.#dialect === "strict") {
@@ -167,7 +169,7 @@ export class YamlReader {
     );
   }
 
-  /** The entries that `<<` adds to a mapping; a later one replaces an earlier one. */
+  /** Returns the entries that `<<` adds to a mapping. A later entry replaces an earlier entry. */
   #mergedEntries(pointer: string, offset: number): [string, unknown][] {
     if (this.#dialect === "strict") {
       throw this.#error("malformed", "`<<` merges mappings in YAML 1.1 and is text in YAML 1.2", offset, QUOTE_FIX);
@@ -267,8 +269,8 @@ export class YamlReader {
 }
 
 /**
- * From 2^53 on, JSON holds only some integers exactly. A float is rounded by kubectl too, so that
- * is no loss.
+ * From 2^53 on, JSON holds only some integers exactly. Floats are accepted, because kubectl rounds
+ * them too.
  */
 function survivesJson(value: number, text: string): boolean {
   if (!Number.isInteger(value)) return Number.isFinite(value);

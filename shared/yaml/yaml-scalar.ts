@@ -3,8 +3,8 @@
 export type ScalarValue = string | number | boolean | null;
 
 /**
- * As `sigs.k8s.io/yaml/goyaml.v2/resolve.go`; `test/golden/yaml` records each form that differs
- * from YAML 1.2.
+ * Follows `sigs.k8s.io/yaml/goyaml.v2/resolve.go`. `test/golden/yaml` records each form that
+ * differs from YAML 1.2.
  */
 export function asKubectl(text: string): ScalarValue {
   if (/^(?:~|null|Null|NULL)?$/.test(text)) return null;
@@ -12,7 +12,8 @@ export function asKubectl(text: string): ScalarValue {
   if (/^(?:n|N|no|No|NO|false|False|FALSE|off|Off|OFF)$/.test(text)) return false;
   const special = specialFloat(text);
   if (special !== undefined) return special;
-  // Go's ParseFloat reads what begins with a dot; it accepts underscores between digits only.
+  // kubectl passes text that begins with a dot to Go's ParseFloat, which accepts underscores only
+  // between digits.
   if (text.startsWith(".")) {
     return /^\.\d+(?:_\d+)*(?:[eE][+-]?\d+(?:_\d+)*)?$/.test(text) ? finite(text.replaceAll("_", ""), text) : text;
   }
@@ -24,7 +25,7 @@ export function asKubectl(text: string): ScalarValue {
   return FLOAT.test(plain) ? finite(plain, text) : text;
 }
 
-/** The core schema of YAML 1.2.2, https://yaml.org/spec/1.2.2/#1032-tag-resolution. */
+/** Follows the core schema of YAML 1.2.2, https://yaml.org/spec/1.2.2/#1032-tag-resolution. */
 export function asYaml12(text: string): ScalarValue {
   if (/^(?:~|null|Null|NULL)?$/.test(text)) return null;
   if (/^(?:true|True|TRUE|false|False|FALSE)$/.test(text)) return text.toLowerCase() === "true";
@@ -42,34 +43,34 @@ function specialFloat(text: string): number | undefined {
   return undefined;
 }
 
-/** Never -0, which JSON in Go and in JavaScript writes differently. */
+/** Never returns -0, which Go and JavaScript write differently in JSON. */
 function signed(sign: string | undefined, size: number): number {
   return sign?.startsWith("-") ? 0 - size : size;
 }
 
-/** kubectl takes a number that is too large for a float for text. */
+/** kubectl treats a number that is too large for a float as text. */
 function finite(digits: string, text: string): number | string {
   const value = Number(digits) + 0;
   return Number.isFinite(value) ? value : text;
 }
 
 /**
- * A key as `sigs.k8s.io/yaml` writes it into JSON; null where it refuses the key or JSON cannot
- * hold the number.
+ * Returns a key as `sigs.k8s.io/yaml` writes it into JSON. Returns null if that library refuses the
+ * key, or if JSON cannot hold the number.
  */
 export function keyText(text: string, value: ScalarValue): string | null {
   if (typeof value === "boolean") return String(value);
   if (typeof value !== "number") return value;
   if (INTEGER.test(text.replaceAll("_", ""))) return Number.isSafeInteger(value) ? String(value) : null;
   if (!Number.isFinite(value)) return null;
-  // Go's strconv.FormatFloat(value, 'g', -1, 64).
+  // This imitates Go's strconv.FormatFloat(value, 'g', -1, 64).
   const [digits = "", exponent = ""] = value.toExponential().split("e");
   const size = Number(exponent);
   if (size >= -4 && size < 6) return String(value);
   return `${digits}e${size < 0 ? "-" : "+"}${String(Math.abs(size)).padStart(2, "0")}`;
 }
 
-/** For messages: `the number 420`, `the text "0644"`. */
+/** Describes a value for messages, such as `the number 420` or `the text "0644"`. */
 export function describeValue(value: ScalarValue): string {
   if (value === null) return "null";
   return typeof value === "string" ? `the text "${value}"` : `the ${typeof value} ${String(value)}`;
