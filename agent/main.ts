@@ -36,7 +36,7 @@ import type { HubMirrorOptions } from "./sources/open-hub-mirror.ts";
 import { openSources } from "./sources/open-sources.ts";
 import { countRequests, newCounters } from "./status/counters.ts";
 import { openStore } from "./store/open-store.ts";
-import { runInTurn } from "./upgrade/run-in-turn.ts";
+import { runAsLeader } from "./upgrade/run-as-leader.ts";
 
 /** `gitChild`: the script of the Git child process. */
 export type AgentDeps = Pick<Site, "journal" | "log" | "clock" | "random" | "kernelSaysSynced" | "place"> & {
@@ -125,8 +125,8 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
   const { clock, journal, log } = deps;
   mkdirSync(dataDir, { recursive: true });
   const ownCa = followOwnCa(config);
-  const tally = newCounters();
-  const client = countRequests(await connect(config.kube), tally);
+  const counters = newCounters();
+  const client = countRequests(await connect(config.kube), counters);
   const kube = withCircuitBreaker(deps.failover?.guard(client) ?? client, deps);
   const backupLive = new LiveState({
     ...deps,
@@ -150,7 +150,7 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
     proxy: process.env,
   });
   const { trial = newTrialState(null) } = deps;
-  const shared = { ...deps, tally, kube, backupLive, storage, reportKey, boxKey, store, sources, trial };
+  const shared = { ...deps, counters, kube, backupLive, storage, reportKey, boxKey, store, sources, trial };
   return { ...shared, ownCa, openSource: directorySource };
 }
 
@@ -189,7 +189,7 @@ export async function main(): Promise<void> {
       const log = stdoutLog("skerry-agent", config.log);
       const own = process.env[DEPLOYMENT_VARIABLE];
       if (own === undefined) return startAgent(config, { ...deps, log });
-      return runInTurn(config, {
+      return runAsLeader(config, {
         own,
         clock: systemClock,
         log,

@@ -44,7 +44,7 @@ export interface ApplyResult {
   /** Fields of other managers that excluded ours, and were removed. */
   takenOver: ConflictingFields["taken"];
   /** What Kubernetes does not take back of another version. */
-  lasting?: string;
+  retainedMessage?: string;
 }
 
 interface ApplyDeps {
@@ -84,7 +84,7 @@ export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<App
   }
   const versions = live === null || isHealing(step) ? null : storedVersions(desired, live);
   const written = await new ObjectWriter(step, withInjectedCa(step, desired, live), deps).write(live);
-  return { ...(versions !== null && { lasting: versions.message }), ...written, differences };
+  return { ...(versions !== null && { retainedMessage: versions.message }), ...written, differences };
 }
 
 /**
@@ -251,7 +251,7 @@ class ObjectWriter {
     const old = await kube.get(ref);
     if (old !== null) {
       if (ifImmutable === "keep")
-        return { ...this.result("kept", old), lasting: `stays as it is, to keep its data: ${refusal.message}` };
+        return { ...this.result("kept", old), retainedMessage: `stays as it is, to keep its data: ${refusal.message}` };
       const uid = String(old.metadata["uid"] ?? "");
       const options = { uid, propagation: await safePropagation(ref, allow, kube, this.desired) };
       const answer = await journaled(journal, "kube.delete", () => kube.remove(ref, options));

@@ -36,7 +36,7 @@ export interface ExecutorDeps {
   mayHeal(object: string, differences: readonly FieldDifference[]): boolean;
   recordHeal(object: string, differences: readonly FieldDifference[]): void;
   /** Keeps an object as others changed it. True where this should be reported. */
-  leaveDrifted(object: string, as: Fingerprint, words: string): boolean;
+  leaveDrifted(object: string, as: Fingerprint, message: string): boolean;
   /**
    * Called in the transaction that stores the results of a stage, so that no step is done without
    * its events.
@@ -53,7 +53,7 @@ export interface CompletedStep {
   /** Differences that stay, as text. */
   acceptedDifferences?: string;
   /** What Kubernetes does not take back of another version. */
-  lasting?: string;
+  retainedMessage?: string;
 }
 
 /** What the steps of one stage change in the database, in one transaction. */
@@ -152,9 +152,9 @@ async function executeStep(
         results.applied.push(rowOf(step, object, deps));
         return;
       }
-      const words = describeDifferences(differences);
-      deps.leaveDrifted(formatRef(step.ref), fingerprintOf(step, object, deps), words);
-      results.completed.push({ step, outcome: "left", differences: words });
+      const message = describeDifferences(differences);
+      deps.leaveDrifted(formatRef(step.ref), fingerprintOf(step, object, deps), message);
+      results.completed.push({ step, outcome: "left", differences: message });
       return;
     }
     case "start": {
@@ -198,7 +198,7 @@ async function releaseReplicas(ref: ObjectRef, { kube, live, journal }: Executor
 
 function recordApply(
   step: Extract<Step, { do: "apply" }>,
-  { outcome, object, differences, takenOver, lasting }: ApplyResult,
+  { outcome, object, differences, takenOver, retainedMessage }: ApplyResult,
   deps: ExecutorDeps,
   { applied, completed }: StageResults,
   previous: Inventory,
@@ -210,14 +210,14 @@ function recordApply(
   }
   const drift = differences.filter(({ accepted }) => accepted === undefined);
   const resized = differences.filter(({ accepted }) => accepted === "size");
-  const words = [describeDifferences(drift), ...takenOver.map(({ field, by }) => `took ${field} from ${by}`)]
+  const message = [describeDifferences(drift), ...takenOver.map(({ field, by }) => `took ${field} from ${by}`)]
     .filter((part) => part !== "")
     .join("; ");
   if (outcome === "left") {
     const row = previous.get(name);
     if (row !== undefined) applied.push({ ...row, state: "applied" });
-    const isNew = deps.leaveDrifted(name, fingerprintOf(step, object, deps), words);
-    if (isNew) completed.push({ step, outcome, differences: words });
+    const isNew = deps.leaveDrifted(name, fingerprintOf(step, object, deps), message);
+    if (isNew) completed.push({ step, outcome, differences: message });
     return;
   }
   if (object !== null) {
@@ -230,9 +230,9 @@ function recordApply(
   completed.push({
     step,
     outcome,
-    differences: words,
+    differences: message,
     ...acceptedDifferences,
-    ...(lasting !== undefined && { lasting }),
+    ...(retainedMessage !== undefined && { retainedMessage }),
   });
 }
 

@@ -19,7 +19,7 @@ export type HealHistory = ReadonlyMap<string, FieldHeals>;
 export type HealDecision =
   | { heal: true }
   /** Not before `until`. `tell`: a field reached its limit and was not reported yet. */
-  | { heal: false; until: number; tell: boolean; contests: HealHistory };
+  | { heal: false; until: number; shouldReport: boolean; updatedHistory: HealHistory };
 
 /**
  * Whether these fields may be healed now. One that may is enough, because one apply writes them
@@ -28,9 +28,14 @@ export type HealDecision =
 export function mayHealNow(history: HealHistory, fields: readonly string[], now: number): HealDecision {
   const until = Math.min(...fields.map((field) => nextHealAt(history.get(field)?.times ?? [], now)));
   if (until <= now) return { heal: true };
-  const contests = new Map(history);
-  for (const field of fields) contests.set(field, { times: history.get(field)?.times ?? [], isReported: true });
-  return { heal: false, until, tell: fields.some((field) => history.get(field)?.isReported === false), contests };
+  const updatedHistory = new Map(history);
+  for (const field of fields) updatedHistory.set(field, { times: history.get(field)?.times ?? [], isReported: true });
+  return {
+    heal: false,
+    until,
+    shouldReport: fields.some((field) => history.get(field)?.isReported === false),
+    updatedHistory,
+  };
 }
 
 export function recordHeal(history: HealHistory, fields: readonly string[], now: number): HealHistory {

@@ -110,10 +110,10 @@ async function install(kube: Kube, options: Options): Promise<number> {
   const { repairFailover, setUpFailover } = await import("../install/set-up-failover.ts");
   const repairs = await repairFailover(kube, systemClock);
   for (const line of repairs) say(line);
-  const spread = (): Promise<string[]> => setUpFailover(kube, systemClock, options.within);
+  const enableFailover = (): Promise<string[]> => setUpFailover(kube, systemClock, options.within);
   const present = await readPresent(kube, systemClock);
   if (options.ifMissing === true && isInstalled(present)) {
-    const changes = [...(await setUpImages(kube, options)), ...(await spread())];
+    const changes = [...(await setUpImages(kube, options)), ...(await enableFailover())];
     for (const line of changes) say(line);
     if (changes.length + repairs.length === 0) say("An agent is installed here. Nothing was changed.");
     return 0;
@@ -135,12 +135,12 @@ async function install(kube: Kube, options: Options): Promise<number> {
   if (!(await isImageUsable(kube, plan, image, options))) return 3;
   for (const line of await applyInstall(kube, plan, systemClock)) say(line);
   if (plan.acting !== AGENT_NAME) {
-    for (const line of await spread()) say(line);
+    for (const line of await enableFailover()) say(line);
     say(`Bundles upgrade this agent (${plan.acting}), so it keeps its image.`);
     return 0;
   }
   if (await comesUp(kube, options)) {
-    for (const line of await spread()) say(line);
+    for (const line of await enableFailover()) say(line);
     say(nextSteps(present.site, source));
     return 0;
   }

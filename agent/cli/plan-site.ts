@@ -18,9 +18,9 @@ import type { Kube } from "../kube/kube.ts";
 import { siteFingerprinter } from "../observe/fingerprint.ts";
 import { LiveState } from "../observe/live-state.ts";
 import type { ApplyPlan } from "../plan/apply-plan.ts";
-import { type BundleClaims, type ClaimsByBundle, without } from "../plan/claims.ts";
 import { type CommittedObjects, committedObjects } from "../plan/committed-objects.ts";
 import { withReruns } from "../plan/job-reruns.ts";
+import { type BundleOwnership, type OwnershipByBundle, without } from "../plan/ownership.ts";
 import { evaluate } from "../reconcile/evaluate.ts";
 import { newTrialState } from "../reconcile/trial-state.ts";
 import { decryptSecrets } from "../secrets/decrypt.ts";
@@ -53,7 +53,7 @@ export interface PlanSiteDeps {
 
 const LIST_TIMEOUT_MS = 20_000;
 
-type Rendered = Exclude<BundleContent, { unfit: unknown }>;
+type Rendered = Exclude<BundleContent, { renderError: unknown }>;
 
 interface Candidate {
   bundle: string;
@@ -80,7 +80,7 @@ export async function planSite(deps: PlanSiteDeps, only: string | null): Promise
   const trust = loadTrust(store, identity, log);
   const contents = new RenderedBundleCache(store, site, (bundle, record) => decryptSecrets(bundle, record, box));
   const candidates = candidatesOf(deps, trust, contents);
-  const claims = new Map(candidates.map((candidate) => [candidate.bundle, claimsOf(candidate)]));
+  const ownership = new Map(candidates.map((candidate) => [candidate.bundle, ownershipOf(candidate)]));
   const fingerprint = siteFingerprinter(box.secret);
   const live = new LiveState({ kube, clock: systemClock, random: Math.random, log, onChange: () => {}, fingerprint });
   try {
@@ -92,7 +92,7 @@ export async function planSite(deps: PlanSiteDeps, only: string | null): Promise
     await waitUntilListed(live);
     const planned: PlannedBundle[] = [];
     for (const candidate of candidates.filter(({ bundle }) => only === null || bundle === only))
-      planned.push(await planBundle(candidate, deps, live.view(), without(candidate.bundle, claims)));
+      planned.push(await planBundle(candidate, deps, live.view(), without(candidate.bundle, ownership)));
     return planned;
   } finally {
     live.close();
@@ -103,7 +103,7 @@ async function planBundle(
   { bundle, state, running, committed, revision, content }: Candidate,
   { store, kube }: PlanSiteDeps,
   live: LiveView,
-  claims: ClaimsByBundle,
+  ownership: OwnershipByBundle,
 ): Promise<PlannedBundle> {
   const up = isUpgrade(state, store.versionMarks().get(bundle) ?? null, revision);
   const isUpdate = state === null || !isSameRevision(state.running, revision);
@@ -116,7 +116,7 @@ async function planBundle(
     committed,
     backoff: new Map(),
     toleratedDrift: new Map(),
-    claims,
+    ownership,
     trial: newTrialState(process.env[DEPLOYMENT_VARIABLE] ?? null),
     now: systemClock.monotonic(),
   });
@@ -128,7 +128,7 @@ async function planBundle(
     inventory,
     committed,
     jobs: withReruns({ run: jobs.up, records: jobs.jobs }, content.rendered, state, committed),
-    others: claims,
+    others: ownership,
     kube,
     isCancelled: () => false,
   });
@@ -190,11 +190,12 @@ function desiredRevisions(deps: PlanSiteDeps, trust: Trust, contents: RenderedBu
 }
 
 function renderedOrThrow(content: BundleContent | null): Rendered | null {
-  if (content !== null && "unfit" in content) throw new AppError(content.unfit.code, content.unfit.words);
+  if (content !== null && "renderError" in content)
+    throw new AppError(content.renderError.code, content.renderError.message);
   return content;
 }
 
-function claimsOf({ content, running }: Candidate): BundleClaims {
+function ownershipOf({ content, running }: Candidate): BundleOwnership {
   const names = ({ rendered }: Rendered) => new Set(rendered.objects.map(({ ref }) => formatRef(ref)));
   return { runs: running === null ? null : names(running), wants: names(content), isComing: false };
 }

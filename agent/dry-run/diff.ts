@@ -30,10 +30,10 @@ export function buildDiff(changes: readonly ObjectChange[]): Diff {
   const ordered = entries.toSorted(
     (a, b) => ORDER.indexOf(a.action) - ORDER.indexOf(b.action) || (a.object < b.object ? -1 : 1),
   );
-  let room = DIFF_MAX_BYTES - OVERHEAD_BYTES;
+  let remainingBytes = DIFF_MAX_BYTES - OVERHEAD_BYTES;
   const firstTooMany = ordered.findIndex((entry) => {
-    room -= Buffer.byteLength(stringifySorted(entry)) + 1;
-    return room < 0;
+    remainingBytes -= Buffer.byteLength(stringifySorted(entry)) + 1;
+    return remainingBytes < 0;
   });
   const { kept, left } = cut(ordered, firstTooMany === -1 ? ordered.length : firstTooMany);
   return { objects: kept, unchanged: changes.length - entries.length, ...(left !== null && { left }) };

@@ -4,17 +4,23 @@ import { formatRef, type LiveView } from "../../shared/kubernetes/kube-object.ts
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import type { Kube } from "../kube/kube.ts";
 import type { PlanInput } from "../plan/apply-plan.ts";
-import type { ClaimsByBundle } from "../plan/claims.ts";
 import { immutableRemedy } from "../plan/committed-objects.ts";
 import { isJobDue } from "../plan/job-reruns.ts";
 import { isJobOfVersion } from "../plan/jobs.ts";
+import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { prune } from "../plan/prune.ts";
 import { isJob } from "../plan/stages.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { InventoryRow } from "../store/store.ts";
 import { isPrerequisite, isWebhookConfiguration, providedBy } from "./bundle-provides.ts";
 import type { ObjectChange } from "./diff.ts";
-import { claimProblem, type DryRunContext, type DryRunOutcome, displayed, dryRunObject } from "./dry-run-object.ts";
+import {
+  type DryRunContext,
+  type DryRunOutcome,
+  displayed,
+  dryRunObject,
+  volumeClaimProblem,
+} from "./dry-run-object.ts";
 import { isUpToDate } from "./inputs-hash.ts";
 
 /** Fewer than an apply uses, because the bundles that run go first. */
@@ -30,7 +36,7 @@ export interface DryRunInput {
   inventory: readonly InventoryRow[];
   /** As the update would start with them. */
   jobs: PlanInput["jobs"];
-  others: ClaimsByBundle;
+  others: OwnershipByBundle;
   kube: Pick<Kube, "get" | "list" | "apply">;
   isCancelled(): boolean;
 }
@@ -105,7 +111,7 @@ function summarise(results: readonly DryRunOutcome[]): DryRunResult {
 }
 
 /** The plan of the update, where nothing fails. */
-function planInput({ manifest, desired, live, inventory, committed, jobs, others: claims }: DryRunInput): PlanInput {
+function planInput({ manifest, desired, live, inventory, committed, jobs, others: ownership }: DryRunInput): PlanInput {
   const { prune: rules } = manifest;
   return {
     desired,
@@ -117,7 +123,7 @@ function planInput({ manifest, desired, live, inventory, committed, jobs, others
     committed,
     phases: [],
     jobs,
-    claims,
+    ownership,
     backoff: new Map(),
     pruneShare: manifest.remove === true ? 1 : percentToFraction(rules.share),
     toleratedDrift: new Map(),
@@ -153,7 +159,7 @@ async function prunedObjects(plan: PlanInput, context: DryRunContext): Promise<D
     ...leftOver.flatMap(({ reason, object }) => (reason === "order" ? (rows.get(object)?.object ?? []) : [])),
   ];
   for (const ref of deleted) {
-    const problem = await claimProblem(ref, context);
+    const problem = await volumeClaimProblem(ref, context);
     if (problem === null) outcomes.push({ object: formatRef(ref), action: "delete", fields: [], warnings: [] });
     else if ("again" in problem) outcomes.push(problem);
   }

@@ -22,7 +22,7 @@ import { refusedDefaults } from "../apply/stale-defaults.ts";
 import { storedVersions } from "../apply/stored-versions.ts";
 import { takeOwnership } from "../apply/take-ownership.ts";
 import { type Applied, type Kube, KubeError } from "../kube/kube.ts";
-import { type ClaimsByBundle, isClaimedBy } from "../plan/claims.ts";
+import { isOwnedBy, type OwnershipByBundle } from "../plan/ownership.ts";
 import { isJob } from "../plan/stages.ts";
 import { type BundleProvides, isCheckedBy } from "./bundle-provides.ts";
 import { changedFields, type DisplayedObject, declaredFields } from "./changed-fields.ts";
@@ -34,7 +34,7 @@ import { formatValue } from "./redact.ts";
 export interface DryRunContext {
   desired: RenderedBundle;
   live: LiveView;
-  others: ClaimsByBundle;
+  others: OwnershipByBundle;
   kube: Pick<Kube, "get" | "list" | "apply">;
   allow: PruneAllow;
   provided: BundleProvides;
@@ -73,7 +73,7 @@ export async function dryRunObject(
     if (is === "again") return { again: `${formatRef(ref)}: ${message}` };
     if (is === "not-checked") return declared(is, wanted, { message });
     if (is === "immutable" && (isJob(ref) || wanted.recreate))
-      return (await claimProblem(ref, context, wanted.object)) ?? declared("recreate", wanted);
+      return (await volumeClaimProblem(ref, context, wanted.object)) ?? declared("recreate", wanted);
     const holder = message.includes("already allocated") ? formerHolder(wanted, context) : undefined;
     if (holder === undefined) return refused(ref, message);
     return declared("not-checked", wanted, { message: `${holder.name} has its ${holder.claim} until the update` });
@@ -93,7 +93,7 @@ function formerHolder(
 }
 
 /** Why the object is not deleted, to keep its volume claims; null where it is. */
-export async function claimProblem(
+export async function volumeClaimProblem(
   ref: ObjectRef,
   { allow, kube }: DryRunContext,
   successor?: KubeObject,
@@ -123,7 +123,7 @@ async function askServer(
   const live = first?.created === true ? null : await kube.get(ref);
   const owner = live === null ? undefined : objectAt(live.metadata, "labels")[BUNDLE_LABEL];
   if (typeof owner === "string" && owner !== "" && owner !== bundle.bundle) {
-    if (isClaimedBy(owner, formatRef(ref), others)) return refused(ref, `belongs to bundle ${owner}`);
+    if (isOwnedBy(owner, formatRef(ref), others)) return refused(ref, `belongs to bundle ${owner}`);
   }
   if (live?.metadata["deletionTimestamp"] !== undefined) {
     return { again: `${formatRef(ref)}: the old object is still being deleted` };

@@ -14,7 +14,7 @@ export interface ContentCopyDeps {
   peers(): Promise<Peer[]>;
   /** A file of a version, from the database of an agent that runs or ran on this node. */
   storedFile(hash: string): Uint8Array | null;
-  hasRoom(bytes: number): boolean;
+  hasFreeSpace(bytes: number): boolean;
 }
 
 /**
@@ -75,10 +75,10 @@ export class ContentCopy {
 
   /** A peer that fails is removed, so that a dead node costs one timeout in a pass. */
   private async fetch(hash: string, peers: Set<Peer>): Promise<boolean> {
-    const { hasRoom, log } = this.deps;
+    const { hasFreeSpace, log } = this.deps;
     for (const peer of peers) {
       try {
-        if ((await download(peer, hash, this.draft, hasRoom)) && (await this.keepDraft(hash))) return true;
+        if ((await download(peer, hash, this.draft, hasFreeSpace)) && (await this.keepDraft(hash))) return true;
       } catch (error) {
         if (error instanceof AppError) throw error;
         log.debug({ peer: peer.host, words: formatError(error) }, "cannot copy from another node");

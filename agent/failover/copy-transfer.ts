@@ -40,7 +40,7 @@ export async function download(
   peer: Peer,
   hash: string,
   file: string,
-  hasRoom: (bytes: number) => boolean,
+  hasFreeSpace: (bytes: number) => boolean,
 ): Promise<boolean> {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = get({ ...peer, path: `/${hash}`, timeout: SILENCE_MS, agent: false }, resolve);
@@ -49,7 +49,7 @@ export async function download(
   try {
     const size = Number(response.headers["content-length"]);
     if (response.statusCode !== 200 || Number.isNaN(size)) return false;
-    if (!hasRoom(size)) throw new AppError("storage", "the disk of this node is too full for the copy");
+    if (!hasFreeSpace(size)) throw new AppError("storage", "the disk of this node is too full for the copy");
     await pipeline(response, createWriteStream(file, { flush: true }));
     return true;
   } finally {

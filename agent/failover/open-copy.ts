@@ -28,11 +28,11 @@ export async function runCopy(
       .toSorted((a, b) => Number(b.isComplete) - Number(a.isComplete))
       .flatMap((pod) => (pod.node === node || pod.address === null ? [] : [{ host: pod.address, port: COPY_PORT }]));
   // A copy must not make the kubelet evict the Pods of applications.
-  const hasRoom = (bytes: number): boolean =>
+  const hasFreeSpace = (bytes: number): boolean =>
     bytes <= ALWAYS_COPIED_BYTES ||
     (freeDiskPercent(dataDir) ?? 100) * (1 - bytes / (freeDiskSpace(dataDir) ?? Infinity)) >= LOW_DISK;
   const database = join(dataDir, "agent.db");
-  const copy = new ContentCopy({ dataDir, log, peers, hasRoom, storedFile: (hash) => storedFile(database, hash) });
+  const copy = new ContentCopy({ dataDir, log, peers, hasFreeSpace, storedFile: (hash) => storedFile(database, hash) });
   const keeper = new CopyKeeper({ kube, clock, log, copy });
   copyServer(copy.folder, () => keeper.problem).listen(COPY_PORT);
   await keeper.run();

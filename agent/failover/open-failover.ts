@@ -14,13 +14,13 @@ import { type Kube, KubeError } from "../kube/kube.ts";
 import type { Pause } from "../process/site.ts";
 import { openStore } from "../store/open-store.ts";
 import { openSnapshots } from "../store/snapshot.ts";
-import { Claim } from "./claim.ts";
-import { holderName, nodeOf, VALID_MS } from "./claim-rules.ts";
+import { FailoverLease } from "./failover-lease.ts";
+import { holderName, nodeOf, VALID_MS } from "./lease-rules.ts";
 import { LocalState } from "./local-state.ts";
 import { StateKeeper } from "./state-keeper.ts";
 
 /** Short, so that several attempts fit into a claim while one of the API servers is dead. */
-const CLAIM_LIMITS = { timeoutMs: 5_000, maxBodyBytes: 1024 * 1024 };
+const LEASE_LIMITS = { timeoutMs: 5_000, maxBodyBytes: 1024 * 1024 };
 const STATE_LIMITS = { timeoutMs: 20_000, maxBodyBytes: 4 * 1024 * 1024 };
 /** How many seconds a new node gets for the files of versions. Later ones are taken, too. */
 const COPY_SECONDS = 15;
@@ -53,22 +53,22 @@ export async function openFailover(
 ): Promise<Failover> {
   const { clock, log, node, onWait } = deps;
   const own = holderName(node, folderId(dataDir));
-  const [claimKube, kube] = [await connect(settings, CLAIM_LIMITS), await connect(settings, STATE_LIMITS)];
+  const [leaseKube, kube] = [await connect(settings, LEASE_LIMITS), await connect(settings, STATE_LIMITS)];
   let listener = (): void => {};
   const onChange = (): void => {
-    if (claim.isHeld()) log.info({}, "the API server answers again, and no other agent has acted; this agent goes on");
+    if (lease.isHeld()) log.info({}, "the API server answers again, and no other agent has acted; this agent goes on");
     else log.error({ words: PAUSE_REASON }, "another node may act now; this agent pauses");
     listener();
   };
-  const claim: Claim = new Claim({ ...deps, kube: claimKube, own, onChange });
-  await claim.take(onWait);
+  const lease: FailoverLease = new FailoverLease({ ...deps, kube: leaseKube, own, onChange });
+  await lease.acquire(onWait);
 
   const file = join(dataDir, "agent.db");
   // It replaces a damaged database.
   const store = openStore(file, noJournal, log, clock);
   const database = openSnapshots(file);
   const local = new LocalState(dataDir, database);
-  const keeper = new StateKeeper({ kube, clock, log, own, claim, local });
+  const keeper = new StateKeeper({ kube, clock, log, own, lease, local });
   let predecessor: string | null = null;
   const beforeReplace = async (writer: string): Promise<void> => {
     predecessor = writer;
@@ -86,21 +86,21 @@ export async function openFailover(
   }
   for (let seconds = 0; keeper.takeCopies() > 0 && seconds < COPY_SECONDS; seconds += 1) await sleep(clock, 1_000);
   if (predecessor !== null && predecessor !== own) {
-    const words = `the agent moved from node ${nodeOf(predecessor)} to node ${node}`;
-    log.info({}, words);
-    store.addEvents([{ at: formatTimestamp(clock.now()), kind: "started", words }]);
+    const message = `the agent moved from node ${nodeOf(predecessor)} to node ${node}`;
+    log.info({}, message);
+    store.addEvents([{ at: formatTimestamp(clock.now()), kind: "started", words: message }]);
   }
   store.close();
   return {
     guard: (client) => keeper.guard(client),
-    pauseReason: () => (claim.isHeld() ? null : PAUSE_REASON),
+    pauseReason: () => (lease.isHeld() ? null : PAUSE_REASON),
     onPauseChange: (next) => {
       listener = next;
     },
     release: async () => {
       await keeper.stop();
-      await claim.release();
-      for (const part of [claimKube, kube, database]) part.close();
+      await lease.release();
+      for (const part of [leaseKube, kube, database]) part.close();
     },
   };
 }

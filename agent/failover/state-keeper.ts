@@ -3,8 +3,8 @@ import { STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
-import type { Claim } from "./claim.ts";
-import { nodeOf } from "./claim-rules.ts";
+import type { FailoverLease } from "./failover-lease.ts";
+import { nodeOf } from "./lease-rules.ts";
 import type { LocalState } from "./local-state.ts";
 import { type SiteState, stateOf, stateSecret, writerOf } from "./state-secret.ts";
 
@@ -20,7 +20,7 @@ interface StateKeeperDeps {
   clock: Clock;
   log: Log;
   own: string;
-  claim: Pick<Claim, "isHeld" | "lose">;
+  lease: Pick<FailoverLease, "isHeld" | "lose">;
   local: LocalState;
 }
 
@@ -66,9 +66,12 @@ export class StateKeeper {
   guard<K extends Kube>(kube: K): K {
     const guarded = async <T>(send: () => Promise<T>): Promise<T> => {
       await this.storeDecisions().catch((cause: unknown) => {
-        throw notNow(`cannot store the state in the Secret ${STATE_SECRET.name} first: ${formatError(cause)}`, cause);
+        throw retryableError(
+          `cannot store the state in the Secret ${STATE_SECRET.name} first: ${formatError(cause)}`,
+          cause,
+        );
       });
-      this.requireClaim();
+      this.requireLease();
       return await send();
     };
     const methods: Pick<Kube, "apply" | "remove" | "setManagedFields"> = {
@@ -103,10 +106,10 @@ export class StateKeeper {
   }
 
   private async tick(): Promise<void> {
-    const { clock, claim } = this.deps;
+    const { clock, lease } = this.deps;
     try {
       this.takeCopies();
-      if (claim.isHeld()) await this.storeWhatIsDue();
+      if (lease.isHeld()) await this.storeWhatIsDue();
     } catch (error) {
       if (!this.isStopped) this.warn(error);
     }
@@ -135,11 +138,11 @@ export class StateKeeper {
   }
 
   private async writeOverOwn(): Promise<void> {
-    const { kube, own, claim } = this.deps;
+    const { kube, own, lease } = this.deps;
     while (!(await this.write())) {
       const secret = await kube.get(STATE_SECRET);
       if (secret !== null && ![own, ""].includes(writerOf(secret)))
-        claim.lose(`another agent has written the Secret ${STATE_SECRET.name}`);
+        lease.lose(`another agent has written the Secret ${STATE_SECRET.name}`);
       this.version = versionOf(secret);
     }
   }
@@ -152,7 +155,7 @@ export class StateKeeper {
     if (leftOut.length > 0 && leftOut.join() !== this.leftOut)
       log.warn({ leftOut }, "the state is too large for a Secret; an agent on another node would lack a part");
     this.leftOut = leftOut.join();
-    this.requireClaim();
+    this.requireLease();
     try {
       this.version = versionOf((await kube.apply(secret, APPLY)).object);
     } catch (error) {
@@ -169,14 +172,17 @@ export class StateKeeper {
     try {
       return stateOf(secret);
     } catch (error) {
-      const words = formatError(error);
-      this.deps.log.error({ words }, `the Secret ${STATE_SECRET.name} is damaged; using the data of this node`);
+      const message = formatError(error);
+      this.deps.log.error(
+        { words: message },
+        `the Secret ${STATE_SECRET.name} is damaged; using the data of this node`,
+      );
       return null;
     }
   }
 
-  private requireClaim(): void {
-    if (!this.deps.claim.isHeld()) throw notNow("another node may act now");
+  private requireLease(): void {
+    if (!this.deps.lease.isHeld()) throw retryableError("another node may act now");
   }
 
   private warn(error: unknown): void {
@@ -189,6 +195,6 @@ function versionOf(secret: KubeObject | null): string | null {
 }
 
 /** The object that was to be sent is not at fault. */
-function notNow(message: string, cause?: unknown): KubeError {
+function retryableError(message: string, cause?: unknown): KubeError {
   return new KubeError("unreachable", message, { status: 0, reason: "", cause });
 }

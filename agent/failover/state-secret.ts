@@ -35,7 +35,7 @@ const LEFT_OUT = "left-out";
 export function stateSecret(
   { content, ...state }: SiteState,
   writer: string,
-  over: string | null,
+  readVersion: string | null,
 ): { secret: KubeObject; leftOut: string[] } {
   const { apiVersion, kind, namespace, name } = STATE_SECRET;
   for (let count = 0; count <= DISPENSABLE.length; count += 1) {
@@ -50,7 +50,7 @@ export function stateSecret(
       ...(listed !== null && { [CONTENT]: listed.toString("base64") }),
       ...(count > 0 && { [LEFT_OUT]: Buffer.from(leftOut.join()).toString("base64") }),
     };
-    const metadata = { name, namespace, ...(over !== null && { resourceVersion: over }) };
+    const metadata = { name, namespace, ...(readVersion !== null && { resourceVersion: readVersion }) };
     return { secret: { apiVersion, kind, metadata, type: "Opaque", data }, leftOut };
   }
   throw new AppError("storage", `the state of the site does not fit into the Secret ${name}`);

@@ -6,7 +6,7 @@ import { LiveState } from "../observe/live-state.ts";
 import type { AgentStore, HoldRequest, MaintenanceHold } from "../store/store.ts";
 import { type HoldFiles, readHoldRequests } from "./hold-files.ts";
 import { HOLD_LEASE_SELECTION, HoldLease, leaseFingerprint } from "./hold-lease.ts";
-import { holdMessage, prepay, remainingMs, updateHold } from "./maintenance-hold.ts";
+import { countAhead, holdMessage, remainingMs, updateHold } from "./maintenance-hold.ts";
 
 /** Not every file system reports changes, so the files are polled. */
 const POLL_MS = 1_000;
@@ -15,7 +15,7 @@ const RETRY_MS = 5_000;
  * The time held is stored this much ahead: at most one write a minute, and a kill costs at most a
  * minute of the hold.
  */
-const PREPAID_MS = 60_000;
+const SAVE_AHEAD_MS = 60_000;
 /** How long an agent that just started waits for the Lease before it starts a new version. */
 const LEASE_WAIT_MS = 5_000;
 
@@ -102,17 +102,17 @@ export class HoldTracker {
     const isHeld = remainingMs(current, maxHoldMs()) > 0;
     const wasHeld = stored?.told ?? false;
     const isCounting = remainingMs(current, Number.POSITIVE_INFINITY) > 0;
-    const isPrepaid = !isCounting || (current?.spentMs ?? 0) <= (stored?.spentMs ?? 0);
-    if (wasHeld === isHeld && hasSameRequests(stored, current) && isPrepaid) return;
-    const next = current === null ? null : prepay({ ...current, told: isHeld }, prepaidMs(current));
-    const words = isHeld && current !== null ? holdMessage(current) : releaseReason(current);
+    const isSavedAhead = !isCounting || (current?.spentMs ?? 0) <= (stored?.spentMs ?? 0);
+    if (wasHeld === isHeld && hasSameRequests(stored, current) && isSavedAhead) return;
+    const next = current === null ? null : countAhead({ ...current, told: isHeld }, aheadMs(current));
+    const message = isHeld && current !== null ? holdMessage(current) : releaseReason(current);
     store.transaction("held.keep", () => {
       store.saveMaintenanceHold(next);
       if (wasHeld !== isHeld)
-        store.addEvents([{ at: formatTimestamp(clock.now()), kind: isHeld ? "held" : "released", words }]);
+        store.addEvents([{ at: formatTimestamp(clock.now()), kind: isHeld ? "held" : "released", words: message }]);
     });
     this.stored = next;
-    if (wasHeld !== isHeld) log.info({ words }, isHeld ? "site held: no new version starts" : "site released");
+    if (wasHeld !== isHeld) log.info({ words: message }, isHeld ? "site held: no new version starts" : "site released");
   }
 
   private schedule(inMs: number): void {
@@ -139,8 +139,8 @@ export function holdStatus(hold: MaintenanceHold | null, maxMs: number): HeldSta
 }
 
 /** After two days an hour is stored ahead, so that a forgotten hold does not wear out the disk. */
-function prepaidMs({ spentMs }: MaintenanceHold): number {
-  return spentMs < 48 * 3_600_000 ? PREPAID_MS : 60 * PREPAID_MS;
+function aheadMs({ spentMs }: MaintenanceHold): number {
+  return spentMs < 48 * 3_600_000 ? SAVE_AHEAD_MS : 60 * SAVE_AHEAD_MS;
 }
 
 function hasSameRequests(a: MaintenanceHold | null, b: MaintenanceHold | null): boolean {

@@ -33,11 +33,11 @@ export function remainingMs(hold: MaintenanceHold | null, maxMs: number): number
  * Counts time before it has passed, so that an agent that is killed again and again cannot be held
  * without end.
  */
-export function prepay({ spentMs, asks, ...rest }: MaintenanceHold, prepaidMs: number): MaintenanceHold {
+export function countAhead({ spentMs, asks, ...rest }: MaintenanceHold, aheadMs: number): MaintenanceHold {
   return {
     ...rest,
-    spentMs: spentMs + prepaidMs,
-    asks: asks.map((request) => ({ ...request, spentMs: request.spentMs + prepaidMs })),
+    spentMs: spentMs + aheadMs,
+    asks: asks.map((request) => ({ ...request, spentMs: request.spentMs + aheadMs })),
   };
 }
 

@@ -43,8 +43,8 @@ export function eventsOfSteps(bundleState: BundleState, completed: readonly Comp
     return [...changeEvents(done), ...(drift === null ? [] : [{ kind: "drift" as const, object, words: drift }])];
   });
   const lostClaims = completed.filter(replacesClaim).map(({ step }): EventDraft => {
-    const words = "the volume claim was deleted; created again, without its data";
-    return { kind: "drift", object: formatRef(step.ref), words };
+    const message = "the volume claim was deleted; created again, without its data";
+    return { kind: "drift", object: formatRef(step.ref), words: message };
   });
   return [...lostClaims, ...summedUp(drafts)];
 }
@@ -61,14 +61,14 @@ function summedUp(drafts: EventDraft[]): EventDraft[] {
   return kinds.map((kind) => ({ kind, words: `${drafts.filter((draft) => draft.kind === kind).length} objects` }));
 }
 
-function changeEvents({ step, outcome, acceptedDifferences, lasting }: CompletedStep): EventDraft[] {
+function changeEvents({ step, outcome, acceptedDifferences, retainedMessage }: CompletedStep): EventDraft[] {
   const object = formatRef(step.ref);
   const drafts: EventDraft[] = [];
   if (acceptedDifferences !== undefined) {
-    const words = `${acceptedDifferences}; the larger size stays, because volumes cannot shrink`;
-    drafts.push({ kind: "drift", object, words });
+    const message = `${acceptedDifferences}; the larger size stays, because volumes cannot shrink`;
+    drafts.push({ kind: "drift", object, words: message });
   }
-  if (lasting !== undefined) drafts.push({ kind: "drift", object, words: lasting });
+  if (retainedMessage !== undefined) drafts.push({ kind: "drift", object, words: retainedMessage });
   if (isUnblocking(step))
     drafts.push({ kind: "recreated", object, words: "it was outdated and not ready, and blocked its StatefulSet" });
   if (isPruning(step)) drafts.push({ kind: "pruned", object });

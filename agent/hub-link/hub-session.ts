@@ -266,10 +266,10 @@ export class HubSession {
     }
     const { term, number } = opened.set;
     const isNews = changesWork(this.assignment?.set, opened.set);
-    const words = `assignment ${term}.${number}`;
+    const message = `assignment ${term}.${number}`;
     store.transaction("assignment.take", () => {
       store.saveAssignment({ term, number, key: opened.key, frame });
-      if (isNews) store.addEvents([{ at: formatTimestamp(clock.now()), kind: "assigned", words }]);
+      if (isNews) store.addEvents([{ at: formatTimestamp(clock.now()), kind: "assigned", words: message }]);
     });
     if (!isNews && this.lastReport !== null)
       this.lastReport.report = { ...this.lastReport.report, assignment: [term, number] };

@@ -118,11 +118,11 @@ export class BackupSync {
 
   private reportFailure(error: unknown): void {
     const { failures } = this;
-    const words = formatError(error);
-    this.deps.log.warn({ words, failures }, "cannot back up keys and version marks to the cluster; retrying");
+    const message = formatError(error);
+    this.deps.log.warn({ words: message, failures }, "cannot back up keys and version marks to the cluster; retrying");
     const needsPerson = error instanceof KubeError && NEEDS_PERSON.has(error.errorClass);
     if (needsPerson && failures === REPORTED_AFTER_FAILURES)
-      this.reportOnce("kube", `cannot back up keys and version marks to the cluster: ${words}`);
+      this.reportOnce("kube", `cannot back up keys and version marks to the cluster: ${message}`);
   }
 
   /**
@@ -168,11 +168,11 @@ export class BackupSync {
     return cluster;
   }
 
-  private reportOnce(code: ErrorCode, words: string): void {
-    if (this.lastReported === words) return;
-    this.lastReported = words;
-    this.deps.log.error({ code }, words);
+  private reportOnce(code: ErrorCode, message: string): void {
+    if (this.lastReported === message) return;
+    this.lastReported = message;
+    this.deps.log.error({ code }, message);
     const at = formatTimestamp(this.deps.clock.now());
-    this.deps.store.addEvents([{ at, kind: "refused", code, words }]);
+    this.deps.store.addEvents([{ at, kind: "refused", code, words: message }]);
   }
 }

@@ -27,7 +27,7 @@ export interface DownloadDeps {
   /** Opens a file of a mirror. */
   open: OpenFile;
   /** Bytes that the download may still add to the disk. */
-  room(): number;
+  freeSpace(): number;
   /** In bytes of the layers that the site lacked, as their manifest has them. */
   onProgress(done: number, total: number): void;
   /** The whole layer is downloaded in its place. */
@@ -174,7 +174,7 @@ class Download {
   /** Downloads the rest of a file. Returns false where the mirror does not have it. */
   private async append(path: string, part: string, { size }: Layer): Promise<boolean> {
     let received = sizeOf(part);
-    this.requireRoom(size - received);
+    this.requireFreeSpace(size - received);
     const chunks = await this.deps.open(path, size, received);
     if (chunks === null) return false;
     await withFile(part, "a", async (output) => {
@@ -208,13 +208,13 @@ class Download {
     const removeDrafts = () => Promise.all([copy, rebuilt].map((file) => rm(file, { force: true })));
     // Those of a killed agent would take the room.
     await removeDrafts();
-    this.requireRoom(layer.size + (isSeekable ? 0 : base.size));
+    this.requireFreeSpace(layer.size + (isSeekable ? 0 : base.size));
     try {
       if (!isSeekable) await writeSeekableLayer(copy, unpackLayer(baseFile));
       const { digest, size, diffId } = await withFile(isSeekable ? baseFile : copy, "r", (old) =>
         withFile(this.file(layer.digest, base), "r", async (delta) => {
           const tar = applyLayerDelta(delta, await readSeekableLayer(old), MOST_EXPANSION * layer.size);
-          return writeSeekableLayer(rebuilt, tar, Math.min(MOST_GROWTH * layer.size, this.deps.room()));
+          return writeSeekableLayer(rebuilt, tar, Math.min(MOST_GROWTH * layer.size, this.deps.freeSpace()));
         }),
       );
       if (diffId !== layer.diffId) throw new AppError("digest", "its result is not the signed layer");
@@ -244,10 +244,10 @@ class Download {
     return digestOf(bytes);
   }
 
-  private requireRoom(bytes: number): void {
-    const room = this.deps.room();
-    if (bytes <= room) return;
-    const lacking = Math.ceil((bytes - room) / 1e6);
+  private requireFreeSpace(bytes: number): void {
+    const freeSpace = this.deps.freeSpace();
+    if (bytes <= freeSpace) return;
+    const lacking = Math.ceil((bytes - freeSpace) / 1e6);
     throw new AppError("storage", `the image ${this.wanted.repository} needs ${lacking} MB more disk space`, {
       fix: "free space on the disk of the agent",
     });

@@ -25,7 +25,7 @@ export interface ImageRequest {
   isTwinDue?: boolean;
 }
 
-export interface ImageDownloaderDeps extends Pick<DownloadDeps, "store" | "room"> {
+export interface ImageDownloaderDeps extends Pick<DownloadDeps, "store" | "freeSpace"> {
   sources: readonly Source[];
   limit: TransferLimit;
   clock: Clock;
@@ -191,7 +191,7 @@ export class ImageDownloader {
         Object.assign(download, { error: null, attempts: 0, longPauses: 0, progress: null });
         return;
       } catch (error) {
-        if (error === GIVES_WAY) return;
+        if (error === PREEMPTED) return;
         errors.push(error);
       }
     }
@@ -206,15 +206,15 @@ export class ImageDownloader {
   }
 
   private depsFor(open: OpenFile): DownloadDeps {
-    const { store, room, log } = this.deps;
+    const { store, freeSpace, log } = this.deps;
     const onBadDelta = (error: AppError): void => log.warn({ words: formatError(error) }, "downloading a whole layer");
-    return { store, room, open, onBadDelta, onProgress: () => {} };
+    return { store, freeSpace, open, onBadDelta, onProgress: () => {} };
   }
 
   /** Within the limits, and only as long as nothing else is more urgent. */
   private overLink(open: OpenFile, download: Download): OpenFile {
     const { limit, clock } = this.deps;
-    const givesWay = (): boolean => {
+    const isPreempted = (): boolean => {
       const others = [...this.downloads.values()];
       const isAhead = (other: Download): boolean =>
         urgency(other) > urgency(download) && other.retryAt <= clock.monotonic() && this.storedImage(other) === null;
@@ -224,7 +224,7 @@ export class ImageDownloader {
       try {
         for await (const chunk of limit.limited(chunks, () => download.isEmergency)) {
           yield chunk;
-          if (givesWay()) throw GIVES_WAY;
+          if (isPreempted()) throw PREEMPTED;
         }
       } catch (error) {
         throwAsLinkError(error);
@@ -238,7 +238,7 @@ export class ImageDownloader {
   }
 }
 
-const GIVES_WAY = new AppError("busy", "another download comes first");
+const PREEMPTED = new AppError("busy", "another download comes first");
 const NOT_TRIED = {
   progress: null,
   error: null,

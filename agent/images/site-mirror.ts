@@ -53,13 +53,13 @@ export class SiteMirror {
       file,
       clock,
     });
-    const room = (): number => (freeDiskSpace(dataDir) ?? Number.POSITIVE_INFINITY) - RESERVED_BYTES;
+    const freeSpace = (): number => (freeDiskSpace(dataDir) ?? Number.POSITIVE_INFINITY) - RESERVED_BYTES;
     const onRequest = (digest: string, isStored: boolean): void => {
       if (isStored) this.asked.add(digest);
       else this.downloader.onLacking(digest);
     };
     this.deps = deps;
-    this.downloader = new ImageDownloader({ ...deps, store, limit, room });
+    this.downloader = new ImageDownloader({ ...deps, store, limit, freeSpace });
     this.server = imageServer({ store, clock, log, onRequest });
     this.server.on("error", ({ message }) => log.warn({ words: message }, "cannot serve images; trying again"));
   }

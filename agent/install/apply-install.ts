@@ -37,14 +37,14 @@ export async function applyObjects(kube: Kube, objects: readonly KubeObject[], c
     const before = await kube.get(refOf(object));
     // An apply without fields counts as a change each time.
     if (before !== null && object.kind === "Namespace" && Object.keys(object.metadata).length === 1) continue;
-    const { object: after } = await applyPatiently(kube, object, clock);
+    const { object: after } = await applyWithRetries(kube, object, clock);
     const isSame = before?.metadata["resourceVersion"] === after.metadata["resourceVersion"];
     if (!isSame) changed.push(`applied ${formatRef(refOf(object))}`);
   }
   return changed;
 }
 
-async function applyPatiently(kube: Kube, object: KubeObject, clock: Clock): ReturnType<Kube["apply"]> {
+async function applyWithRetries(kube: Kube, object: KubeObject, clock: Clock): ReturnType<Kube["apply"]> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await kube.apply(object, { manager: FIELD_MANAGER, force: true, dryRun: false });

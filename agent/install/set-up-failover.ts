@@ -3,8 +3,8 @@ import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts"
 import { FAILOVER, FAILOVER_VARIABLE, NO_AGENT_LABEL, STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
 import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
-import { readClaim, writeClaim } from "../failover/claim.ts";
-import { RELEASED } from "../failover/claim-rules.ts";
+import { readFailoverLease, writeFailoverLease } from "../failover/failover-lease.ts";
+import { RELEASED } from "../failover/lease-rules.ts";
 import { type ClusterNode, clusterNode, isPlaceForAgent, mayRunOn } from "../images/nodes.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { readActingLease } from "../upgrade/acting-lease.ts";
@@ -46,7 +46,7 @@ export async function setUpFailover(kube: Kube, clock: Clock, withinMs: number):
     const obstacle = await obstacleOf(kube, agent);
     if (obstacle !== null) return [`The agent cannot move to another node yet: ${obstacle}`];
     // No agent has a claim yet, so the first one need not wait for the end of one.
-    if ((await readClaim(kube)).version === null) await writeClaim(kube, RELEASED, null);
+    if ((await readFailoverLease(kube)).version === null) await writeFailoverLease(kube, RELEASED, null);
     lines.push(...(await applyObjects(kube, failoverObjects(folder), clock)));
   }
   lines.push(...(await repairFailover(kube, clock)));

@@ -16,12 +16,12 @@ export function describeCause(
   { name, problem, verdict }: Pick<Suspect, "name" | "problem" | "verdict">,
   warnings: readonly string[],
 ): string {
-  const words = problem === null ? lastReason(warnings) : `${problem.words}${failedProbe(problem, warnings)}`;
-  if (words === undefined) return message;
+  const cause = problem === null ? lastReason(warnings) : `${problem.words}${failedProbe(problem, warnings)}`;
+  if (cause === undefined) return message;
   const isRepeated = problem !== null && verdict.health !== "healthy" && verdict.reason.endsWith(problem.words);
   const rest = (isRepeated ? message.replace(`${name} ${verdict.reason}`, "") : message).replace(`${name} `, "");
   const context = rest.split(": ").filter((part) => part !== "");
-  return `${words}, in ${name}${context.length === 0 ? "" : `; ${context.join(": ")}`}`;
+  return `${cause}, in ${name}${context.length === 0 ? "" : `; ${context.join(": ")}`}`;
 }
 
 function failedProbe({ kind, words }: PodProblem, warnings: readonly string[]): string {

@@ -26,14 +26,14 @@ export function awaitedNode(
     if (hasEnded) return undefined;
     return down.find(({ name, hasRoomFor }) => (unscheduled === undefined ? name === node : hasRoomFor(unscheduled)));
   };
-  const isWell = (pod: ObservedPod): boolean => {
+  const hasNoOwnFault = (pod: ObservedPod): boolean => {
     const node = nodeOf(pod);
     if (node !== undefined) return pod.reachedNodeAt === undefined || node.since - pod.reachedNodeAt > SUSPECT_FOR_MS;
     return pod.hasEnded ? pod.problem === null : pod.isReady && pod.crashesAlone <= TOLERATED_CRASHES;
   };
   // Kubernetes evicts the Pod that took its node down, but it stays a suspect.
   const evicted = all.filter((pod) => pod.deleting && pod.revision === workload.podRevision && nodeOf(pod));
-  if (![...current, ...evicted].every(isWell)) return null;
+  if (![...current, ...evicted].every(hasNoOwnFault)) return null;
   const needed = all.filter((pod) => !pod.deleting || workload.waitsForOldPods);
   return needed.map(nodeOf).find((node) => node !== undefined)?.name ?? null;
 }

@@ -9,7 +9,7 @@ type Rule = (object: KubeObject, spec: JsonObject, status: JsonObject) => Health
 const exists: Rule = () => HEALTHY;
 
 /** Requires that each of these conditions exists and is True. */
-function needs(...types: string[]): Rule {
+function withConditions(...types: string[]): Rule {
   return ({ metadata }, _spec, status) => {
     for (const type of types) {
       const found = condition(status, type);
@@ -24,7 +24,7 @@ function needs(...types: string[]): Rule {
  * Several controllers write conditions, each in an entry of `list`. `missing`: text for an empty
  * list.
  */
-function agreed(list: string, types: readonly string[], missing: string | null): Rule {
+function withConditionsInEach(list: string, types: readonly string[], missing: string | null): Rule {
   return ({ metadata }, _spec, status) => {
     const entries = objectsAt(status, list);
     if (entries.length === 0 && missing !== null) return progressing(missing);
@@ -40,7 +40,7 @@ function agreed(list: string, types: readonly string[], missing: string | null):
 }
 
 /** For objects that run once, and end in a phase. */
-function ends(done: string, ...broken: string[]): Rule {
+function endingInPhase(done: string, ...broken: string[]): Rule {
   return (_object, _spec, { phase }) => {
     if (phase === done) return HEALTHY;
     if (typeof phase !== "string") return progressing("has no phase yet");
@@ -83,7 +83,7 @@ const strimzi: Rule = (object, spec, status) => {
     return STRIMZI_PERMANENT.test(String(broken?.["reason"])) ? failed(message) : progressing(message);
   }
   // An unmanaged topic never becomes Ready.
-  return isTrue(condition(status, "Unmanaged")) ? HEALTHY : needs("Ready")(object, spec, status);
+  return isTrue(condition(status, "Unmanaged")) ? HEALTHY : withConditions("Ready")(object, spec, status);
 };
 
 /** Reasons of Argo Rollouts that do not pass. */
@@ -126,7 +126,7 @@ const postgres: Rule = (object, spec, status) => {
   if (status["phase"] === "Cluster is unrecoverable and needs manual intervention") {
     return failed("needs manual recovery");
   }
-  return needs("Ready")(object, spec, status);
+  return withConditions("Ready")(object, spec, status);
 };
 
 const pooler: Rule = (_object, spec, status) => {
@@ -135,11 +135,11 @@ const pooler: Rule = (_object, spec, status) => {
   return existing < wanted ? progressing(`${existing} of ${wanted} instances exist`) : HEALTHY;
 };
 
-const READY = needs("Ready");
-const ROUTE = agreed("parents", ["Accepted", "ResolvedRefs"], "no Gateway has processed it yet");
+const READY = withConditions("Ready");
+const ROUTE = withConditionsInEach("parents", ["Accepted", "ResolvedRefs"], "no Gateway has processed it yet");
 /** The Prometheus operator writes this status only if it is configured to. */
-const MONITOR = agreed("bindings", ["Accepted"], null);
-const PROMETHEUS = needs("Reconciled", "Available");
+const MONITOR = withConditionsInEach("bindings", ["Accepted"], null);
+const PROMETHEUS = withConditions("Reconciled", "Available");
 
 export const CUSTOM_RULES: Readonly<Record<HealthCheckedKind, Rule>> = {
   "HelmChart.helm.cattle.io": helmChart,
@@ -151,10 +151,10 @@ export const CUSTOM_RULES: Readonly<Record<HealthCheckedKind, Rule>> = {
   "ClusterIssuer.cert-manager.io": READY,
   "Issuer.cert-manager.io": READY,
 
-  "AnalysisRun.argoproj.io": ends("Successful", "Failed", "Error", "Inconclusive"),
+  "AnalysisRun.argoproj.io": endingInPhase("Successful", "Failed", "Error", "Inconclusive"),
   "AnalysisTemplate.argoproj.io": exists,
   "ClusterAnalysisTemplate.argoproj.io": exists,
-  "Experiment.argoproj.io": ends("Successful", "Failed", "Error", "Inconclusive"),
+  "Experiment.argoproj.io": endingInPhase("Successful", "Failed", "Error", "Inconclusive"),
   "Rollout.argoproj.io": rollout,
 
   "Kafka.kafka.strimzi.io": strimzi,
@@ -182,18 +182,18 @@ export const CUSTOM_RULES: Readonly<Record<HealthCheckedKind, Rule>> = {
   "TLSStore.traefik.io": exists,
   "TraefikService.traefik.io": exists,
 
-  "BackendTLSPolicy.gateway.networking.k8s.io": agreed(
+  "BackendTLSPolicy.gateway.networking.k8s.io": withConditionsInEach(
     "ancestors",
     ["Accepted", "ResolvedRefs"],
     "no Gateway has processed it yet",
   ),
   "GRPCRoute.gateway.networking.k8s.io": ROUTE,
   "Gateway.gateway.networking.k8s.io": (object, spec, status) => {
-    const whole = needs("Accepted", "Programmed")(object, spec, status);
+    const whole = withConditions("Accepted", "Programmed")(object, spec, status);
     if (whole.health !== "healthy") return whole;
-    return agreed("listeners", ["Accepted", "ResolvedRefs", "Programmed"], null)(object, spec, status);
+    return withConditionsInEach("listeners", ["Accepted", "ResolvedRefs", "Programmed"], null)(object, spec, status);
   },
-  "GatewayClass.gateway.networking.k8s.io": needs("Accepted"),
+  "GatewayClass.gateway.networking.k8s.io": withConditions("Accepted"),
   "HTTPRoute.gateway.networking.k8s.io": ROUTE,
   "ReferenceGrant.gateway.networking.k8s.io": exists,
   "TCPRoute.gateway.networking.k8s.io": ROUTE,
@@ -205,7 +205,7 @@ export const CUSTOM_RULES: Readonly<Record<HealthCheckedKind, Rule>> = {
   "ExternalSecret.external-secrets.io": READY,
   "PushSecret.external-secrets.io": READY,
   "SecretStore.external-secrets.io": READY,
-  "SealedSecret.bitnami.com": needs("Synced"),
+  "SealedSecret.bitnami.com": withConditions("Synced"),
 
   "Alertmanager.monitoring.coreos.com": PROMETHEUS,
   "AlertmanagerConfig.monitoring.coreos.com": MONITOR,
@@ -228,7 +228,7 @@ export const CUSTOM_RULES: Readonly<Record<HealthCheckedKind, Rule>> = {
   "KnativeEventing.operator.knative.dev": READY,
   "KnativeServing.operator.knative.dev": READY,
 
-  "Backup.postgresql.cnpg.io": ends("completed", "failed"),
+  "Backup.postgresql.cnpg.io": endingInPhase("completed", "failed"),
   "Cluster.postgresql.cnpg.io": postgres,
   "ClusterImageCatalog.postgresql.cnpg.io": exists,
   "Database.postgresql.cnpg.io": inDatabase,

@@ -86,6 +86,6 @@ async function readOutput(kube: CauseDeps["kube"], pod: ObservedPod, { problem }
   return {
     container,
     log: text === "" ? [] : text.split("\n").map(plainText),
-    messages: messages.map((words) => `termination message: ${words}`),
+    messages: messages.map((message) => `termination message: ${message}`),
   };
 }

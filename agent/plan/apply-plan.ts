@@ -8,8 +8,8 @@ import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { CaBundles } from "../observe/ca-bundles.ts";
 import type { InventoryRow, JobRecord } from "../store/store.ts";
-import type { ClaimsByBundle } from "./claims.ts";
 import type { CommittedObjects } from "./committed-objects.ts";
+import type { OwnershipByBundle } from "./ownership.ts";
 
 /** What to do in the cluster, as data. The executor decides nothing. */
 export interface ApplyPlan {
@@ -156,7 +156,7 @@ export interface PlanInput {
   /** By object. */
   caBundles?: Readonly<Record<string, CaBundles>>;
   /** Of the other bundles. */
-  claims: ClaimsByBundle;
+  ownership: OwnershipByBundle;
   /** Objects that failed in the last apply, by name. `until`: monotonic, ms. */
   backoff: ReadonlyMap<string, { until: number; message: string }>;
   /** Drifted objects that are not healed now, by name. */

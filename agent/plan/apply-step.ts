@@ -1,9 +1,9 @@
 import { type ObservedObject, objectAt, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { ApplyPlan, ApplyReason, PlanInput, Step, ToleratedDrift, WaitingObject } from "./apply-plan.ts";
-import { isClaimedBy } from "./claims.ts";
 import { immutableRemedy } from "./committed-objects.ts";
 import type { ObjectContext } from "./object-context.ts";
+import { isOwnedBy } from "./ownership.ts";
 import { stageOf } from "./stages.ts";
 
 /** What must be done so that an object is as desired; null where it is. */
@@ -41,10 +41,10 @@ export function deletionMessage({ finalizers }: ObservedObject): string {
 }
 
 function waitingReason({ name, observed }: ObjectContext, input: PlanInput): WaitingObject | null {
-  const { backoff, now, desired, claims } = input;
+  const { backoff, now, desired, ownership } = input;
   if (observed?.deleting === true) return { reason: "deletion", object: name, message: deletionMessage(observed) };
   const owner = observed?.bundle ?? "";
-  if (owner !== "" && owner !== desired.bundle && isClaimedBy(owner, name, claims))
+  if (owner !== "" && owner !== desired.bundle && isOwnedBy(owner, name, ownership))
     return { reason: "taken", object: name, message: `belongs to bundle ${owner}` };
   const retry = backoff.get(name);
   return retry !== undefined && retry.until > now ? { reason: "backoff", object: name, message: retry.message } : null;

@@ -19,7 +19,7 @@ export function committedObjects(
 ): CommittedObjects {
   if (state?.committed == null) return new Map();
   const content = contentOf(state.committed);
-  if (content === null || "unfit" in content) return null;
+  if (content === null || "renderError" in content) return null;
   const { rendered } = content;
   const hashes = HASHES.get(rendered) ?? new Map(rendered.objects.map(({ ref, hash }) => [formatRef(ref), hash]));
   HASHES.set(rendered, hashes);

@@ -5,7 +5,7 @@ import { isProtected, mayDelete } from "../../shared/render/data-protection.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
-import { claimingBundle, pendingBundle } from "./claims.ts";
+import { owningBundle, pendingBundle } from "./ownership.ts";
 import { isCustomResource, isJob, isUsedByPods, stageOf } from "./stages.ts";
 
 const PRUNE_STAGE = 100;
@@ -127,7 +127,7 @@ function dueAt(object: PrunedObject, { live, removesBundle }: PlanInput): Milest
 }
 
 function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | WaitingObject {
-  const { live, desired, backoff, now, allow, claims, ownDeployment } = input;
+  const { live, desired, backoff, now, allow, ownership, ownDeployment } = input;
   const ref = row.object;
   const wait = (reason: WaitingObject["reason"], message: string): WaitingObject => ({ reason, object: name, message });
   if (isAgentDeployment(ref) && ref.name === ownDeployment)
@@ -139,15 +139,15 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   const isOwn = observed?.bundle === desired.bundle && (row.uid === null || observed.uid === row.uid);
   if (observed === undefined || !isOwn)
     return { do: "forget", stage, ref, gone: observed === undefined && row.uid !== null };
-  const claimant = claimingBundle(name, claims);
-  if (claimant !== null) return wait("handover", `stays for bundle ${claimant}, which takes it over`);
-  const pending = isJob(ref) ? null : pendingBundle(claims);
+  const nextOwner = owningBundle(name, ownership);
+  if (nextOwner !== null) return wait("handover", `stays for bundle ${nextOwner}, which takes it over`);
+  const pending = isJob(ref) ? null : pendingBundle(ownership);
   if (pending !== null)
     return wait("handover", `stays until the next version of ${pending} is on disk, which may take it over`);
   if (observed.keep !== undefined) return wait("protected", `is kept: it has the annotation ${observed.keep}`);
   if (!mayDelete(ref, allow)) return wait("protected", "is kept: the bundle does not allow its deletion (prune.allow)");
   if (observed.deleting) return wait("deletion", deletionMessage(observed));
-  const resident = residentOf(ref, input);
+  const resident = objectToKeepIn(ref, input);
   if (resident !== null) return wait("protected", `is kept: it contains ${resident}`);
   const retry = backoff.get(name);
   if (retry !== undefined && retry.until > now) return wait("backoff", retry.message);
@@ -164,7 +164,7 @@ function releasedWorkload(target: ObjectRef | undefined, { desired }: PlanInput)
 }
 
 /** An object that must stay, and would be deleted with this namespace. */
-function residentOf(namespace: ObjectRef, { live, desired }: PlanInput): string | null {
+function objectToKeepIn(namespace: ObjectRef, { live, desired }: PlanInput): string | null {
   if (groupKindOf(namespace) !== "Namespace") return null;
   const staying = [...live.objects.values()].filter(
     ({ keep, bundle }) => keep !== undefined || bundle !== desired.bundle,

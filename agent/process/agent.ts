@@ -135,8 +135,8 @@ export class Agent {
     store.addEvents([{ at: this.startedAt, kind: "started", words: startedMessage(this.time()) }]);
     // The pull that brings a new root reports this, unless the agent was stopped just then.
     if (this.trust.record === null && store.latestRecord() !== null) {
-      const words = "the stored site record is not valid under the current root: no new version is accepted";
-      store.addEvents([{ at: formatTimestamp(clock.now()), kind: "refused", code: "record", words }]);
+      const message = "the stored site record is not valid under the current root: no new version is accepted";
+      store.addEvents([{ at: formatTimestamp(clock.now()), kind: "refused", code: "record", words: message }]);
     }
     this.site.failover?.onPauseChange(() => this.onPauseChange());
     this.syncBackup();
@@ -177,7 +177,7 @@ export class Agent {
   status(): Status {
     const { store, clock } = this.site;
     const { config, trust, hub, loop } = this;
-    const { sources, wellAt } = this.puller.sourceStatus();
+    const { sources, lastSuccessAt } = this.puller.sourceStatus();
     const running = {
       since: this.startedAt,
       synced: this.time().synced,
@@ -186,7 +186,7 @@ export class Agent {
       held: this.hold.tracker.status(),
       suspended: this.repairTracker.message(),
       sources,
-      sourcedAt: formatOptional(wellAt),
+      sourcedAt: formatOptional(lastSuccessAt),
       latest: loop.latestReport(),
       assigned: loop.desiredVersions(),
     };
@@ -201,8 +201,9 @@ export class Agent {
     const { store, clock } = this.site;
     this.hub.onPauseChange();
     this.wake();
-    const words = "the agent goes on after a pause, in which its API server did not answer";
-    if (this.pauseReason() === null) store.addEvents([{ at: formatTimestamp(clock.now()), kind: "started", words }]);
+    const message = "the agent goes on after a pause, in which its API server did not answer";
+    if (this.pauseReason() === null)
+      store.addEvents([{ at: formatTimestamp(clock.now()), kind: "started", words: message }]);
   }
 
   private time() {
@@ -352,12 +353,12 @@ export class Agent {
   }
 
   private metrics(): string {
-    const { tally, store } = this.site;
-    const { wellAt } = this.puller.sourceStatus();
+    const { counters, store } = this.site;
+    const { lastSuccessAt } = this.puller.sourceStatus();
     const ackAt = store.lastAckAt();
-    if (wellAt !== null) tally.lastSuccess.set("source", wellAt);
-    if (ackAt !== null) tally.lastSuccess.set("hub", ackAt);
-    return metricsText(this.status(), tally, this.hub.bytes);
+    if (lastSuccessAt !== null) counters.lastSuccess.set("source", lastSuccessAt);
+    if (ackAt !== null) counters.lastSuccess.set("hub", ackAt);
+    return metricsText(this.status(), counters, this.hub.bytes);
   }
 }
 

@@ -28,10 +28,10 @@ export function recordClockChange(
   log: Log,
   { synced }: TrustedTime,
 ): void {
-  const words = synced ? "the clock is synced now" : CLOCK_NOT_SYNCED;
-  log.info({ synced }, words);
+  const message = synced ? "the clock is synced now" : CLOCK_NOT_SYNCED;
+  log.info({ synced }, message);
   try {
-    store.addEvents([{ at: formatTimestamp(clock.now()), kind: "source", words }]);
+    store.addEvents([{ at: formatTimestamp(clock.now()), kind: "source", words: message }]);
   } catch (error) {
     log.error({ words: formatError(error) }, "cannot store the event about the clock");
   }

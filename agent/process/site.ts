@@ -24,7 +24,7 @@ export interface Site {
   random: Random;
   kernelSaysSynced(): Promise<boolean>;
   kube: Kube & Rights & Servers & { close(): void };
-  tally: Counters;
+  counters: Counters;
   /** The backup of keys and version marks in the cluster. */
   storage: BackupStorage;
   /** Watches that backup. */

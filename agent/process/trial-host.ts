@@ -67,9 +67,9 @@ export async function answerTrial(body: unknown, deps: TrialHostDeps): Promise<T
       hub.takeBack();
       return request.reached ? {} : await works(() => hub.connected);
     case "check-sources": {
-      const before = puller.sourceStatus().wellAt;
+      const before = puller.sourceStatus().lastSuccessAt;
       puller.pullNow();
-      return await works(() => puller.sourceStatus().wellAt !== before);
+      return await works(() => puller.sourceStatus().lastSuccessAt !== before);
     }
   }
 }

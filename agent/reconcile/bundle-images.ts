@@ -108,7 +108,7 @@ export class BundleImages {
     const known = this.workloads.get(revisionKey(revision));
     if (known !== undefined) return known;
     const content = this.deps.resolver.content(revision, trust);
-    if (content === null || "unfit" in content) return [];
+    if (content === null || "renderError" in content) return [];
     const workloads = neededImages(content.rendered);
     this.workloads.set(revisionKey(revision), workloads);
     return workloads;

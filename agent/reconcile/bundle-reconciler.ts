@@ -155,11 +155,11 @@ export class BundleReconciler {
   }
 
   /** Null where the content of the running version is not on disk. */
-  private evaluate(state: BundleState, { trust, claims }: DecisionContext): Evaluation | null {
+  private evaluate(state: BundleState, { trust, ownership }: DecisionContext): Evaluation | null {
     const { store, live, clock, trial } = this.deps;
     const { retries, drift } = this.applier;
     const content = this.resolver.content(state.running, trust);
-    if (content === null || "unfit" in content) return null;
+    if (content === null || "renderError" in content) return null;
     const { rendered } = content;
     const pruned = recentlyPruned(state, clock.now());
     const stored = store.inventory(this.bundle);
@@ -174,7 +174,7 @@ export class BundleReconciler {
       committed: committedObjects(state, (revision) => this.resolver.content(revision, trust)),
       backoff: retries.waiting,
       toleratedDrift: drift.toleratedDrift,
-      claims,
+      ownership,
       trial,
       now,
       updateBeganAt: this.progress.beganAt,
@@ -268,8 +268,8 @@ export class BundleReconciler {
   /** Why the running version could not be compared with the cluster. */
   private missingContent({ running }: BundleState, trust: Trust): string {
     const content = this.resolver.content(running, trust);
-    if (content === null || !("unfit" in content)) return RUNNING_NOT_ON_DISK;
-    return `the running version cannot be rendered: ${content.unfit.words}`;
+    if (content === null || !("renderError" in content)) return RUNNING_NOT_ON_DISK;
+    return `the running version cannot be rendered: ${content.renderError.message}`;
   }
 
   private readonly recordEvent = (event: EventDraft): void => {

@@ -8,7 +8,7 @@ import { hashValues } from "../../shared/render/values-hash.ts";
 import { earliestStart, isInScope } from "../../shared/verify/bundle.ts";
 import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../shared/verify/requirements.ts";
 import type { EventDraft } from "../hub-link/events.ts";
-import { type BundleClaims, type ClaimsByBundle, findClaimConflict } from "../plan/claims.ts";
+import { type BundleOwnership, findOwnershipConflict, type OwnershipByBundle } from "../plan/ownership.ts";
 import { type BundleContent, RenderedBundleCache, type RevisionKey } from "../sources/rendered-bundles.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";
 import { deleteOldVersions } from "../store/delete-old-versions.ts";
@@ -35,7 +35,7 @@ export interface DecisionContext {
   /** Versions that the other bundles of the site have committed. */
   committedByOthers: ReadonlyMap<string, CommittedVersion>;
   /** Objects that the other bundles have in the cluster or will have. */
-  claims: ClaimsByBundle;
+  ownership: OwnershipByBundle;
 }
 
 /** Resolves the desired state of one bundle, and loads the content of its versions from disk. */
@@ -90,7 +90,7 @@ export class BundleResolver {
     const running = this.store.bundleState(this.bundle)?.running;
     const { values, given } = running ?? { values: "", given: {} };
     const onDisk = this.describeOnDisk({ digest, record, values, given }, context);
-    return onDisk === null ? null : fromAdoption(onDisk, { record, values, given, act: id });
+    return onDisk === null ? null : fromAdoption(onDisk, { record, values, given, requestId: id });
   }
 
   private resolveAssignment(
@@ -113,7 +113,7 @@ export class BundleResolver {
     for (const { bundle, digest } of this.store.versions().toReversed()) {
       if (bundle !== this.bundle) continue;
       const onDisk = this.describeOnDisk({ digest, record, values: "", given: {} }, context);
-      if (onDisk?.inScope === true) return fromAdoption(onDisk, { record, values: "", given: {}, act: null });
+      if (onDisk?.inScope === true) return fromAdoption(onDisk, { record, values: "", given: {}, requestId: null });
     }
     return null;
   }
@@ -131,7 +131,7 @@ export class BundleResolver {
    * The objects that this bundle has in the cluster, and those of the version that it will run
    * next.
    */
-  ownClaims(state: BundleState | null, context: DecisionContext): BundleClaims {
+  ownershipOf(state: BundleState | null, context: DecisionContext): BundleOwnership {
     const { trust } = context;
     const runs = state === null ? new Set<string>() : objectNames(this.content(state.running, trust));
     const desired = this.resolve(context);
@@ -149,7 +149,7 @@ export class BundleResolver {
   }
 
   private describeOnDisk(revision: RevisionKey, context: DecisionContext): VersionOnDisk | null {
-    const { trust, time, committedByOthers, claims } = context;
+    const { trust, time, committedByOthers, ownership } = context;
     const content = trust.record === null ? null : this.content(revision, trust);
     if (content === null || trust.record === null) return null;
     const { manifest } = content;
@@ -164,8 +164,8 @@ export class BundleResolver {
       earliestStart: earliestStart(manifest, trust.record, time.now),
       maxHoldMs: maxHoldMs(manifest),
       requirementMessage: requirementMessage(manifest, committedByOthers),
-      claimConflict: findClaimConflict(objectNames(content) ?? new Set(), this.bundle, claims),
-      renderError: "unfit" in content ? content.unfit : null,
+      ownershipConflict: findOwnershipConflict(objectNames(content) ?? new Set(), this.bundle, ownership),
+      renderError: "renderError" in content ? content.renderError : null,
     };
   }
 }
@@ -197,7 +197,7 @@ const OBJECT_NAMES = new WeakMap<RenderedBundle, ReadonlySet<string>>();
 
 /** Null where the content is not on disk or cannot be rendered. */
 function objectNames(content: BundleContent | null): ReadonlySet<string> | null {
-  if (content === null || "unfit" in content) return null;
+  if (content === null || "renderError" in content) return null;
   const { rendered } = content;
   const names = OBJECT_NAMES.get(rendered) ?? new Set(rendered.objects.map(({ ref }) => formatRef(ref)));
   OBJECT_NAMES.set(rendered, names);

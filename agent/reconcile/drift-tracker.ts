@@ -17,7 +17,7 @@ export class DriftTracker {
   private readonly rejectedHeals = new Set<string>();
   private readonly histories = new Map<string, HealHistory>();
   /** Objects that reached their limit of heals in this plan. */
-  private readonly postponed = new Map<string, { until: number; tell: boolean }>();
+  private readonly postponed = new Map<string, { until: number; shouldReport: boolean }>();
 
   healingDeps(now: () => number): Pick<ExecutorDeps, "mayHeal" | "recordHeal" | "leaveDrifted"> {
     const historyOf = (object: string): HealHistory => this.histories.get(object) ?? new Map();
@@ -26,7 +26,7 @@ export class DriftTracker {
         const decision = mayHealNow(historyOf(object), fieldNames(differences), now());
         this.otherTools.recordDrift(object, differences, decision.heal ? now() : decision.until);
         if (decision.heal) return true;
-        this.histories.set(object, decision.contests);
+        this.histories.set(object, decision.updatedHistory);
         this.postponed.set(object, decision);
         return false;
       },
@@ -34,12 +34,15 @@ export class DriftTracker {
         this.histories.set(object, recordHeal(historyOf(object), fieldNames(differences), now()));
         this.toleratedDrift.delete(object);
       },
-      leaveDrifted: (object, fingerprint, words) => {
-        const { until, tell } = this.postponed.get(object) ?? { until: Number.POSITIVE_INFINITY, tell: true };
+      leaveDrifted: (object, fingerprint, reason) => {
+        const { until, shouldReport } = this.postponed.get(object) ?? {
+          until: Number.POSITIVE_INFINITY,
+          shouldReport: true,
+        };
         this.postponed.delete(object);
-        const message = Number.isFinite(until) ? `contested: ${words}` : words;
+        const message = Number.isFinite(until) ? `contested: ${reason}` : reason;
         this.toleratedDrift.set(object, { ...fingerprint, until, message });
-        return tell;
+        return shouldReport;
       },
     };
   }

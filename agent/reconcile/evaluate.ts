@@ -9,8 +9,8 @@ import { recordedJobHealth } from "../observe/job-health.ts";
 import { type HealthSummary, healthOfObjects, summariseHealth } from "../observe/observe-object.ts";
 import { type PodHealth, withPodHealth } from "../observe/pod-health.ts";
 import { type ApplyPlan, type PlanInput } from "../plan/apply-plan.ts";
-import type { ClaimsByBundle } from "../plan/claims.ts";
 import { withReruns } from "../plan/job-reruns.ts";
+import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { plan } from "../plan/plan.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { BundleState, InventoryRow } from "../store/store.ts";
@@ -35,7 +35,7 @@ export interface Evaluation extends Omit<PodHealth, "health" | "awaited"> {
   /** The revision has the Deployment of this agent. */
   hasOwnAgent: boolean;
   /** Why this revision can never run here. */
-  refusal: { code: ErrorCode; words: string } | null;
+  refusal: { code: ErrorCode; message: string } | null;
 }
 
 export interface EvaluationContext {
@@ -45,7 +45,7 @@ export interface EvaluationContext {
   committed: PlanInput["committed"];
   backoff: PlanInput["backoff"];
   toleratedDrift: PlanInput["toleratedDrift"];
-  claims: ClaimsByBundle;
+  ownership: OwnershipByBundle;
   /** Monotonic, ms. */
   now: number;
   /** When this process began the last update: monotonic, ms. */
@@ -54,7 +54,7 @@ export interface EvaluationContext {
 
 export function evaluate(
   state: BundleState,
-  { manifest, flags, rendered }: Exclude<BundleContent, { unfit: unknown }>,
+  { manifest, flags, rendered }: Exclude<BundleContent, { renderError: unknown }>,
   context: EvaluationContext,
 ): Evaluation {
   const moves = isUpdating(state);
@@ -145,7 +145,8 @@ function withUnapplied(health: Evaluation["health"], { waiting }: ApplyPlan): Ev
 
 const NOT_UPGRADABLE = {
   code: "unsupported",
-  words: "a bundle cannot upgrade this agent, because `skerry-agent install` did not make its Deployment: run it here",
+  message:
+    "a bundle cannot upgrade this agent, because `skerry-agent install` did not make its Deployment: run it here",
 } as const;
 
 function isAgentIn(ref: ObjectRef, deployment: string | null): boolean {

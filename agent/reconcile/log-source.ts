@@ -26,7 +26,7 @@ export function logSourceOf(state: BundleState, resolver: Pick<BundleResolver, "
   const left = state.state === "reverting" || state.state === "stuck" ? failed : committed;
   const isGoingBack = isUpdating(state) && state.up !== true && left != null;
   const content = contentOf(running);
-  const objects = content === null || "unfit" in content ? [] : content.rendered.objects;
+  const objects = content === null || "renderError" in content ? [] : content.rendered.objects;
   return {
     bundle,
     workloads: objects.map(({ ref }) => ref).filter((ref) => hasPods(ref) || groupKindOf(ref) === "CronJob.batch"),

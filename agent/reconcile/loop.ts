@@ -19,7 +19,7 @@ import {
 } from "../hub-link/report.ts";
 import type { BackupSync } from "../identity/backup-sync.ts";
 import type { LogSource } from "../logs/select-logs.ts";
-import { type BundleClaims, without } from "../plan/claims.ts";
+import { type BundleOwnership, without } from "../plan/ownership.ts";
 import type { RepairSource } from "../repair/repair-site.ts";
 import type { RepairTracker } from "../repair/repair-tracker.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
@@ -74,7 +74,7 @@ interface Cycle {
   states: ReadonlyMap<string, BundleState>;
   /** What each bundle has committed and claims in the cluster; updated when a bundle changes. */
   committed: Map<string, CommittedVersion>;
-  claims: Map<string, BundleClaims>;
+  ownership: Map<string, BundleOwnership>;
 }
 
 /** Reconciles all bundles of the site, one after the other, and reports the result. */
@@ -144,7 +144,7 @@ export class ReconcileLoop {
   }
 
   private async runCycle(): Promise<void> {
-    const { store, clock, tally, log, pauseReason } = this.deps;
+    const { store, clock, counters, log, pauseReason } = this.deps;
     const pause = pauseReason?.() ?? null;
     if (pause !== null) {
       this.wasPaused = true;
@@ -157,9 +157,9 @@ export class ReconcileLoop {
       const startedAt = clock.monotonic();
       store.retryDisk();
       await this.reconcileAll();
-      tally.cycles += 1;
-      tally.cycleSeconds += (clock.monotonic() - startedAt) / 1000;
-      tally.lastSuccess.set("cycle", clock.now());
+      counters.cycles += 1;
+      counters.cycleSeconds += (clock.monotonic() - startedAt) / 1000;
+      counters.lastSuccess.set("cycle", clock.now());
     } catch (error) {
       // The next cycle starts from what is stored.
       log.error({ words: formatError(error) }, "reconcile cycle failed; retrying in 5 seconds");
@@ -224,14 +224,14 @@ export class ReconcileLoop {
     this.forgetAllExcept(bundles);
     // The claims of all bundles must be known before the first one is reconciled. A single bundle
     // has no others.
-    if (bundles.size > 1) for (const bundle of bundles) this.updateClaims(cycle, bundle, cycle.states.get(bundle));
+    if (bundles.size > 1) for (const bundle of bundles) this.updateOwnership(cycle, bundle, cycle.states.get(bundle));
     const results: BundleReportInput[] = [];
     for (const bundle of bundles) {
       const result = await this.reconcilerOf(bundle).reconcile(this.contextOf(cycle, bundle, "run"));
       if (result === null) continue;
       results.push(result);
       const isChanged = !equalJson(result.bundleState, cycle.states.get(bundle));
-      if (isChanged && bundles.size > 1) this.updateClaims(cycle, bundle, result.bundleState);
+      if (isChanged && bundles.size > 1) this.updateOwnership(cycle, bundle, result.bundleState);
     }
     this.wakeIfCommitsChanged();
     const prepared = this.prepareBundles(cycle);
@@ -252,7 +252,7 @@ export class ReconcileLoop {
       maintenanceHold: holdTracker.update(),
       states: new Map(store.bundleStates().map((state) => [state.bundle, state])),
       committed: new Map(),
-      claims: new Map(),
+      ownership: new Map(),
     };
   }
 
@@ -274,17 +274,17 @@ export class ReconcileLoop {
     }
   }
 
-  private updateClaims(cycle: Cycle, bundle: string, state: BundleState | undefined): void {
+  private updateOwnership(cycle: Cycle, bundle: string, state: BundleState | undefined): void {
     const { resolver } = this.reconcilerOf(bundle);
     const committed = state === undefined ? null : resolver.committed(state, cycle.trust);
     if (committed === null) cycle.committed.delete(bundle);
     else cycle.committed.set(bundle, committed);
-    cycle.claims.set(bundle, resolver.ownClaims(state ?? null, this.contextOf(cycle, bundle, "run")));
+    cycle.ownership.set(bundle, resolver.ownershipOf(state ?? null, this.contextOf(cycle, bundle, "run")));
   }
 
   private contextOf(cycle: Cycle, bundle: string, mode: Assignment["mode"]): DecisionContext {
     const { store, adopt, boot, backupSync, repairTracker } = this.deps;
-    const { trust, assignments: set, time, maintenanceHold, committed, claims } = cycle;
+    const { trust, assignments: set, time, maintenanceHold, committed, ownership } = cycle;
     const item = set?.items.find((entry) => entry.bundle === bundle && entry.mode === mode);
     return {
       assignment: item === undefined || set === null ? null : { item, expires: set.expires, boot: set.boot },
@@ -298,7 +298,7 @@ export class ReconcileLoop {
       suspension: mode === "run" ? (repairTracker?.message(bundle) ?? null) : null,
       versionMarksKnown: backupSync.areVersionMarksKnown(),
       committedByOthers: without(bundle, committed),
-      claims: without(bundle, claims),
+      ownership: without(bundle, ownership),
     };
   }
 

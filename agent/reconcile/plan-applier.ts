@@ -25,7 +25,7 @@ export interface PlanApplierDeps {
   random: Random;
   journal: Journal;
   log: Log;
-  tally: Counters;
+  counters: Counters;
 }
 
 /** After this time no further step of a plan starts, so that the other bundles get their turn. */
@@ -56,7 +56,7 @@ export class PlanApplier {
       .filter((each) => !this.tolerateFailedHeal(state, each) && !isPruning(each.step))
       .find(({ isPermanent }) => isPermanent);
     return {
-      permanentFailure: fatal === undefined ? null : { code: failureCode(fatal.failure), words: fatal.message },
+      permanentFailure: fatal === undefined ? null : { code: failureCode(fatal.failure), message: fatal.message },
       isPlanUnfinished: isTimeOver(),
     };
   }
@@ -73,7 +73,7 @@ export class PlanApplier {
   }
 
   private executorDeps(state: BundleState): ExecutorDeps {
-    const { clock, store, tally, log } = this.deps;
+    const { clock, store, counters, log } = this.deps;
     const update = (change: (current: BundleState) => BundleState): void => {
       const current = store.bundleState(this.bundle);
       if (current !== null) store.saveBundleState(change(current));
@@ -86,7 +86,9 @@ export class PlanApplier {
         if (events.length > 0) store.addEvents(events);
         for (const { kind, bundle, object, words } of events) log.info({ bundle, object, words }, kind);
         if (events.some(({ kind }) => kind === "drift"))
-          tally.driftHealed += completed.filter(({ step, outcome }) => isHealing(step) && outcome === "applied").length;
+          counters.driftHealed += completed.filter(
+            ({ step, outcome }) => isHealing(step) && outcome === "applied",
+          ).length;
       },
       recordJobs: (jobs) => update((current) => withJobUpdates(current, jobs)),
       recordPruned: (rows) => {
@@ -107,8 +109,8 @@ export class PlanApplier {
     const observed = isTolerable ? live.view().objects.get(name) : undefined;
     if (observed !== undefined) this.drift.tolerate(name, observed, message);
     if (isNewlyPermanent && isHealing(step) && (observed !== undefined || !isUpdating(state))) {
-      const words = `cannot be put back: ${message}`;
-      this.recordEvent({ kind: "drift", object: name, code: failureCode(failure), words });
+      const reason = `cannot be put back: ${message}`;
+      this.recordEvent({ kind: "drift", object: name, code: failureCode(failure), words: reason });
     }
     return observed !== undefined;
   }

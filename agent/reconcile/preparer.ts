@@ -51,7 +51,7 @@ const RETRY: Backoff = { firstMs: 1_000, maxMs: 300_000, jitter: "half" };
 /** A missing answer is reported after this many attempts. */
 const REPORTED_AFTER_ATTEMPTS = 3;
 
-type RenderedContent = Exclude<BundleContent, { unfit: unknown }>;
+type RenderedContent = Exclude<BundleContent, { renderError: unknown }>;
 type Result = Pick<Preparation, "code" | "words" | "diff" | "basis">;
 
 /** A revision that is being prepared. */
@@ -107,7 +107,7 @@ export class Preparer {
     stored: Preparation | null,
   ): Preparation | null {
     const { store, clock, live } = this.deps;
-    const { trust, claims } = context;
+    const { trust, ownership } = context;
     const bundleState = store.bundleState(bundle);
     const versionMarks = store.versionMarks().get(bundle) ?? null;
     const content = renderedContent(resolver.content(desired, trust));
@@ -140,7 +140,7 @@ export class Preparer {
         running: running?.rendered ?? null,
         committed,
         jobs: withReruns({ run: jobs.up, records: jobs.jobs }, content.rendered, bundleState, committed),
-        others: claims,
+        others: ownership,
       });
     }
     return stored;
@@ -203,18 +203,23 @@ export class Preparer {
     const diskMessage = missingDiskSpace(images, present, freeBytes());
     const problem = refused ?? (diskMessage === null ? null : { code: "storage" as const, message: diskMessage });
     const imageCount = new Set(images.map(({ digest }) => digest)).size;
-    const words = problem?.message ?? changeSummary(changes, { present: present.size, of: imageCount });
-    this.save(target, { code: problem?.code ?? null, words, diff: { hash: hashDiff(diff), changes: diff }, basis });
+    const message = problem?.message ?? changeSummary(changes, { present: present.size, of: imageCount });
+    this.save(target, {
+      code: problem?.code ?? null,
+      words: message,
+      diff: { hash: hashDiff(diff), changes: diff },
+      basis,
+    });
   }
 
   private saveRefusal(
     target: Target,
     stored: Preparation | null,
-    { code, words }: { code: ErrorCode; words: string },
+    { code, message }: { code: ErrorCode; message: string },
   ): Preparation {
     const isStored = stored !== null && isSameRequest(stored, target.desired);
-    if (isStored && stored.code === code && stored.words === words) return stored;
-    return this.save(target, { code, words, diff: null, basis: "" });
+    if (isStored && stored.code === code && stored.words === message) return stored;
+    return this.save(target, { code, words: message, diff: null, basis: "" });
   }
 
   /** Records an event where the result is a new one. */
@@ -237,12 +242,12 @@ export class Preparer {
   /**
    * Why the sources' content of this version was refused under the current root and site record.
    */
-  private pullRefusal(digest: string, { root, record }: Trust): { code: ErrorCode; words: string } | null {
+  private pullRefusal(digest: string, { root, record }: Trust): { code: ErrorCode; message: string } | null {
     const { store } = this.deps;
     const ofSources = store.refusals().filter((entry) => entry.digest === digest && entry.id !== TARGET_REFUSAL_ID);
     const refusal = ofSources.find((entry) => entry.root === root?.document.number && entry.record === record?.number);
     if (refusal === undefined || missingDigests(store.versions(), [digest]).length === 0) return null;
-    return { code: refusal.code, words: refusal.words };
+    return { code: refusal.code, message: refusal.words };
   }
 
   private scheduleWake(decision: PreparationDecision, pauseUntil: number): void {
@@ -268,7 +273,7 @@ export class Preparer {
 }
 
 function renderedContent(content: BundleContent | null): RenderedContent | null {
-  return content === null || "unfit" in content ? null : content;
+  return content === null || "renderError" in content ? null : content;
 }
 
 /** Messages of an API server may differ in ports and times only. */

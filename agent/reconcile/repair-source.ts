@@ -18,7 +18,7 @@ export function repairSourceOf(
   const content = resolver.content(state.running, trust);
   const repair = content?.manifest.repair;
   const isSelected = repair !== undefined && trust.record !== null && matchesLabels(repair.sites, trust.record.labels);
-  const refs = content === null || "unfit" in content ? [] : content.rendered.objects.map(({ ref }) => ref);
+  const refs = content === null || "renderError" in content ? [] : content.rendered.objects.map(({ ref }) => ref);
   return {
     bundle: state.bundle,
     version: state.running.version,

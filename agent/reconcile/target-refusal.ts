@@ -30,11 +30,21 @@ export function recordTargetRefusal(
   }
   const { digest } = desired;
   if (before?.digest === digest && before.code === code && before.words.startsWith(`${reason}:`)) return;
-  const words = `${reason}: ${message}`;
+  const eventMessage = `${reason}: ${message}`;
   const root = trust.root?.document.number ?? 0;
   const record = trust.record?.number ?? 0;
   store.transaction("state.refuse", () => {
-    store.saveRefusal({ bundle, id: TARGET_REFUSAL_ID, digest, pair: null, code, words, root, record, at: now });
-    recordEvent({ kind: "refused", digest, code, words });
+    store.saveRefusal({
+      bundle,
+      id: TARGET_REFUSAL_ID,
+      digest,
+      pair: null,
+      code,
+      words: eventMessage,
+      root,
+      record,
+      at: now,
+    });
+    recordEvent({ kind: "refused", digest, code, words: eventMessage });
   });
 }

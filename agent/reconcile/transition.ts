@@ -37,11 +37,11 @@ export function transitionOf(
     case "give-up": {
       const next = giveUp(state, decision, since);
       const kind = next.state === "reverting" ? "reverting" : "failed";
-      const words = withIrreversibleEffects(decision, state);
+      const message = withIrreversibleEffects(decision, state);
       return {
         effect: "state.give-up",
         next,
-        event: { kind, digest: state.running.digest, code: decision.code, words },
+        event: { kind, digest: state.running.digest, code: decision.code, words: message },
       };
     }
   }

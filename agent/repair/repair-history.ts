@@ -79,23 +79,23 @@ function periodMs(allowedMs: number): number {
 export function suspendLimit({ now, suspensions }: RepairHistory, request: SuspendRequest): string | null {
   const { bundle, forMs, allowedMs } = request;
   const earlier = suspensions.filter((each) => each.by === "hub" && each.bundle === bundle);
-  const period = inWords(periodMs(allowedMs));
+  const period = formatMs(periodMs(allowedMs));
   if (earlier.length >= SUSPENSIONS_PER_PERIOD)
     return `the hub has suspended ${bundle} ${SUSPENSIONS_PER_PERIOD} times within ${period}, which is the limit`;
   const leftMs = allowedMs - earlier.reduce((sum, { from, to }) => sum + Math.min(to, now) - from, 0);
   if (forMs <= leftMs) return null;
-  const left = earlier.length === 0 ? "" : `, and ${inWords(Math.max(0, leftMs))} of that is left`;
-  return `${bundle} allows the hub to suspend it for ${inWords(allowedMs)} within ${period}${left}`;
+  const left = earlier.length === 0 ? "" : `, and ${formatMs(Math.max(0, leftMs))} of that is left`;
+  return `${bundle} allows the hub to suspend it for ${formatMs(allowedMs)} within ${period}${left}`;
 }
 
 /** Why the hub may not restart the workload now; null where it may. */
 export function restartLimit({ now, restarts }: RepairHistory, workload: string): string | null {
   const times = restarts.filter((each) => each.workload === workload).map(({ at }) => at);
-  const tryAgain = (at: number) => `try again in ${inWords(at - now)}`;
+  const tryAgain = (at: number) => `try again in ${formatMs(at - now)}`;
   if (times.length >= RESTARTS_PER_DAY)
     return `it was restarted ${RESTARTS_PER_DAY} times within a day: ${tryAgain(Math.min(...times) + DAY_MS)}`;
   const next = Math.max(...times) + RESTART_GAP_MS;
-  return next > now ? `it was restarted less than ${inWords(RESTART_GAP_MS)} ago: ${tryAgain(next)}` : null;
+  return next > now ? `it was restarted less than ${formatMs(RESTART_GAP_MS)} ago: ${tryAgain(next)}` : null;
 }
 
 export function reportedOf({ bundle, by, note, from, to, until }: Suspension): ReportedSuspension {
@@ -108,6 +108,6 @@ export function reportedOf({ bundle, by, note, from, to, until }: Suspension): R
   };
 }
 
-function inWords(ms: number): string {
+function formatMs(ms: number): string {
   return formatDuration(Math.ceil(ms / 1000));
 }

@@ -77,14 +77,14 @@ function suspend(request: Request<"suspend">, sources: readonly RepairSource[], 
   const results = sources.map((source) => {
     const { bundle, allowed } = source;
     const allowedMs = durationMs(allowed?.suspendAtMost ?? "0");
-    if (allowedMs === 0) return { isDone: false, words: notAllowed(source, "a suspension", "suspendAtMost") };
+    if (allowedMs === 0) return { isDone: false, message: notAllowed(source, "a suspension", "suspendAtMost") };
     const wanted = { bundle, by: "hub", note: request.note, forMs: durationMs(request.for), allowedMs } as const;
     const refusal = source.isMoving ? isMoving(source) : suspendLimit(tracker.update(), wanted);
     if (refusal === null) tracker.suspend(wanted);
-    return { isDone: refusal === null, words: refusal ?? tracker.message(bundle) ?? "" };
+    return { isDone: refusal === null, message: refusal ?? tracker.message(bundle) ?? "" };
   });
-  if (!results.some(({ isDone }) => isDone)) return { refused: results.map(({ words }) => words).join("; ") };
-  return { words: results.map(({ isDone, words }) => (isDone ? words : `not suspended: ${words}`)).join("; ") };
+  if (!results.some(({ isDone }) => isDone)) return { refused: results.map(({ message }) => message).join("; ") };
+  return { words: results.map(({ isDone, message }) => (isDone ? message : `not suspended: ${message}`)).join("; ") };
 }
 
 /** The end of a suspension undoes an emergency edit, so the hub can end only its own. */

@@ -24,7 +24,7 @@ import {
 
 const POLL_MS = 1_000;
 /** Stored ahead during a suspension, so that it also ends for an agent that is killed often. */
-const PREPAID_MS = 60_000;
+const SAVE_AHEAD_MS = 60_000;
 /** Without a suspension, lost time only makes the limits for the hub last longer. */
 const IDLE_SAVE_MS = 3_600_000;
 /** Limit of a report. */
@@ -137,9 +137,9 @@ export class RepairTracker {
     const { now } = this.history;
     const ends = activeSuspensions(this.history).map(({ to }) => to);
     // Not past an end, so that the next start still reports it.
-    const paidUntil = Math.min(now + PREPAID_MS, ...ends.map((to) => to - 1));
-    this.saveAt = now + (ends.length === 0 ? IDLE_SAVE_MS : PREPAID_MS);
-    const stored = ends.length === 0 ? this.history : { ...this.history, now: paidUntil };
+    const savedUntil = Math.min(now + SAVE_AHEAD_MS, ...ends.map((to) => to - 1));
+    this.saveAt = now + (ends.length === 0 ? IDLE_SAVE_MS : SAVE_AHEAD_MS);
+    const stored = ends.length === 0 ? this.history : { ...this.history, now: savedUntil };
     this.tryTo("store restarts and suspensions", () => this.deps.files.save(stored));
   }
 

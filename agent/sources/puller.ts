@@ -103,8 +103,8 @@ export class Puller {
     const missing = digests.toSorted().join();
     if (missing === this.lastMissing) return;
     this.lastMissing = missing;
-    const isEverySourceWell = this.deps.sources.every((source) => this.healthOf(source).state === "well");
-    if (missing !== "" && isEverySourceWell) this.pullNow();
+    const isEverySourceHealthy = this.deps.sources.every((source) => this.healthOf(source).state === "well");
+    if (missing !== "" && isEverySourceHealthy) this.pullNow();
   }
 
   /**
@@ -139,13 +139,13 @@ export class Puller {
   }
 
   /** `wellAt`: the last successful pull since the start, wall clock, ms. */
-  sourceStatus(): { sources: SourceStatus[]; wellAt: number | null } {
+  sourceStatus(): { sources: SourceStatus[]; lastSuccessAt: number | null } {
     const sources = this.deps.sources.map((source) => {
       const { at, problem } = this.lastAttempts.get(source) ?? {};
       const askedAt = at === undefined ? null : formatTimestamp(at);
       return { address: source.address, state: this.healthOf(source).state, askedAt, ...(problem && { problem }) };
     });
-    return { sources, wellAt: this.lastSuccessAt };
+    return { sources, lastSuccessAt: this.lastSuccessAt };
   }
 
   async stop(): Promise<void> {
@@ -278,22 +278,23 @@ export class Puller {
   }
 
   /** Records an event when the state changes, and not for every failure. */
-  private markFailed(source: Source, code: ErrorCode, words: string, waitMs: number): void {
+  private markFailed(source: Source, code: ErrorCode, message: string, waitMs: number): void {
     const { clock, random, pollMs, log } = this.deps;
     const before = this.healthOf(source);
     const next = afterFailure(before, { code, now: clock.monotonic(), random: random(), pollMs, waitMs });
     this.sourceHealth.set(source, next);
-    this.lastAttempts.set(source, { at: clock.now(), problem: words });
+    this.lastAttempts.set(source, { at: clock.now(), problem: message });
     if (before.state === next.state) return;
     const isSetAside = next.state === "set-aside";
-    if (isSetAside) log.error({ source: source.address, code, words }, "source set aside: it sent invalid content");
-    this.recordEvent(source, isSetAside ? `set aside: ${words}` : words, code);
+    if (isSetAside)
+      log.error({ source: source.address, code, words: message }, "source set aside: it sent invalid content");
+    this.recordEvent(source, isSetAside ? `set aside: ${message}` : message, code);
   }
 
   private recordEvent(source: Source, message: string, code: ErrorCode | undefined): void {
     const at = formatTimestamp(this.deps.clock.now());
-    const words = `${source.address}: ${message}`;
-    this.deps.store.addEvents([{ at, kind: "source", words, ...(code === undefined ? {} : { code }) }]);
+    const eventMessage = `${source.address}: ${message}`;
+    this.deps.store.addEvents([{ at, kind: "source", words: eventMessage, ...(code === undefined ? {} : { code }) }]);
   }
 
   private healthOf(source: Source): SourceHealth {

@@ -54,7 +54,7 @@ export function recordRefusal(refusals: RefusalSink, item: RefusedItem, error: A
   const id = `${source} ${item.id}`;
   const root = trust.root?.document.number ?? 0;
   const record = trust.record?.number ?? 0;
-  const words = error.where === undefined ? error.message : `${error.message} (${error.where})`;
+  const message = error.where === undefined ? error.message : `${error.message} (${error.where})`;
   const before = store.refusal(bundle, id);
   const isKnown = before?.code === code && before.root === root && before.record === record;
   if (isKnown && isRecent(before, now)) return;
@@ -64,14 +64,14 @@ export function recordRefusal(refusals: RefusalSink, item: RefusedItem, error: A
   if (oldest !== undefined && isRecent(oldest, now)) return;
   store.transaction("store.refuse", () => {
     if (oldest !== undefined) store.deleteRefusal(oldest.bundle, oldest.id);
-    store.saveRefusal({ bundle, id, digest, pair, code, words, root, record, at: now });
+    store.saveRefusal({ bundle, id, digest, pair, code, words: message, root, record, at: now });
     if (isKnown) return;
     store.addEvents([
       {
         at: formatTimestamp(now),
         kind: "refused",
         code,
-        words,
+        words: message,
         ...(bundle === "" ? {} : { bundle }),
         ...(digest === null ? {} : { digest: shortenDigest(digest) }),
       },

@@ -13,7 +13,7 @@ import { loadRecord, type Trust, type Unseal } from "./trust.ts";
 export type BundleContent = { manifest: VerifiedBundle["manifest"]; flags: readonly BundleFlag[] } & (
   | { rendered: RenderedBundle; recordFloor?: number }
   /** It cannot be rendered with this record and these values. */
-  | { unfit: { code: RefusalCode; words: string } }
+  | { renderError: { code: RefusalCode; message: string } }
 );
 
 /** Enough for the running, committed, previous and desired revision. */
@@ -90,8 +90,8 @@ export class RenderedBundleCache {
       return { manifest, flags, rendered, recordFloor: recordFloor(record, manifest.name) };
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      const words = error.where === undefined ? error.message : `${error.message} (${error.where})`;
-      return { manifest, flags, unfit: { code: error.code, words } };
+      const message = error.where === undefined ? error.message : `${error.message} (${error.where})`;
+      return { manifest, flags, renderError: { code: error.code, message } };
     }
   }
 }

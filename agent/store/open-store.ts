@@ -59,6 +59,6 @@ function ignoreFailure(work: () => void): void {
 
 function recordQuarantine(store: AgentStore, damagedFile: string | null, clock: Clock): void {
   if (damagedFile === null) return;
-  const words = `the database was damaged and replaced; the old one is kept as ${damagedFile}`;
-  store.addEvents([{ at: formatTimestamp(clock.now()), kind: "started", code: "storage", words }]);
+  const message = `the database was damaged and replaced; the old one is kept as ${damagedFile}`;
+  store.addEvents([{ at: formatTimestamp(clock.now()), kind: "started", code: "storage", words: message }]);
 }

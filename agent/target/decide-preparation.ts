@@ -21,7 +21,7 @@ export interface PrepareInput extends StartContext {
   /** The revision to prepare. It is checked as if it were to start now. */
   desired: DesiredState;
   /** Why the content was refused when it was fetched; null where it was not. */
-  pullRefusal: { code: ErrorCode; words: string } | null;
+  pullRefusal: { code: ErrorCode; message: string } | null;
   previous: PreviousDryRun | null;
   /** Hash of the same cluster objects now; null until the watches have listed them. */
   basis: string | null;
@@ -37,7 +37,7 @@ export type PreparationDecision =
   /** The previous result is still valid. */
   | { do: "keep"; until: number | null }
   /** The version could not start, so a dry run is not needed. */
-  | { do: "refuse"; code: ErrorCode; words: string; until: number | null }
+  | { do: "refuse"; code: ErrorCode; message: string; until: number | null }
   | { do: "wait"; because: StayReason | "unseen" | "throttled"; until: number | null };
 
 /**
@@ -75,8 +75,8 @@ function checkStart(input: PrepareInput, previous: PreviousDryRun | null): Prepa
   const { desired, pullRefusal, bundleState } = input;
   const failed = bundleState?.failed.find((revision) => isSameRevision(revision, desired));
   if (failed !== undefined && !(desired.retry && failed.retried !== desired.run)) {
-    const words = "the version failed here before, and the assignment does not set `retry`";
-    return { do: "refuse", code: failed.code, words, until: null };
+    const message = "the version failed here before, and the assignment does not set `retry`";
+    return { do: "refuse", code: failed.code, message, until: null };
   }
   if (bundleState !== null && isSameRevision(bundleState.running, desired)) return null;
   const blocker = firstBlocker(desired, input);
@@ -87,7 +87,7 @@ function checkStart(input: PrepareInput, previous: PreviousDryRun | null): Prepa
   if (previous !== null && (reason === "expired" || reason === "no-clock")) return keep(null);
   const code = blocker.code ?? (reason === "ahead" ? "rollback" : null);
   if (code === null) return { do: "wait", because: reason, until };
-  return { do: "refuse", code, words: `${reason}: ${message}`, until };
+  return { do: "refuse", code, message: `${reason}: ${message}`, until };
 }
 
 function keep(until: number | null): PreparationDecision {

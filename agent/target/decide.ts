@@ -38,7 +38,7 @@ export interface DecisionInput extends StartContext {
 export interface UpdateProgress {
   isApplied: boolean;
   /** An object that the API server refuses and that no retry can apply. */
-  permanentFailure: { code: ErrorCode; words: string } | null;
+  permanentFailure: { code: ErrorCode; message: string } | null;
   /** Why an object is not applied yet. */
   lastFailure: string | null;
   /** An object of a phase that has failed, while later phases wait for it. */
@@ -177,7 +177,7 @@ function hasAwaitedJobFailed({ up, passed, jobs = [], running, committed }: Bund
 
 function checkFailures({ unknownJob, permanentFailure }: UpdateProgress): Decision | null {
   if (unknownJob !== null) return { ...giveUp("not-found", unknownJob), needsPerson: true };
-  return permanentFailure === null ? null : giveUp(permanentFailure.code, permanentFailure.words);
+  return permanentFailure === null ? null : giveUp(permanentFailure.code, permanentFailure.message);
 }
 
 function checkHealthDeadline(progress: UpdateProgress): Decision {

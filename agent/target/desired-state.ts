@@ -20,8 +20,8 @@ export interface VersionOnDisk {
   /** How long a maintenance hold may postpone the version, ms. */
   maxHoldMs: number;
   /** Another bundle that has an object of this version. */
-  claimConflict: { message: string; isTemporary: boolean } | null;
-  renderError: { code: RefusalCode; words: string } | null;
+  ownershipConflict: { message: string; isTemporary: boolean } | null;
+  renderError: { code: RefusalCode; message: string } | null;
 }
 
 /** The revision that a bundle should run, and the conditions for its start. */
@@ -78,17 +78,17 @@ export function fromAssignment(
  */
 export function fromAdoption(
   onDisk: VersionOnDisk,
-  { act, ...revision }: { record: number; values: string; given: VariableValues; act: string | null },
+  { requestId, ...revision }: { record: number; values: string; given: VariableValues; requestId: string | null },
 ): DesiredState {
   return {
     digest: onDisk.digest,
     pair: onDisk.pair,
     ...revision,
     isRecordOnDisk: true,
-    run: act === null ? "adopted" : `adopted-${act}`,
+    run: requestId === null ? "adopted" : `adopted-${requestId}`,
     origin: "adopted",
     back: false,
-    retry: act !== null,
+    retry: requestId !== null,
     ended: false,
     onDisk,
     startWindow: null,

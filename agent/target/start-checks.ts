@@ -62,7 +62,7 @@ function checkVersion(version: VersionOnDisk, site: StartContext): Blocked | nul
     checkPace(version) ??
     checkUpgradePath(version, site) ??
     checkRequirements(version) ??
-    checkClaims(version)
+    checkOwnership(version)
   );
 }
 
@@ -179,14 +179,14 @@ function checkRequirements({ requirementMessage }: VersionOnDisk): Blocked | nul
   return requirementMessage === null ? null : blocked("requires", requirementMessage);
 }
 
-function checkClaims({ claimConflict }: VersionOnDisk): Blocked | null {
-  if (claimConflict === null) return null;
-  return blocked("claimed", claimConflict.message, claimConflict.isTemporary ? { code: null } : {});
+function checkOwnership({ ownershipConflict }: VersionOnDisk): Blocked | null {
+  if (ownershipConflict === null) return null;
+  return blocked("claimed", ownershipConflict.message, ownershipConflict.isTemporary ? { code: null } : {});
 }
 
 function checkRenders({ onDisk }: DesiredState): Blocked | null {
   const error = onDisk?.renderError ?? null;
-  return error === null ? null : blocked("content", error.words, { code: error.code });
+  return error === null ? null : blocked("content", error.message, { code: error.code });
 }
 
 function checkMaintenanceHold({ maxHoldMs }: VersionOnDisk, { maintenanceHold }: StartContext): Blocked | null {

@@ -36,7 +36,7 @@ export interface ActingLease {
  * agent can do it. `standby`: take back if the new agent fails. `replaced`: wait for the end.
  * `wait`: nothing says that this agent may act.
  */
-export type Role = "act" | "claim" | "trial" | "standby" | "replaced" | "wait";
+export type Role = "act" | "acquire" | "trial" | "standby" | "replaced" | "wait";
 
 /**
  * What the agent of the Deployment `own` does. `lastActing`: the Deployment that acted last on this
@@ -47,12 +47,12 @@ export function roleOf(
   lease: ActingLease | null,
   { lastActing, holderExists, ownExists }: { lastActing: string | null; holderExists: boolean; ownExists: boolean },
 ): Role {
-  if (lease === null) return own === (lastActing ?? FIRST_DEPLOYMENT) ? "claim" : "wait";
+  if (lease === null) return own === (lastActing ?? FIRST_DEPLOYMENT) ? "acquire" : "wait";
   if (lease.holder === own) return "act";
   // The pod of a deleted Deployment may start once more. A trial of it would disturb the new agent.
   if (!ownExists) return "replaced";
   if (lease.predecessor === own && lease.probationSeconds !== undefined) return "standby";
-  if (!holderExists) return "claim";
+  if (!holderExists) return "acquire";
   return lease.predecessor === own ? "replaced" : "trial";
 }
 

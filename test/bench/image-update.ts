@@ -135,7 +135,7 @@ async function withMirror<T>(images: readonly TestImage[], measure: (stage: Stag
     const deps = {
       store,
       open: source.imageFile as OpenFile,
-      room: () => 1e12,
+      freeSpace: () => 1e12,
       onProgress: () => {},
       onBadDelta: fail,
     };

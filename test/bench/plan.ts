@@ -79,7 +79,7 @@ function inputOf(size: number): PlanInput {
     isUpdating: true,
     phases: PHASES,
     jobs: { run: true, records: [] },
-    claims: new Map([["base", { runs: new Set<string>(), wants: null, isComing: false }]]),
+    ownership: new Map([["base", { runs: new Set<string>(), wants: null, isComing: false }]]),
     backoff: new Map(),
     toleratedDrift: new Map(),
     pruneShare: 0.5,

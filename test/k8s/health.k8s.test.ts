@@ -73,7 +73,7 @@ function cycleOn(objects: readonly KubeObject[], health: BundleManifest["health"
     store,
     live,
     kube,
-    tally: newCounters(),
+    counters: newCounters(),
     trial: newTrialState(null),
     journal: () => {},
     ...world,
@@ -94,7 +94,7 @@ function cycleOn(objects: readonly KubeObject[], health: BundleManifest["health"
         versionMarksKnown: true,
         maintenanceHold: null,
         committedByOthers: new Map(),
-        claims: new Map(),
+        ownership: new Map(),
       }),
   };
 }

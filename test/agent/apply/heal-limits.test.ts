@@ -14,8 +14,8 @@ function healEach(times: readonly number[], changedFields: (index: number) => st
       healed.push(now);
       history = recordHeal(history, changedFields(index), now);
     } else {
-      history = decision.contests;
-      if (decision.tell) reported.push(now);
+      history = decision.updatedHistory;
+      if (decision.shouldReport) reported.push(now);
     }
   }
   return { healed, reported, history };
@@ -40,7 +40,11 @@ describe("a field that is changed again and again", () => {
 
   it("has a time when it may be healed again", () => {
     const { history } = healEach(everySecond(10), () => [".data.a"]);
-    expect(mayHealNow(history, [".data.a"], 20_000)).toMatchObject({ heal: false, until: 10 * MINUTE, tell: true });
+    expect(mayHealNow(history, [".data.a"], 20_000)).toMatchObject({
+      heal: false,
+      until: 10 * MINUTE,
+      shouldReport: true,
+    });
   });
 
   it("is forgotten after a day", () => {

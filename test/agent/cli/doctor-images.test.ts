@@ -14,7 +14,13 @@ it("names a node that does not ask the agent, and damaged files", async () => {
   writeBlobs(folder, image);
   await downloadImage(
     { digest: image.digest, platform: "linux/amd64", repository: "till" },
-    { store, open: (path, most) => fileChunks(folder, path, most), room: () => 1e9, onProgress() {}, onBadDelta() {} },
+    {
+      store,
+      open: (path, most) => fileChunks(folder, path, most),
+      freeSpace: () => 1e9,
+      onProgress() {},
+      onBadDelta() {},
+    },
   );
   const box = { name: "box", asksAgent: true };
   const site = { nodes: [box], sources: [{ mirror: "hub" }], messages: [], store };

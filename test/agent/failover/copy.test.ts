@@ -24,7 +24,7 @@ const contentOf = ({ folder }: ContentCopy): string[] =>
 
 async function node(deps: Partial<ContentCopyDeps> = {}) {
   const dataDir = dirname(temporaryFile("x"));
-  const defaults = { log: quiet, peers: async () => [], storedFile: () => null, hasRoom: () => true };
+  const defaults = { log: quiet, peers: async () => [], storedFile: () => null, hasFreeSpace: () => true };
   const copy = new ContentCopy({ dataDir, ...defaults, ...deps });
   const server = copyServer(copy.folder, () => null).listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -63,14 +63,14 @@ it("passes over a dead node and a damaged file, and deletes what is no longer ne
 
 it("replaces its own damaged file, and says when the disk is too full", async () => {
   const { peer } = await nodeOfAgent();
-  let hasRoom = true;
-  const { copy } = await node({ peers: async () => [peer], hasRoom: () => hasRoom });
+  let hasFreeSpace = true;
+  const { copy } = await node({ peers: async () => [peer], hasFreeSpace: () => hasFreeSpace });
   await copy.sync(HASHES);
   writeFileSync(join(copy.folder, sha256Hex(LAYER)), "a changed bit");
   await copy.verify();
-  hasRoom = false;
+  hasFreeSpace = false;
   await expect(copy.sync(HASHES)).rejects.toThrow("too full");
-  hasRoom = true;
+  hasFreeSpace = true;
   await copy.sync(HASHES);
   expect(contentOf(copy)).toEqual([LAYER, MANIFEST]);
 });

@@ -73,7 +73,7 @@ interface Agent {
   stop(): Promise<void>;
 }
 
-/** An agent whose waits are short. Its clock jumps while it waits for a claim. */
+/** An agent whose waits are short. Its clock jumps while it waits for the Lease. */
 async function start(node: string, dataDir: string): Promise<Agent> {
   let [skipped, isFrozen] = [0, false];
   const clock: Clock = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { holdMessage, prepay, remainingMs, updateHold } from "../../../agent/hold/maintenance-hold.ts";
+import { countAhead, holdMessage, remainingMs, updateHold } from "../../../agent/hold/maintenance-hold.ts";
 import type { HoldRequest, MaintenanceHold } from "../../../agent/store/store.ts";
 import { fc } from "../../support/property.ts";
 
@@ -66,14 +66,14 @@ describe("the time of a hold", () => {
     const lives = fc.array(fc.integer({ min: 0, max: HOUR }), { minLength: 1, maxLength: 200 });
     fc.assert(
       fc.property(lives, (times) => {
-        let disk = prepay(updateHold(null, [asked], 0) as MaintenanceHold, charge);
+        let disk = countAhead(updateHold(null, [asked], 0) as MaintenanceHold, charge);
         let ran = 0;
         for (const time of times) {
           // The agent is killed after this time, and continues with the last stored hold.
           let live = disk;
           for (let left = time; left > 0; left -= charge) {
             live = updateHold(live, [asked], Math.min(left, charge)) as MaintenanceHold;
-            if (live.spentMs > disk.spentMs) disk = prepay(live, charge);
+            if (live.spentMs > disk.spentMs) disk = countAhead(live, charge);
           }
           ran += time;
           const left = remainingMs(disk, EVER);

@@ -71,7 +71,7 @@ const keyOf = ({ digest }: TestImage, platform = "linux/amd64") => ({ digest, pl
 
 function download(image: TestImage, deps: Partial<DownloadDeps> = {}, platform?: string) {
   const onBadDelta = ({ code }: AppError) => void badDeltas.push(code);
-  const usual = { store, open: link(fromFolder), room: () => 1e9, onProgress: () => {}, onBadDelta };
+  const usual = { store, open: link(fromFolder), freeSpace: () => 1e9, onProgress: () => {}, onBadDelta };
   return downloadImage(keyOf(image, platform), { ...usual, ...deps });
 }
 
@@ -154,7 +154,7 @@ describe("a first download", () => {
   });
 
   it("does not begin a layer for which the disk has no room", async () => {
-    await expect(download(V1, { room: () => 100_000 })).rejects.toMatchObject({
+    await expect(download(V1, { freeSpace: () => 100_000 })).rejects.toMatchObject({
       code: "storage",
       message: "the image shop/till needs 1 MB more disk space",
     });
@@ -221,14 +221,14 @@ describe("an update", () => {
     await publishDelta(V1, V2);
     const left = join(store.partialFolder(keyOf(V2)), "rebuilt");
     writeFileSync(left, APP);
-    const room = () => 1_300_000 - (existsSync(left) ? APP.length : 0);
-    expect(await download(V2, { room })).toMatchObject({ twin: expect.any(String) });
+    const freeSpace = () => 1_300_000 - (existsSync(left) ? APP.length : 0);
+    expect(await download(V2, { freeSpace })).toMatchObject({ twin: expect.any(String) });
   });
 
   it("lets no wrong delta fill the disk", async () => {
     delta(Buffer.concat([DELTA_MAGIC, ...[1, 2, 3].map(() => segment(noise("x", 1_000)))]));
-    const rooms = [1e9, 1e9, 100];
-    expect(await download(V2, { room: () => rooms.shift() ?? 1e9 })).toMatchObject({ twin: null });
+    const freeSpaces = [1e9, 1e9, 100];
+    expect(await download(V2, { freeSpace: () => freeSpaces.shift() ?? 1e9 })).toMatchObject({ twin: null });
     expect(badDeltas).toEqual(["too-large"]);
   });
 
@@ -253,7 +253,7 @@ describe("an update", () => {
       }
       syncBuiltinESMExports();
       await handle.close();
-      const deps = { store: new ImageStore(folder), open: directorySource(mirror).imageFile, room: () => 1e9 };
+      const deps = { store: new ImageStore(folder), open: directorySource(mirror).imageFile, freeSpace: () => 1e9 };
       await downloadImage(key, { ...deps, onProgress() {}, onBadDelta() {} });`;
     const child = spawn(process.execPath, ["--input-type=module", "--eval", script], { stdio: "inherit" });
     return (await once(child, "exit"))[1];

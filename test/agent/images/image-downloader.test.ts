@@ -67,7 +67,7 @@ function start({ bytesPerSecond = Number.POSITIVE_INFINITY, bytesPerDay = Number
     store,
     clock,
     log: quiet,
-    room: () => 1e9,
+    freeSpace: () => 1e9,
     sources: [{ ...stick, address: "https://hub.example.com/mirror", imageFile }],
     limit: new TransferLimit({ bytesPerSecond, bytesPerDay, file: join(folder, "budget.json"), clock }),
     onChange: () => onChange(),

@@ -21,7 +21,7 @@ async function serve() {
   const store = new ImageStore(join(folder, "site"));
   writeBlobs(folder, IMAGE);
   const open = directorySource(folder).imageFile as OpenFile;
-  const deps = { store, open, room: () => 1e9, onProgress: () => {}, onBadDelta: () => {} };
+  const deps = { store, open, freeSpace: () => 1e9, onProgress: () => {}, onBadDelta: () => {} };
   await downloadImage({ digest: IMAGE.digest, platform: "linux/amd64", repository: "till" }, deps);
   const log = { debug: () => {}, warn: () => {} } as unknown as Log;
   const server = imageServer({ store, log, clock: { monotonic: () => 0 }, onRequest: () => {} });

@@ -57,7 +57,7 @@ describe("for any cluster and inventory", () => {
     committed: null,
     phases: [],
     jobs: { run: true, records: [] },
-    claims: new Map(),
+    ownership: new Map(),
     allow: [],
     pruneShare: share,
     ownDeployment: null,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { PlanInput } from "../../../agent/plan/apply-plan.ts";
-import type { ClaimsByBundle } from "../../../agent/plan/claims.ts";
+import type { OwnershipByBundle } from "../../../agent/plan/ownership.ts";
 import type { KubeObject, ObservedObject } from "../../../shared/kubernetes/kube-object.ts";
 import { object } from "../../shared/render/sample.ts";
 import { configMap } from "../../support/fleet.ts";
@@ -95,31 +95,37 @@ describe("an object of a failed version", () => {
 
 describe("an object that moves to another bundle", () => {
   const names = (...of: KubeObject[]) => new Set(of.map(refName));
-  const base = (runs: ReadonlySet<string> | null, wants: ReadonlySet<string> | null = null): ClaimsByBundle =>
+  const base = (runs: ReadonlySet<string> | null, wants: ReadonlySet<string> | null = null): OwnershipByBundle =>
     new Map([["base", { runs, wants, isComing: false }]]);
   const left = ["waits for handover: v1 ConfigMap shop/old stays for bundle base, which takes it over"];
 
   it("is not deleted in between", () => {
-    expect(leaving(observed(old), { claims: base(names(), names(old)) })).toEqual(left);
-    expect(leaving(observed(old), { claims: base(names(old)) })).toEqual(left);
-    expect(leaving(observed(old, { bundle: "base" }), { claims: base(names(old)) })).toEqual(["forget ConfigMap old"]);
+    expect(leaving(observed(old), { ownership: base(names(), names(old)) })).toEqual(left);
+    expect(leaving(observed(old), { ownership: base(names(old)) })).toEqual(left);
+    expect(leaving(observed(old, { bundle: "base" }), { ownership: base(names(old)) })).toEqual([
+      "forget ConfigMap old",
+    ]);
   });
 
   it("is deleted where the other bundle does not have it", () => {
-    expect(leaving(observed(old), { claims: base(names(), names(till)) })).toEqual(["delete ConfigMap old"]);
-    expect(leaving(observed(old), { claims: base(null) })).toEqual(["delete ConfigMap old"]);
+    expect(leaving(observed(old), { ownership: base(names(), names(till)) })).toEqual(["delete ConfigMap old"]);
+    expect(leaving(observed(old), { ownership: base(null) })).toEqual(["delete ConfigMap old"]);
   });
 
   it("stays while the next version of the other bundle is unknown", () => {
-    const claims: ClaimsByBundle = new Map([["base", { runs: names(), wants: null, isComing: true }]]);
+    const ownership: OwnershipByBundle = new Map([["base", { runs: names(), wants: null, isComing: true }]]);
     const words = "stays until the next version of base is on disk, which may take it over";
-    const found = planned(bundle, { inventory: rowsOf(before), live: liveOf([observed(till), observed(old)]), claims });
+    const found = planned(bundle, {
+      inventory: rowsOf(before),
+      live: liveOf([observed(till), observed(old)]),
+      ownership,
+    });
     expect(inWords(found)).toEqual([`waits for handover: v1 ConfigMap shop/old ${words}`]);
     expect(found.notApplied).toBeNull();
   });
 
-  const take = (others: ClaimsByBundle) =>
-    inWords(planned(bundle, { claims: others, live: liveOf([observed(till, { bundle: "base" })]) }));
+  const take = (others: OwnershipByBundle) =>
+    inWords(planned(bundle, { ownership: others, live: liveOf([observed(till, { bundle: "base" })]) }));
   const held = ["waits for taken: v1 ConfigMap shop/till belongs to bundle base"];
 
   it("is taken over when its old bundle runs without it", () => {

@@ -56,7 +56,7 @@ export function planned(desired: RenderedBundle, changes: Partial<PlanInput> = {
     committed: null,
     phases: [],
     jobs: { run: true, records: [] },
-    claims: new Map(),
+    ownership: new Map(),
     allow: [],
     backoff: new Map(),
     toleratedDrift: new Map(),

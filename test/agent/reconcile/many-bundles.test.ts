@@ -33,8 +33,8 @@ async function countReads(bundles: number): Promise<number> {
   });
   const clock = new FakeClock(NOW);
   const kube = {} as Kube;
-  const tally = newCounters();
-  const world = { site: "s-1", unseal: unsealing, fingerprint, store: counted, kube, clock, tally, log: quiet };
+  const counters = newCounters();
+  const world = { site: "s-1", unseal: unsealing, fingerprint, store: counted, kube, clock, counters, log: quiet };
   const loop = new ReconcileLoop({
     ...world,
     live: new LiveState({ kube, clock, random: () => 0, log: quiet, onChange: () => {}, fingerprint }),
@@ -53,9 +53,9 @@ async function countReads(bundles: number): Promise<number> {
     onMissingVersions: () => {},
   } as unknown as ReconcileLoopDeps);
   loop.wake();
-  await waitFor(() => expect(tally.cycles).toBeGreaterThan(0));
+  await waitFor(() => expect(counters.cycles).toBeGreaterThan(0));
   await loop.stop();
-  return reads / tally.cycles;
+  return reads / counters.cycles;
 }
 
 it("a cycle reads the store equally often for each bundle", async () => {

@@ -38,7 +38,7 @@ function startLoop(site: Awaited<ReturnType<typeof labSite>>, faults: { cycle: s
     kube: site.kube,
     live: site.live(),
     clock: systemClock,
-    tally: newCounters(),
+    counters: newCounters(),
     log: quiet,
     random: () => 0,
     journal: noJournal,

@@ -58,13 +58,13 @@ it("a download is not part of the deadline, but Pods that crash during it count"
 });
 
 it("the first permanent failure stays", () => {
-  const failures = [null, { code: "kube", words: "first" }, { code: "kube", words: "second" }, null] as const;
+  const failures = [null, { code: "kube", message: "first" }, { code: "kube", message: "second" }, null] as const;
   const progress = failures.reduce(
     (before, permanentFailure) => afterPlan(before, { permanentFailure, isPlanUnfinished: false }),
     newProgress(0),
   );
   const later = afterEvaluation(progress, HEALTHY, { now: 10, isDownloading: false });
-  expect(updateProgress(later, null, 10).permanentFailure?.words).toBe("first");
+  expect(updateProgress(later, null, 10).permanentFailure?.message).toBe("first");
 });
 
 describe("the next wake-up", () => {

@@ -73,7 +73,7 @@ export function reconcilingSite<K extends Kube>(
       random: () => 0,
       journal,
       log: quiet,
-      tally: newCounters(),
+      counters: newCounters(),
       trial,
       imageLoop,
     };
@@ -92,7 +92,7 @@ export function reconcilingSite<K extends Kube>(
       versionMarksKnown: true,
       maintenanceHold: null,
       committedByOthers: new Map(),
-      claims: new Map(),
+      ownership: new Map(),
       ...changes,
     });
 

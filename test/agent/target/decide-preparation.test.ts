@@ -55,7 +55,7 @@ function inputOf({ prepares, disk, from, lacks, found, seen, site }: Case): Prep
   return {
     ...siteAt(),
     desired: assignmentOf(prepares, ready, recordHere),
-    pullRefusal: disk === "refused" ? { code: "digest", words: "bytes that are not the signed ones" } : null,
+    pullRefusal: disk === "refused" ? { code: "digest", message: "bytes that are not the signed ones" } : null,
     previous: found === undefined ? null : rehearsed(found),
     basis: seen === "no" ? null : "as it is now",
     now: NOW,

@@ -45,11 +45,11 @@ export function onDisk(
     earliestStart: disk === "paced" ? NOW + 1 : null,
     requirementMessage: more.lacks ?? null,
     maxHoldMs: durationMs(more.holdAtMost ?? "24h"),
-    claimConflict:
+    ownershipConflict:
       more.claimed === undefined
         ? null
         : { message: "base has an object of it", isTemporary: more.claimed === "passing" },
-    renderError: disk === "unfit" ? { code: "variable", words: "a value that its declaration does not allow" } : null,
+    renderError: disk === "unfit" ? { code: "variable", message: "a value that its declaration does not allow" } : null,
   };
 }
 
@@ -80,7 +80,7 @@ export function assignmentOf(words: string, disk = onDisk(words.split(" ")[0] ??
 }
 
 export function adoptionOf(disk: VersionOnDisk | null) {
-  return disk === null ? null : fromAdoption(disk, { record: 1, values: "", given: {}, act: null });
+  return disk === null ? null : fromAdoption(disk, { record: 1, values: "", given: {}, requestId: null });
 }
 
 export interface SiteWords {
@@ -151,7 +151,7 @@ export function attemptOf(words: MoveWords): UpdateProgress {
   const { applied, refused, health, healthyFor, lasts, hold, broken, asks, passed } = words;
   return {
     isApplied: applied ?? false,
-    permanentFailure: refused === true ? { code: "kube", words: "the API refused an object" } : null,
+    permanentFailure: refused === true ? { code: "kube", message: "the API refused an object" } : null,
     lastFailure: null,
     failedPhase: broken === true ? "phase migrate: a Job has failed" : null,
     unknownJob: asks === true ? "a Job has disappeared" : null,

@@ -69,7 +69,7 @@ const has = (digest: string): boolean => existsSync(join(mirror, imagePath.blob(
 function download({ digest }: TestImage, platform = "linux/amd64") {
   const store = new ImageStore(join(fleet.base, "site"));
   const open = directorySource(mirror).imageFile as OpenFile;
-  const deps = { store, open, room: () => 1e9, onProgress: () => {}, onBadDelta: () => {} };
+  const deps = { store, open, freeSpace: () => 1e9, onProgress: () => {}, onBadDelta: () => {} };
   return downloadImage({ digest, platform, repository: "till" }, deps);
 }
 

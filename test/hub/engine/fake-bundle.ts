@@ -123,7 +123,7 @@ function onDisk({ digest, version, pair }: Assignment): VersionOnDisk {
     earliestStart: null,
     requirementMessage: null,
     maxHoldMs: 0,
-    claimConflict: null,
+    ownershipConflict: null,
     renderError: null,
   };
 }

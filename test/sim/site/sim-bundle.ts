@@ -146,7 +146,7 @@ export class SimBundle {
       earliestStart: earliestStart(found as Partial<BundleManifest> as BundleManifest, record, this.deps.time().now),
       requirementMessage: this.requirementMessage(found),
       renderError: null,
-      claimConflict: null,
+      ownershipConflict: null,
     };
     return { digest, version, pair, floor, recordFloor: lowestRecord, maxHoldMs, ...fits };
   }
@@ -187,7 +187,7 @@ export class SimBundle {
       boot,
       progress: {
         isApplied: bundleState !== null && cluster.isApplied(now),
-        permanentFailure: refused ? { code: "kube", words: "an object was refused" } : null,
+        permanentFailure: refused ? { code: "kube", message: "an object was refused" } : null,
         lastFailure: null,
         failedPhase: null,
         unknownJob: null,

@@ -85,7 +85,7 @@ export class SimPreparer {
       maintenanceHold: null,
       record: { number, retired: retired === true },
       boot,
-      pullRefusal: isForged(wanted.digest) ? { code: REFUSED_WITH, words: "forged" } : null,
+      pullRefusal: isForged(wanted.digest) ? { code: REFUSED_WITH, message: "forged" } : null,
       previous: stored === null ? null : { ...stored, ready: stored.code === null },
       basis: "as it was",
       isThrottled: this.underway !== null || this.restUntil > context.queue.now,

@@ -1,6 +1,6 @@
 import { setImmediate as settle } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { Claim } from "../../../agent/failover/claim.ts";
+import { FailoverLease } from "../../../agent/failover/failover-lease.ts";
 import { type Applied, KubeError } from "../../../agent/kube/kube.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { Clock, Random } from "../../../shared/ports.ts";
@@ -11,9 +11,9 @@ const STEP_MS = 1_000;
 const TIMEOUT_MS = 5_000;
 
 interface Process {
-  claim: Claim;
+  lease: FailoverLease;
   /** In the order in which processes began to act; 0 before that. */
-  turn: number;
+  term: number;
 }
 
 /** A node with a clock of its own, on which the kubelet keeps one agent running. */
@@ -47,7 +47,7 @@ class Node {
   step(): void {
     if (this.isPaused) return;
     // After a pause, the agent may act before any timer has run.
-    if (this.process !== null && this.process.turn > 0 && this.process.claim.isHeld()) this.shop.act(this.process);
+    if (this.process !== null && this.process.term > 0 && this.process.lease.isHeld()) this.shop.act(this.process);
     for (const run of this.due.splice(0)) run();
     this.process ??= this.start();
   }
@@ -58,9 +58,9 @@ class Node {
 
   async drain(): Promise<void> {
     const { process } = this;
-    if (process === null || process.turn === 0) return;
-    process.turn = 0;
-    await process.claim.release();
+    if (process === null || process.term === 0) return;
+    process.term = 0;
+    await process.lease.release();
     if (this.process === process) this.kill();
   }
 
@@ -85,10 +85,17 @@ class Node {
     };
     const onLost = (): void => void (isAlive() && this.kill());
     const process = {
-      claim: new Claim({ kube, clock, log: quiet, own: `${this.name}/${this.name}`, onLost, onChange: () => {} }),
-      turn: 0,
+      lease: new FailoverLease({
+        kube,
+        clock,
+        log: quiet,
+        own: `${this.name}/${this.name}`,
+        onLost,
+        onChange: () => {},
+      }),
+      term: 0,
     };
-    void process.claim.take(async () => {}).then(() => (process.turn = ++shop.turns));
+    void process.lease.acquire(async () => {}).then(() => (process.term = ++shop.terms));
     return process;
   }
 }
@@ -100,10 +107,10 @@ class Shop {
   readonly nodes: Node[];
   lease: KubeObject | null = null;
   isSlow = false;
-  turns = 0;
+  terms = 0;
   /** How often an agent acted after its successor had. */
   overlaps = 0;
-  lastAct = { turn: 0, at: 0 };
+  lastAct = { term: 0, at: 0 };
   private versions = 0;
 
   constructor(seed: number, speeds: readonly number[]) {
@@ -112,12 +119,12 @@ class Shop {
   }
 
   acting(): Node | undefined {
-    return this.nodes.find(({ process }) => process?.turn === this.turns && this.turns > 0);
+    return this.nodes.find(({ process }) => process?.term === this.terms && this.terms > 0);
   }
 
-  act({ turn }: Process): void {
-    if (turn < this.lastAct.turn) this.overlaps += 1;
-    else this.lastAct = { turn, at: this.time.monotonic() };
+  act({ term }: Process): void {
+    if (term < this.lastAct.term) this.overlaps += 1;
+    else this.lastAct = { term, at: this.time.monotonic() };
   }
 
   delay(): number {
@@ -175,14 +182,14 @@ async function play(seed: number, speeds: readonly number[]): Promise<Shop> {
 }
 
 it("never lets two agents act, under cuts, pauses, kills, late requests and clocks 10 % apart", async () => {
-  let turns = 0;
+  let terms = 0;
   for (let seed = 1; seed <= 60; seed += 1) {
     const shop = await play(seed, [0.95, 1, 1.05]);
     expect({ seed, overlaps: shop.overlaps }).toEqual({ seed, overlaps: 0 });
     expect({ seed, lastAct: shop.lastAct.at }).toEqual({ seed, lastAct: shop.time.monotonic() });
-    turns += shop.turns;
+    terms += shop.terms;
   }
-  expect(turns).toBeGreaterThan(600);
+  expect(terms).toBeGreaterThan(600);
 });
 
 it("the simulation finds two agents where one clock runs at half the speed", async () => {
@@ -194,7 +201,7 @@ it("the simulation finds two agents where one clock runs at half the speed", asy
 async function steadyShop(): Promise<{ shop: Shop; first: Node }> {
   const shop = new Shop(1, [1, 1, 1]);
   await shop.run(600);
-  expect(shop.turns).toBe(1);
+  expect(shop.terms).toBe(1);
   return { shop, first: shop.acting() as Node };
 }
 
@@ -203,9 +210,9 @@ it("an agent that is cut off pauses within 40 s, and ends when it learns that an
   const { process } = first;
   first.isCut = true;
   await shop.run(41);
-  expect(process?.claim.isHeld()).toBe(false);
+  expect(process?.lease.isHeld()).toBe(false);
   await shop.run(19);
-  expect(shop.lastAct.turn).toBe(2);
+  expect(shop.lastAct.term).toBe(2);
   shop.mend();
   await shop.run(10);
   expect(first.process).not.toBe(process);
@@ -220,17 +227,17 @@ it("an agent stays through a long outage of the API server, and acts again withi
   expect(shop.time.monotonic() - shop.lastAct.at).toBeGreaterThanOrEqual(560_000);
   shop.mend();
   await shop.run(10);
-  expect(shop.lastAct).toEqual({ turn: 1, at: shop.time.monotonic() });
+  expect(shop.lastAct).toEqual({ term: 1, at: shop.time.monotonic() });
 });
 
 it.each<[string, (node: Node) => unknown]>([
   ["a drain", (node) => node.drain()],
   ["a crash", (node) => node.kill()],
-])("after %s, the next agent does not wait for the end of the claim", async (_title, end) => {
+])("after %s, the next agent does not wait for the Lease to expire", async (_title, end) => {
   const { shop, first } = await steadyShop();
   void end(first);
   await shop.run(15);
-  expect(shop.lastAct.turn).toBe(2);
+  expect(shop.lastAct.term).toBe(2);
 });
 
 it("an agent goes on through 15 s without the API server, and after the Lease was deleted", async () => {
@@ -241,5 +248,5 @@ it("an agent goes on through 15 s without the API server, and after the Lease wa
   await shop.run(100);
   shop.lease = null;
   await shop.run(100);
-  expect(shop.lastAct).toEqual({ turn: 1, at: shop.time.monotonic() });
+  expect(shop.lastAct).toEqual({ term: 1, at: shop.time.monotonic() });
 });

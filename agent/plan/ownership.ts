@@ -1,5 +1,5 @@
 /** The objects that one bundle of the site has or will have, by object name. */
-export interface BundleClaims {
+export interface BundleOwnership {
   /** Objects of the running version; null where its content is not available. */
   runs: ReadonlySet<string> | null;
   /** Objects of the version that will start next; null where there is none on disk. */
@@ -8,31 +8,31 @@ export interface BundleClaims {
   isComing: boolean;
 }
 
-export type ClaimsByBundle = ReadonlyMap<string, BundleClaims>;
+export type OwnershipByBundle = ReadonlyMap<string, BundleOwnership>;
 
 /** The bundle that has this object or will take it over. */
-export function claimingBundle(name: string, claims: ClaimsByBundle): string | null {
-  for (const [bundle, { runs, wants }] of claims) {
+export function owningBundle(name: string, ownership: OwnershipByBundle): string | null {
+  for (const [bundle, { runs, wants }] of ownership) {
     if (runs?.has(name) === true || wants?.has(name) === true) return bundle;
   }
   return null;
 }
 
 /** A bundle with an unknown next version. */
-export function pendingBundle(claims: ClaimsByBundle): string | null {
-  return [...claims].find(([, { isComing }]) => isComing)?.[0] ?? null;
+export function pendingBundle(ownership: OwnershipByBundle): string | null {
+  return [...ownership].find(([, { isComing }]) => isComing)?.[0] ?? null;
 }
 
 /**
  * Whether the bundle that an object is labelled with still has it. A bundle without known content
  * keeps its objects.
  */
-export function isClaimedBy(bundle: string, name: string, claims: ClaimsByBundle): boolean {
-  const owner = claims.get(bundle);
+export function isOwnedBy(bundle: string, name: string, ownership: OwnershipByBundle): boolean {
+  const owner = ownership.get(bundle);
   return owner === undefined || owner.runs === null || owner.runs.has(name);
 }
 
-export interface ClaimConflict {
+export interface OwnershipConflict {
   message: string;
   /** The other bundle will release the object with its next version. */
   isTemporary: boolean;
@@ -42,13 +42,13 @@ export interface ClaimConflict {
  * The first object that another bundle has. A permanent conflict is returned before a temporary
  * one.
  */
-export function findClaimConflict(
+export function findOwnershipConflict(
   names: ReadonlySet<string>,
   bundle: string,
-  claims: ClaimsByBundle,
-): ClaimConflict | null {
-  let temporary: ClaimConflict | null = null;
-  for (const [owner, { runs, wants }] of claims) {
+  ownership: OwnershipByBundle,
+): OwnershipConflict | null {
+  let temporary: OwnershipConflict | null = null;
+  for (const [owner, { runs, wants }] of ownership) {
     for (const name of names) {
       if (runs?.has(name) !== true) continue;
       if (wants === null || wants.has(name))

@@ -7,22 +7,22 @@ export const RENEW_MS = 10_000;
 /** An agent acts for this long after it sent its last successful write of the claim. */
 export const VALID_MS = 40_000;
 /** Longer, for clocks of different speed and for requests that are on their way. */
-export const TAKE_AFTER_MS = 50_000;
+export const ACQUIRE_AFTER_MS = 50_000;
 /** The holder of a claim that its agent gave up after it had stopped. */
 export const RELEASED = "";
 
 /** Both are null where the Lease does not exist. */
-export interface ClaimRecord {
+export interface LeaseRecord {
   holder: string | null;
   version: string | null;
 }
 
 /** `since`: when the first answer with this version arrived. */
-export interface Sighting extends ClaimRecord {
+export interface ObservedLease extends LeaseRecord {
   since: number;
 }
 
-export function sight(last: Sighting | null, record: ClaimRecord, now: number): Sighting {
+export function observeLease(last: ObservedLease | null, record: LeaseRecord, now: number): ObservedLease {
   return last?.version === record.version ? last : { ...record, since: now };
 }
 
@@ -30,8 +30,8 @@ export function sight(last: Sighting | null, record: ClaimRecord, now: number): 
  * `own` names a data folder, and the caller has the lock of that folder. So an earlier agent with
  * this name has ended. A missing Lease proves nothing: its holder may not have noticed yet.
  */
-export function mayTake(own: string, { holder, since }: Sighting, now: number): boolean {
-  return holder === own || holder === RELEASED || now - since >= TAKE_AFTER_MS;
+export function mayAcquire(own: string, { holder, since }: ObservedLease, now: number): boolean {
+  return holder === own || holder === RELEASED || now - since >= ACQUIRE_AFTER_MS;
 }
 
 /** `sentAt`: before the request left, because others count from the moment that it arrived. */

@@ -16,7 +16,7 @@ const POLL_MS = 1_000;
 const RETRY: Backoff = { firstMs: 5_000, maxMs: 600_000, jitter: "none" };
 /** An agent without the right on the Lease works, and tries for ever. */
 
-interface TurnDeps {
+interface LeaderElectionDeps {
   kube: Kube;
   clock: Clock;
   log: Log;
@@ -31,15 +31,15 @@ interface TurnDeps {
  * the volume prevents a second one, even if somebody edits the Lease. The disk remembers the last
  * proven agent for a start without an API server.
  */
-export class Turn {
-  private readonly deps: TurnDeps;
+export class LeaderElection {
+  private readonly deps: LeaderElectionDeps;
   private readonly nameFile: string;
   private readonly lockFile: string;
   private readonly standby: Standby = { seconds: 0, downSeconds: 0 };
   private isStopped = false;
   private releaseVolume: (() => void) | null = null;
 
-  constructor(deps: TurnDeps) {
+  constructor(deps: LeaderElectionDeps) {
     this.deps = deps;
     this.nameFile = join(deps.dataDir, "acting");
     this.lockFile = join(deps.dataDir, "acting.lock");
@@ -92,7 +92,7 @@ export class Turn {
       const lease = await readActingLease(kube);
       if (lease === null) {
         // Annotations that come with a new Lease have another field manager, and would stay.
-        await this.claim(null);
+        await this.acquireLease(null);
         return false;
       }
       if (lease.holder !== own) return lease.holder === successor;
@@ -120,7 +120,7 @@ export class Turn {
       const role = roleOf(own, lease, { lastActing, holderExists, ownExists });
       trial.predecessor = role === "act" && lease?.probationSeconds !== undefined ? lease.predecessor : null;
       if (role === "standby" && lease !== null) return (await this.takeBackIfFailed(lease)) ? "act" : role;
-      return role === "claim" && (await this.claim(lease)) ? "act" : role;
+      return role === "acquire" && (await this.acquireLease(lease)) ? "act" : role;
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
       // The site must also start while its API server is away, or refuses the Lease.
@@ -152,13 +152,13 @@ export class Turn {
     if (reason === null) return false;
     trial.takenBack = { from: lease.holder, message: await withPodReason(reason, lease.holder, this.deps) };
     log.warn({ deployment: lease.holder, words: trial.takenBack.message }, "taking the site back from the new agent");
-    return this.claim(lease);
+    return this.acquireLease(lease);
   }
 
   /** One step towards a Lease that names only this agent. True where that is reached. */
   private async advance(lease: ActingLease | null): Promise<boolean> {
     const { kube, own, trial } = this.deps;
-    if (lease === null) return this.claim(null);
+    if (lease === null) return this.acquireLease(null);
     if (lease.probationSeconds !== undefined) {
       trial.predecessor = lease.predecessor;
       // Either this write succeeds or the one that takes back, so they never delete each other.
@@ -170,7 +170,7 @@ export class Turn {
     return this.deletePredecessor(lease);
   }
 
-  private claim(lease: ActingLease | null): Promise<boolean> {
+  private acquireLease(lease: ActingLease | null): Promise<boolean> {
     return writeActingLease(this.deps.kube, lease, { holder: this.deps.own, predecessor: null });
   }
 
@@ -192,7 +192,7 @@ export class Turn {
 
 const MESSAGES: Readonly<Record<Role, string>> = {
   act: "this agent acts",
-  claim: "taking over: the Deployment that the Lease skerry-agent names is gone",
+  acquire: "taking over: the Deployment that the Lease skerry-agent names is gone",
   trial: "another agent acts; this one is on trial",
   standby: "a newer agent acts; this one takes back if it fails",
   replaced: "a newer agent has taken over; waiting for the end",

@@ -5,22 +5,22 @@ import type { Clock, Log } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import {
-  type ClaimRecord,
-  mayTake,
+  type LeaseRecord,
+  mayAcquire,
   nodeOf,
+  type ObservedLease,
+  observeLease,
   RELEASED,
   RENEW_MS,
-  type Sighting,
-  sight,
   validUntil,
-} from "./claim-rules.ts";
+} from "./lease-rules.ts";
 
 const POLL_MS = 2_000;
 const FIELD_MANAGER = "skerry-failover";
 
 type LeaseClient = Pick<Kube, "get" | "apply">;
 
-interface ClaimDeps {
+interface FailoverLeaseDeps {
   kube: LeaseClient;
   clock: Clock;
   log: Log;
@@ -36,29 +36,29 @@ interface ClaimDeps {
  * The right to act, which only one node has at a time. A claim that has run out can be renewed as
  * long as the Lease still names this agent. Once another agent has had it, it is lost for good.
  */
-export class Claim {
-  private readonly deps: ClaimDeps;
+export class FailoverLease {
+  private readonly deps: FailoverLeaseDeps;
   private version: string | null = null;
   private until = Number.NEGATIVE_INFINITY;
   private isOver = false;
-  private hasRunOut = false;
+  private hasExpired = false;
   private cancelRenewal = (): void => {};
   private cancelExpiry = (): void => {};
 
-  constructor(deps: ClaimDeps) {
+  constructor(deps: FailoverLeaseDeps) {
     this.deps = deps;
   }
 
   /** Resolves when this agent has it. `onWait`: called with the reason before each pause. */
-  async take(onWait: (message: string) => Promise<void>): Promise<void> {
+  async acquire(onWait: (message: string) => Promise<void>): Promise<void> {
     const { kube, clock, own } = this.deps;
-    let seen: Sighting | null = null;
+    let seen: ObservedLease | null = null;
     for (;;) {
       let message: string;
       try {
-        const record = await readClaim(kube);
-        seen = sight(seen, record, clock.monotonic());
-        if (mayTake(own, seen, clock.monotonic()) && (await this.write(record.version))) return;
+        const record = await readFailoverLease(kube);
+        seen = observeLease(seen, record, clock.monotonic());
+        if (mayAcquire(own, seen, clock.monotonic()) && (await this.write(record.version))) return;
         message = `waiting until the agent ${record.holder ? `on node ${nodeOf(record.holder)}` : "of another node"} has stopped`;
       } catch (error) {
         if (!(error instanceof KubeError)) throw error;
@@ -72,12 +72,12 @@ export class Claim {
   /** Ask before each effect: after a pause of the process, the timer may not have run yet. */
   isHeld(): boolean {
     if (this.isOver) return false;
-    const hasRunOut = this.deps.clock.monotonic() >= this.until;
-    if (hasRunOut !== this.hasRunOut) {
-      this.hasRunOut = hasRunOut;
+    const hasExpired = this.deps.clock.monotonic() >= this.until;
+    if (hasExpired !== this.hasExpired) {
+      this.hasExpired = hasExpired;
       this.deps.onChange();
     }
-    return !hasRunOut;
+    return !hasExpired;
   }
 
   lose(reason: string): void {
@@ -89,8 +89,8 @@ export class Claim {
     const { kube, log, own } = this.deps;
     if (!this.end()) return;
     try {
-      const { holder, version } = await readClaim(kube);
-      if (holder === own) await writeClaim(kube, RELEASED, version);
+      const { holder, version } = await readFailoverLease(kube);
+      if (holder === own) await writeFailoverLease(kube, RELEASED, version);
     } catch (error) {
       log.warn({ words: formatError(error) }, "cannot release the claim; the next agent waits for its end");
     }
@@ -105,10 +105,10 @@ export class Claim {
     return wasHeld;
   }
 
-  private async write(over: string | null): Promise<boolean> {
+  private async write(readVersion: string | null): Promise<boolean> {
     const { kube, clock, own } = this.deps;
     const until = validUntil(clock.monotonic());
-    const version = await writeClaim(kube, own, over);
+    const version = await writeFailoverLease(kube, own, readVersion);
     if (version === null || this.isOver || clock.monotonic() >= until) return false;
     [this.version, this.until] = [version, until];
     this.cancelExpiry();
@@ -129,7 +129,7 @@ export class Claim {
     try {
       if (this.isHeld() && (await this.write(this.version))) return;
       // The claim has run out, the answer to the last write was lost, or the Lease was changed.
-      const { holder, version } = await readClaim(kube);
+      const { holder, version } = await readFailoverLease(kube);
       // Another agent may have taken a claim that had run out, before the Lease was deleted.
       const isOwn = holder === own || (holder === null && this.isHeld());
       if (!isOwn) return this.lose(`the Lease ${CLAIM_LEASE.name} no longer names this agent`);
@@ -141,7 +141,7 @@ export class Claim {
   }
 }
 
-export async function readClaim(kube: Pick<Kube, "get">): Promise<ClaimRecord> {
+export async function readFailoverLease(kube: Pick<Kube, "get">): Promise<LeaseRecord> {
   const lease = await kube.get(CLAIM_LEASE);
   if (lease === null) return { holder: null, version: null };
   const { holderIdentity } = objectAt(lease, "spec");
@@ -150,10 +150,15 @@ export async function readClaim(kube: Pick<Kube, "get">): Promise<ClaimRecord> {
 }
 
 /** `over`: the version that was read. Returns the new one; null where another write came first. */
-export async function writeClaim(kube: LeaseClient, holder: string, over: string | null): Promise<string | null> {
+export async function writeFailoverLease(
+  kube: LeaseClient,
+  holder: string,
+  readVersion: string | null,
+): Promise<string | null> {
   const { apiVersion, kind, namespace, name } = CLAIM_LEASE;
   // Others notice a renewal only by the new version, so each write must change something.
-  const renewal = over === null ? {} : { resourceVersion: over, annotations: { "skerry.dev/renews": over } };
+  const renewal =
+    readVersion === null ? {} : { resourceVersion: readVersion, annotations: { "skerry.dev/renews": readVersion } };
   const lease: KubeObject = {
     apiVersion,
     kind,
@@ -162,8 +167,8 @@ export async function writeClaim(kube: LeaseClient, holder: string, over: string
   };
   try {
     // Two agents that create the Lease at once have different managers, and the second is refused.
-    const manager = over === null ? `${FIELD_MANAGER}-${holder.slice(-16)}` : FIELD_MANAGER;
-    const { object } = await kube.apply(lease, { manager, force: over !== null, dryRun: false });
+    const manager = readVersion === null ? `${FIELD_MANAGER}-${holder.slice(-16)}` : FIELD_MANAGER;
+    const { object } = await kube.apply(lease, { manager, force: readVersion !== null, dryRun: false });
     return String(object.metadata["resourceVersion"]);
   } catch (error) {
     if (error instanceof KubeError && error.errorClass === "conflict") return null;

@@ -8,12 +8,12 @@ import type { TrialAnswer } from "../process/trial-host.ts";
 import { newTrialState, type TrialState } from "../reconcile/trial-state.ts";
 import { askActingAgent } from "../status/client.ts";
 import { readActingLease } from "./acting-lease.ts";
+import { LeaderElection } from "./leader-election.ts";
 import { Trial } from "./trial.ts";
 import { TrialSite } from "./trial-checks.ts";
 import { serveTrialPage } from "./trial-page.ts";
-import { Turn } from "./turn.ts";
 
-interface RunInTurnDeps {
+interface RunAsLeaderDeps {
   /** The Deployment in which this agent runs. */
   own: string;
   kube: Kube & { close(): void };
@@ -30,14 +30,14 @@ interface RunInTurnDeps {
 }
 
 /** Runs the agent as soon as it is the one that acts. Until then it is on trial. */
-export async function runInTurn(
+export async function runAsLeader(
   config: AgentConfig | JoiningConfig,
-  deps: RunInTurnDeps,
+  deps: RunAsLeaderDeps,
 ): Promise<{ stop(): Promise<void>; ended: Promise<void> }> {
   const { own, clock, log, kube } = deps;
   let handingOver: Promise<void> | null = null;
   const handOver = async (successor: string, deadlineMs: number): Promise<void> => {
-    if (!(await turn.handOver(successor, deadlineMs))) return;
+    if (!(await election.handOver(successor, deadlineMs))) return;
     log.info({ successor }, "the new agent takes over");
     await agent.stop();
     deps.exit();
@@ -47,30 +47,30 @@ export async function runInTurn(
       handingOver = null;
     });
   });
-  const turn = new Turn({ kube, clock, log, own, trial, dataDir: config.dataDir });
-  const waiting = waitingRoom(config, deps);
-  const cancel = deps.onTerminate(() => void waiting.leave().finally(deps.exit));
-  await turn.wait((role) => waiting.enter(role === "trial"));
-  await waiting.leave();
+  const election = new LeaderElection({ kube, clock, log, own, trial, dataDir: config.dataDir });
+  const standby = standbyMode(config, deps);
+  const cancel = deps.onTerminate(() => void standby.leave().finally(deps.exit));
+  await election.wait((role) => standby.enter(role === "trial"));
+  await standby.leave();
   const failover = await deps.openFailover(async (message) => {
-    waiting.enter(false);
-    waiting.explain(message);
-    await requireTurn(kube, own);
+    standby.enter(false);
+    standby.explain(message);
+    await requireLeadership(kube, own);
   });
   cancel();
-  await waiting.leave();
+  await standby.leave();
   const agent = await deps.run(trial, failover);
   const stop = async (): Promise<void> => {
     await agent.stop();
     await failover?.release();
-    turn.stop();
+    election.stop();
     kube.close();
   };
-  return { stop, ended: Promise.all([turn.settle(), agent.ended]).then(() => {}) };
+  return { stop, ended: Promise.all([election.settle(), agent.ended]).then(() => {}) };
 }
 
 /** The turn may have gone to another Deployment meanwhile, whose agent needs the lock. */
-async function requireTurn(kube: Kube, own: string): Promise<void> {
+async function requireLeadership(kube: Kube, own: string): Promise<void> {
   const lease = await readActingLease(kube).catch((error: unknown) => {
     if (error instanceof KubeError) return null;
     throw error;
@@ -80,7 +80,7 @@ async function requireTurn(kube: Kube, own: string): Promise<void> {
 }
 
 /** What an agent does that does not act. */
-function waitingRoom(config: AgentConfig | JoiningConfig, { clock, log, openSite }: RunInTurnDeps) {
+function standbyMode(config: AgentConfig | JoiningConfig, { clock, log, openSite }: RunAsLeaderDeps) {
   let stopPage: (() => void) | null = null;
   let current: { trial: Trial; site: TrialSite } | null = null;
   let reason = "another agent acts";

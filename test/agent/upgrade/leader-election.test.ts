@@ -5,7 +5,7 @@ import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
 import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
 import { ACTING_LEASE, readActingLease, roleOf, writeActingLease } from "../../../agent/upgrade/acting-lease.ts";
-import { Turn } from "../../../agent/upgrade/turn.ts";
+import { LeaderElection } from "../../../agent/upgrade/leader-election.ts";
 import { agentDeployment, agentDeploymentRef } from "../../../shared/kubernetes/agent-deployment.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
@@ -22,7 +22,7 @@ it.each<[string, Parameters<typeof roleOf>, string]>([
   [
     "the first agent of a cluster begins",
     [OLD, null, { lastActing: null, holderExists: true, ownExists: true }],
-    "claim",
+    "acquire",
   ],
   [
     "a new agent does not begin where no Lease is",
@@ -32,7 +32,7 @@ it.each<[string, Parameters<typeof roleOf>, string]>([
   [
     "after the loss of the Lease, the last one goes on",
     [NEW, null, { lastActing: NEW, holderExists: true, ownExists: true }],
-    "claim",
+    "acquire",
   ],
   ["and no other one", [OLD, null, { lastActing: NEW, holderExists: true, ownExists: true }], "wait"],
   ["the one in the Lease acts", [OLD, lease(OLD), { lastActing: NEW, holderExists: true, ownExists: true }], "act"],
@@ -45,7 +45,7 @@ it.each<[string, Parameters<typeof roleOf>, string]>([
   [
     "unless the new one is gone",
     [OLD, lease(NEW, OLD), { lastActing: NEW, holderExists: false, ownExists: true }],
-    "claim",
+    "acquire",
   ],
   [
     "one whose Deployment is deleted waits, too",
@@ -55,7 +55,7 @@ it.each<[string, Parameters<typeof roleOf>, string]>([
   [
     "where the Deployment is gone, another takes over",
     [NEW, lease(OLD), { lastActing: OLD, holderExists: false, ownExists: true }],
-    "claim",
+    "acquire",
   ],
 ])("%s", (_title, args, role) => {
   expect(roleOf(...args)).toBe(role);
@@ -94,20 +94,20 @@ describe("of two agents on one volume, one acts", () => {
   /** Starts the agent of a Deployment. `kill` ends it without a word, as a crash does. */
   function start(own: string) {
     const trial = newTrialState(own);
-    const turn = new Turn({ kube, trial, clock: fastClock, log: quiet, own, dataDir });
+    const election = new LeaderElection({ kube, trial, clock: fastClock, log: quiet, own, dataDir });
     const roles: string[] = [];
-    const waiting = turn.wait((role) => roles.push(role));
+    const waiting = election.wait((role) => roles.push(role));
     let isKilled = false;
     void waiting.then(() => {
       if (!isKilled) acting.push(own);
     });
     const kill = () => {
       isKilled = true;
-      turn.stop();
+      election.stop();
       acting = acting.filter((name) => name !== own);
     };
     onTestFinished(kill);
-    return { turn, trial, roles, kill, acts: () => waitUntil(() => acting.join() === own) };
+    return { election, trial, roles, kill, acts: () => waitUntil(() => acting.join() === own) };
   }
 
   it("after a restart of the node, in any order", async () => {
@@ -124,7 +124,7 @@ describe("of two agents on one volume, one acts", () => {
     await old.acts();
     const next = start(NEW);
     await waitUntil(() => next.roles.includes("trial"));
-    expect(await old.turn.handOver(NEW, DAY)).toBe(true);
+    expect(await old.election.handOver(NEW, DAY)).toBe(true);
     // The lock of the volume still stops the new one.
     expect(acting).toEqual([OLD]);
     old.kill();
@@ -132,7 +132,7 @@ describe("of two agents on one volume, one acts", () => {
     await next.acts();
     await waitUntil(() => again.roles.includes("standby"));
     next.trial.isProven = true;
-    await next.turn.settle();
+    await next.election.settle();
     expect(await kube.get(agentDeploymentRef(OLD))).toBeNull();
     expect(await readActingLease(kube)).toMatchObject({ holder: NEW, predecessor: null });
     const last = start(OLD);
@@ -143,7 +143,7 @@ describe("of two agents on one volume, one acts", () => {
   it("if the new one is killed before it deleted the old Deployment", async () => {
     const old = start(OLD);
     await old.acts();
-    await old.turn.handOver(NEW, DAY);
+    await old.election.handOver(NEW, DAY);
     old.kill();
     const next = start(NEW);
     await next.acts();
@@ -151,7 +151,7 @@ describe("of two agents on one volume, one acts", () => {
     const again = start(NEW);
     await again.acts();
     again.trial.isProven = true;
-    await again.turn.settle();
+    await again.election.settle();
     expect(await kube.get(agentDeploymentRef(OLD))).toBeNull();
   });
 
@@ -159,7 +159,7 @@ describe("of two agents on one volume, one acts", () => {
   async function handedOver(deadlineMs: number) {
     const old = start(OLD);
     await old.acts();
-    await old.turn.handOver(NEW, deadlineMs);
+    await old.election.handOver(NEW, deadlineMs);
     old.kill();
     const next = start(NEW);
     await next.acts();
@@ -185,7 +185,7 @@ describe("of two agents on one volume, one acts", () => {
   it("if the new one runs and never commits: the old one, after the deadline", async () => {
     const next = await handedOver(5_000);
     const old = start(OLD);
-    await expect(next.turn.settle()).rejects.toThrow(`names ${OLD}`);
+    await expect(next.election.settle()).rejects.toThrow(`names ${OLD}`);
     expect(acting).toEqual([NEW]);
     next.kill();
     await old.acts();
@@ -206,7 +206,7 @@ describe("of two agents on one volume, one acts", () => {
     await writeActingLease(kube, await readActingLease(kube), { holder: NEW, predecessor: OLD });
     const next = start(NEW);
     await next.acts();
-    await next.turn.settle();
+    await next.election.settle();
     expect(await kube.get(agentDeploymentRef(OLD))).toBeNull();
   });
 
@@ -245,6 +245,6 @@ describe("of two agents on one volume, one acts", () => {
       metadata: { name: ACTING_LEASE.name, namespace: ACTING_LEASE.namespace },
       spec: { holderIdentity: NEW },
     });
-    await expect(old.turn.settle()).rejects.toThrow(`the Lease skerry-agent names ${NEW}`);
+    await expect(old.election.settle()).rejects.toThrow(`the Lease skerry-agent names ${NEW}`);
   });
 });
