@@ -14,7 +14,7 @@ interface BackupDeps {
   recordBackup(config: HubConfig, file: string): Promise<void>;
 }
 
-/** `skerry-hub backup FILE`: the hub may be running. */
+/** Adds `skerry-hub backup FILE`, which also works while the hub is running. */
 export function backupCommand(program: Command, { journal, server, recordBackup }: BackupDeps): Command {
   return program
     .command("backup")
@@ -22,7 +22,7 @@ export function backupCommand(program: Command, { journal, server, recordBackup 
     .argument("<file>", "the backup; an older backup is replaced")
     .option("--config <file>", "the configuration file (YAML)", "hub.yaml")
     .action(async (file: string, { config }: { config: string }) => {
-      // The hub makes a certificate only if it needs one.
+      // The hub creates its own certificate only if it needs one, so this file may be missing.
       const files = new Map(
         [...hubFiles(config)].filter(([name, path]) => name !== OWN_CERTIFICATE || existsSync(path)),
       );

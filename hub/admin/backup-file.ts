@@ -7,12 +7,15 @@ import type { Journal } from "../../shared/ports.ts";
 import { checkDatabase } from "./check-database.ts";
 
 /**
- * A backup is a copy of the hub's database with one more table, which contains files. So a copy
- * that SQLite made is a backup, too, without files.
+ * A backup is a copy of the hub's database with one more table, which contains the hub's files. A
+ * plain copy of the database therefore also works as a backup, only without the files.
  */
 const FILES = "backup_files";
 
-/** Writes a backup, also while a hub uses the database. Replaces an older backup only. */
+/**
+ * Writes a backup, even while a hub uses the database. An existing file is replaced only if it is a
+ * backup.
+ */
 export function writeBackup(
   file: string,
   { database, files, journal }: { database: string; files: ReadonlyMap<string, string>; journal: Journal },
@@ -41,7 +44,7 @@ export function writeBackup(
 
 /** Opens a backup, or a copy of a hub's database, for reading. */
 export function openBackup(file: string): Sqlite.Database {
-  // SQLite would take an empty file for a new database.
+  // SQLite would treat an empty file as a new database.
   if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) === 0) {
     throw new AppError("not-found", "the file is missing or empty", { where: file });
   }
@@ -62,11 +65,11 @@ export function filesInBackup(sql: Sqlite.Database): ReadonlyMap<string, Buffer>
   return new Map(rows.map(({ name, body }) => [name, body]));
 }
 
-/** Copies the database without the files. */
+/** Copies the database out of a backup, without the table of files. */
 export function unpackDatabase(sql: Sqlite.Database, database: string, journal: Journal): void {
   copyOpenDatabase(sql, database, journal, (draft) =>
     change(draft, (copy) => {
-      // Keys must not stay in free pages of the hub's database.
+      // The private keys must not remain in free pages of the hub's database.
       copy.pragma("secure_delete = ON");
       copy.exec(`DROP TABLE IF EXISTS ${FILES}; UPDATE lease SET until = 0`);
     }),
@@ -91,7 +94,7 @@ function hasTable(sql: Sqlite.Database, name: string): boolean {
 function change(file: string, work: (sql: Sqlite.Database) => void): void {
   const sql = new Sqlite(file);
   try {
-    // One file, without a log next to it.
+    // The result must be a single file, without a write-ahead log next to it.
     sql.pragma("journal_mode = DELETE");
     work(sql);
   } finally {

@@ -2,13 +2,14 @@ import type Sqlite from "better-sqlite3";
 import { openFile, storageError } from "../../shared/database/sqlite.ts";
 import { damagedDatabase } from "../store/store.ts";
 
-/** Asked of the file, because a backup may have an older schema. */
+/** The columns are read from the file itself, because a backup may have an older schema. */
 const JSON_COLUMNS = `SELECT t.name AS "table", c.name AS "column" FROM sqlite_schema t, pragma_table_info(t.name) c
   WHERE t.type = 'table' AND c.type = 'TEXT' AND c.name IN ('body', 'plan', 'assigned', 'signatures', 'paused', 'requests')`;
 
 /**
- * Reads all pages, indexes and documents of a hub's database, also while a hub uses it. Throws
- * `storage` with the first damage. `name`: of the database, where the file is a copy of it.
+ * Reads all pages, indexes and documents of a hub's database, even while a hub uses it. Throws
+ * `storage` for the first damage that it finds. If the file is a copy, `name` names the original
+ * database in errors.
  */
 export function checkDatabase(file: string, name: string = file): void {
   const sql = openFile(file, true);

@@ -4,7 +4,7 @@ import type { AuditEntry } from "../common/audit/entry.ts";
 
 type Change = Pick<AuditEntry, "action" | "target" | "before" | "after">;
 
-/** A change by `skerry-hub` at the machine of the hub. */
+/** Creates the audit entry for a change made with `skerry-hub` on the hub's machine. */
 export function commandEntry(at: number, change: Change): AuditEntry {
   const origin = { by: "command", address: null, claimedAddress: null } as const;
   return { at: formatTimestamp(at), who: systemUser(), ...origin, reason: null, ...change };

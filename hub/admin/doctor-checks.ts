@@ -20,7 +20,7 @@ import { type ServerStore } from "./server-store.ts";
 const DAY_MS = 86_400_000;
 const ENDS_SOON_MS = 21 * DAY_MS;
 
-/** The files that the configuration names. */
+/** Checks that the key and credential files in the configuration can be read. */
 export function checkCredentials({ assignKey, http, repository }: HubConfig): Finding {
   try {
     readAssignKey(assignKey);
@@ -33,7 +33,7 @@ export function checkCredentials({ assignKey, http, repository }: HubConfig): Fi
   }
 }
 
-/** A store on a server is copied into `folder`, which reads all of it. */
+/** A PostgreSQL store is checked by copying it into `folder`, which reads all of its rows. */
 export async function checkStore(config: HubConfig, server: ServerStore, folder: string): Promise<Finding> {
   const file = databaseFile(config.store === undefined ? config : { dataDir: folder });
   try {
@@ -46,7 +46,7 @@ export async function checkStore(config: HubConfig, server: ServerStore, folder:
   }
 }
 
-/** Reads all versions and layers. */
+/** Reads all versions and image layers in the mirror. */
 export async function checkMirror({ dataDir }: HubConfig): Promise<Finding[]> {
   const mirror = join(dataDir, "mirror");
   const findings: Finding[] = [];
@@ -62,7 +62,7 @@ export async function checkMirror({ dataDir }: HubConfig): Promise<Finding[]> {
   return findings.length > 0 ? findings : [ok("mirror", "no file is damaged")];
 }
 
-/** The newest root of the fleet repository, if it follows from the pinned one. */
+/** Also returns the newest root in the fleet repository that follows from the pinned root. */
 export async function checkRepository(
   source: Source,
   { root: { digest }, fleet }: HubConfig,
@@ -88,7 +88,7 @@ export async function checkRepository(
   }
 }
 
-/** Whether sites accept what this hub signs. */
+/** Checks that sites will accept what this hub signs. */
 export function checkAssignKey({ assignKey }: HubConfig, root: TrustedRoot): Finding {
   try {
     const { spki } = readAssignKey(assignKey).public;
@@ -102,7 +102,7 @@ export function checkAssignKey({ assignKey }: HubConfig, root: TrustedRoot): Fin
   }
 }
 
-/** The certificate that the hub shows, its end, and whether the root pins it. */
+/** Checks when the hub's certificate expires, and whether the root pins it. */
 export function checkCertificate(config: HubConfig, root: TrustedRoot | null, now: number): Finding[] {
   const { tls, broker } = config;
   if (tls === undefined) return [];
@@ -118,7 +118,8 @@ export function checkCertificate(config: HubConfig, root: TrustedRoot | null, no
       return [bad("TLS", `${file} has no certificate`, "name a PEM file in `tls.certFile`")];
     const until = Date.parse(certificate.validTo);
     const message = `the certificate ends ${formatTimestamp(until)}`;
-    // On loopback, sites see the certificate of a proxy. With `broker`, the root need not name it.
+    // If the hub listens on loopback, sites see a proxy's certificate instead. With an external
+    // `broker`, the root does not have to name the hub's certificate.
     const isSeenBySites = !isLoopback(tls.https.host) || tls.names.some(isLoopback);
     const problems = root !== null && isSeenBySites ? pinProblems(chain, tls, root, broker === undefined) : [];
     const fix = `write it to a file with \`openssl x509 -in ${file} -out hub.crt\`, and publish a root with \`hubs: [{ url: "mqtts://${tls.names[0]}:${tls.https.port}", ca: hub.crt }]\``;
@@ -132,12 +133,16 @@ export function checkCertificate(config: HubConfig, root: TrustedRoot | null, no
   }
 }
 
-/** The file with the certificate of `tls`. */
+/**
+ * Returns the configured certificate file, or else the file of the hub's self-signed certificate.
+ */
 export function certificateFile({ tls, dataDir }: HubConfig): string {
   return tls?.certFile ?? join(dataDir, OWN_CERTIFICATE);
 }
 
-/** Why sites refuse this certificate, or do not come to these names. */
+/**
+ * Returns the reasons why sites would refuse this certificate, or would not connect to these names.
+ */
 function pinProblems(
   chain: readonly X509Certificate[],
   { names, https }: NonNullable<HubConfig["tls"]>,
@@ -164,7 +169,7 @@ function isLoopback(host: string): boolean {
   return /^(?:localhost|::1|127\.[\d.]+)$/.test(host);
 }
 
-/** `isRunning`: a hub with this configuration answers, so the ports are its own. */
+/** If `isRunning`, a hub with this configuration answers, so that hub is what uses the ports. */
 export async function checkPorts(config: HubConfig, isRunning: boolean): Promise<Finding[]> {
   if (isRunning) return [ok("ports", "the hub runs and answers")];
   const { tls } = config;

@@ -23,7 +23,7 @@ import { type ServerStore } from "./server-store.ts";
 /** Opens the fleet repository. It may write into `folder`. */
 export type OpenSource = (config: HubConfig, folder: string) => Source;
 
-/** `skerry-hub doctor`: exit code 0 if all is well, 1 if something needs a person. */
+/** Adds `skerry-hub doctor`, which exits with 0 if all checks pass, and with 1 otherwise. */
 export function doctorCommand(program: Command, server: ServerStore, openSource: OpenSource): Command {
   return program
     .command("doctor")
@@ -32,7 +32,7 @@ export function doctorCommand(program: Command, server: ServerStore, openSource:
     .option("-o, --output <format>", "json: for programs")
     .action(async ({ config, output }: { config: string; output?: string }) => {
       const hub = readConfig(config);
-      // The hub may be writing into its own folder.
+      // A temporary folder is used, because a running hub may be writing to its data folder.
       const folder = mkdtempSync(join(tmpdir(), "skerry-doctor-"));
       const findings = await examine(hub, server, openSource, folder).finally(() =>
         rmSync(folder, { recursive: true, force: true }),

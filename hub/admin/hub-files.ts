@@ -5,8 +5,8 @@ import { OWN_CERTIFICATE } from "../tls/server-certificate.ts";
 export const CONFIG = "hub.yaml";
 
 /**
- * The files that a hub needs besides its database, by their names in a backup: its configuration,
- * each file that this one names, and the certificate that the hub made.
+ * Returns the files that a hub needs besides its database, by their names in a backup. They are the
+ * configuration, every file that the configuration names, and the hub's self-signed certificate.
  */
 export function hubFiles(configFile: string): ReadonlyMap<string, string> {
   const config = readConfig(configFile);
@@ -17,7 +17,10 @@ export function hubFiles(configFile: string): ReadonlyMap<string, string> {
   ]);
 }
 
-/** The keys that name files, such as `http.tokenFile`, with absolute paths. */
+/**
+ * Finds the configuration keys that name files, such as `http.tokenFile`, with their absolute
+ * paths.
+ */
 function filesIn(values: object, prefix = ""): [string, string][] {
   return Object.entries(values).flatMap(([key, value]: [string, unknown]): [string, string][] => {
     if (typeof value === "object" && value !== null) return filesIn(value, `${prefix}${key}.`);

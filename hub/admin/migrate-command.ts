@@ -6,7 +6,7 @@ import { type HubConfig, readConfig } from "../config.ts";
 /** Where a hub keeps its state. */
 type StoreConfig = Pick<HubConfig, "dataDir" | "store">;
 
-/** Returns the number of rows of each table. */
+/** Returns the number of rows that were moved, for each table. */
 type Move = (from: StoreConfig, to: StoreConfig) => Promise<Readonly<Record<string, number>>>;
 
 interface MigrateOptions {
@@ -16,7 +16,7 @@ interface MigrateOptions {
   caFile?: string;
 }
 
-/** `skerry-hub migrate --to PLACE`: moves the fleet to PostgreSQL, or back to SQLite. */
+/** Adds `skerry-hub migrate --to PLACE`, which moves the fleet to PostgreSQL or back to SQLite. */
 export function migrateCommand(program: Command, move: Move): Command {
   return program
     .command("migrate")

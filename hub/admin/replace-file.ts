@@ -5,13 +5,13 @@ import { syncFolderOf } from "../../shared/files/sync-folder.ts";
 import type { Journal } from "../../shared/ports.ts";
 
 /**
- * Puts `draft` in the place of a file, and keeps what was there as `<file>.replaced-<n>`. Returns
- * that path. At any moment there is the old file or the new one.
+ * Replaces a file with `draft`, keeps the old content as `<file>.replaced-<n>`, and returns that
+ * path. At every moment, either the old or the new file is in place.
  */
 export function replaceFile(file: string, draft: string, journal: Journal): string {
   const kept = freeName(file);
   journal("restore.replace", "before");
-  // SQLite would apply the log of the old database to the new one.
+  // SQLite would otherwise apply the old database's write-ahead log to the new database.
   for (const suffix of ["-wal", "-shm"]) if (existsSync(file + suffix)) renameSync(file + suffix, kept + suffix);
   linkSync(file, kept);
   journal("restore.replace", "between");
@@ -21,7 +21,7 @@ export function replaceFile(file: string, draft: string, journal: Journal): stri
   return kept;
 }
 
-/** The first free `<file>.replaced-<n>`. */
+/** Returns the first free name of the form `<file>.replaced-<n>`. */
 export function freeName(file: string): string {
   let n = 1;
   while (existsSync(`${file}.replaced-${n}`)) n += 1;
@@ -29,9 +29,9 @@ export function freeName(file: string): string {
 }
 
 /**
- * Locks the hub's database, so that no hub can start until the result is closed, and folds its log
- * into it. Creates an empty file where there is none. null for a damaged database. Throws `busy`
- * where a hub runs or stands by.
+ * Locks the hub's database, so that no hub can start until the result is closed, and merges the
+ * write-ahead log into it. Creates an empty file if none exists. Returns null for a damaged
+ * database. Throws `busy` if a hub is running or standing by.
  */
 export function lockDatabase(file: string): Sqlite.Database | null {
   const sql = openFile(file);

@@ -23,7 +23,10 @@ interface RestoreOptions {
 
 const LEASE_MS = 15_000;
 
-/** `skerry-hub restore FILE`: puts a backup in place, and makes the hub wait for a person. */
+/**
+ * Adds `skerry-hub restore FILE`, which puts a backup in place. The restored hub starts no rollout
+ * until a person resumes one.
+ */
 export function restoreCommand(program: Command, options: Omit<RestoreOptions, "configFile">): Command {
   return program
     .command("restore")
@@ -35,13 +38,14 @@ export function restoreCommand(program: Command, options: Omit<RestoreOptions, "
     });
 }
 
-/** The higher term fences the hub that went on after the copy was made. */
+/** The higher term fences off the hub that kept running after the copy was made. */
 export function markRestored({ term, ...meta }: Meta): Meta {
   return { ...meta, term: term + 1, restored: "this hub was restored from a copy" };
 }
 
 /**
- * Returns what was done. The database comes last, so that the command can be killed and repeated.
+ * Returns the lines that report what was done. The database is replaced last, so that the command
+ * can be killed and repeated.
  */
 async function restore(file: string, { configFile, open, journal, server }: RestoreOptions): Promise<string[]> {
   const backup = openBackup(file);
@@ -80,9 +84,9 @@ async function restore(file: string, { configFile, open, journal, server }: Rest
   }
 }
 
-/** Where the restored database goes. No hub leads there. */
+/** The place where the restored database goes, after a check that no hub is the leader there. */
 interface Target {
-  /** Returns what was done. */
+  /** Returns a line that reports what was done. */
   replace(draft: string): Promise<string>;
   close(): void;
 }
@@ -94,7 +98,7 @@ function lockFile({ dataDir }: HubConfig, journal: Journal): Target {
   return {
     replace: async (draft) => {
       const kept = replaceFile(database, draft, journal);
-      // What was locked in the place of a database.
+      // There was no database before, so `kept` is only the empty file that held the lock.
       if (isNew) rmSync(kept);
       return `${database}: written${isNew ? "" : `; the old one is ${kept}`}`;
     },
@@ -115,8 +119,9 @@ async function checkServer(config: HubConfig, server: ServerStore): Promise<Targ
 }
 
 /**
- * Writes the files that are missing. A file that differs is newer, or the choice of a person; only
- * the certificate that a hub makes is replaced, because sites know the key in the backup.
+ * Writes the files that are missing. A file that differs from the backup is left alone, because it
+ * is newer or a person chose it. Only the self-signed certificate is replaced, because sites know
+ * the key that is in the backup.
  */
 function restoreFiles(
   stored: ReadonlyMap<string, Uint8Array>,
@@ -147,7 +152,7 @@ function writeNew(path: string, body: Uint8Array): void {
   writeDurably(path, body);
 }
 
-/** The hub must be able to open what root restores. */
+/** If root runs the restore, the hub's user must still be able to open the files. */
 function giveToOwnerOf(folder: string, file: string): void {
   const { uid, gid } = statSync(folder);
   if (process.getuid?.() === 0) chownSync(file, uid, gid);

@@ -20,10 +20,10 @@ interface CreateOptions {
   for?: string;
 }
 
-/** The hub may be running. */
+/** Opens the store, which a running hub may be using too. */
 type OpenStore = (configFile: string) => Store | Promise<Store>;
 
-/** `skerry-hub token create|ls|revoke`: personal tokens, written to the hub's store. */
+/** Adds `skerry-hub token create|ls|revoke`, which manage personal tokens in the hub's store. */
 export function tokenCommand(program: Command, open: OpenStore): Command {
   const command = program.command("token").description("manage personal tokens for the hub's API");
   const config = ["--config <file>", "the configuration file (YAML)"] as const;

@@ -5,14 +5,14 @@ import { descriptionOf } from "../../shared/documents/site-details.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
 
-/** Rows of the audit log for signed documents that the hub has accepted. */
+/** Creates the audit log's entries for signed documents that the hub has accepted. */
 
 type State = NonNullable<AuditEntry["after"]>;
 
 export interface Signing {
   /** When the hub read the document. */
   at: string;
-  /** Names of the keys in the root. */
+  /** The names that the root gives the signing keys. */
   signedBy: readonly string[];
 }
 
@@ -69,7 +69,7 @@ function rootState({
   };
 }
 
-/** Has only the fields that differ. */
+/** The entry's `before` and `after` contain only the fields that differ. */
 function entryOf(
   action: string,
   target: string,
@@ -84,7 +84,8 @@ function entryOf(
   return {
     at,
     who: signedBy.join(", "),
-    // Released commands refuse a kind of proof that they do not know. `signedBy` has the real one.
+    // Released versions of `skerry` refuse an unknown kind of proof, so the entry says `commit`.
+    // The real proof is in `signedBy`.
     by: "commit",
     address: null,
     claimedAddress: null,

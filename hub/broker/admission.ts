@@ -1,38 +1,38 @@
 import type { Duplex } from "node:stream";
 
-/** While more messages than this wait for the hub, new connections wait, too. */
+/** While more than this many messages are waiting to be stored, new connections wait too. */
 const BUSY_MESSAGES = 100;
 const PER_TURN = 10;
-/** Sites give up 30 s after they began to connect, and need a moment more than this wait. */
+/** Sites give up 30 s after they began to connect, and they need a few seconds after this wait. */
 const MAX_WAIT_MS = 25_000;
 
 type Queue = Map<Duplex, { since: number; begin: () => void }>;
 
 /**
- * Begins new connections in the order in which they came, at the pace of the hub. After a restart
- * of the hub, all sites return within seconds. If it began with all of them at once, each would
- * take so long that it gives up, and tries again.
+ * Admits new connections in the order of their arrival, as fast as the hub can handle them. After
+ * the hub restarts, all sites reconnect within seconds. If the hub served them all at once, each
+ * would take so long that it would give up and try again.
  */
 export class Admission {
   private readonly now: () => number;
   private readonly waiting: Queue = new Map();
-  /** Their turn comes when no other connection waits. */
+  /** TLS handshakes start only when no other connection is waiting. */
   private readonly handshakes: Queue = new Map();
-  /** Messages that the hub has not stored yet. */
+  /** The number of messages that the hub has not stored yet. */
   private messages = 0;
   private isScheduled = false;
 
-  /** In ms. */
+  /** `now` returns milliseconds. */
   constructor(now = () => performance.now()) {
     this.now = now;
   }
 
-  /** The stream is not read before `begin`. */
+  /** The stream is not read until `begin` is called. */
   admit(stream: Duplex, begin: () => void): void {
     this.add(this.waiting, stream, begin);
   }
 
-  /** For a connection that comes to `admit` after its TLS handshake. */
+  /** Queues a TLS handshake. After the handshake, the connection goes through `admit`. */
   admitHandshake(stream: Duplex, begin: () => void): void {
     this.add(this.handshakes, stream, begin);
   }
@@ -71,7 +71,8 @@ export class Admission {
       if (this.messages > BUSY_MESSAGES) return;
       if (begun === PER_TURN) {
         this.isScheduled = true;
-        // What the others sent is handled in between.
+        // This yields to the event loop, so that data from admitted connections is handled in
+        // between.
         setImmediate(() => {
           this.isScheduled = false;
           this.next();

@@ -8,35 +8,46 @@ import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
 import { PACKET_MAX_BYTES } from "../../shared/messages/protocol.ts";
 
 export interface BrokerAccount {
-  /** `mqtt://host:port` or `mqtts://host:port`. */
+  /** An address of the form `mqtt://host:port` or `mqtts://host:port`. */
   url: string;
   user?: string | undefined;
   password?: string | undefined;
-  /** PEM of the only certificates that are trusted; left out: those that Node trusts. */
+  /**
+   * The only certificates that are trusted, as PEM. The default is the authorities that Node
+   * trusts.
+   */
   ca?: string | undefined;
 }
 
 export interface BrokerConnectionOptions extends BrokerAccount {
-  /** The broker keeps the session of this client id, and gives it to one connection only. */
+  /**
+   * The broker keeps a session for this client id, and gives it to only one connection at a time.
+   */
   clientId: string;
   filters: readonly string[];
 }
 
 export interface BrokerConnectionEvents {
-  /** Connected and subscribed. `hasSession`: the broker has kept what came since the last one. */
+  /**
+   * Called when the connection is open and subscribed. `hasSession` means that the broker has kept
+   * the messages that arrived since the previous connection.
+   */
   onUp(hasSession: boolean): void;
   /** The broker may forget the message once this resolves. A rejection ends the connection. */
   onMessage(topic: string, frame: Uint8Array): Promise<void>;
-  /** Called once, as the last event, and not before the constructor returns. */
+  /** Called once, as the last event, and never before the constructor has returned. */
   onEnd(reason: string): void;
 }
 
 const KEEPALIVE_SECONDS = 30;
 const CONNECT_TIMEOUT_MS = 30_000;
-/** Reading pauses while more bytes than this wait to be stored. */
+/** Reading pauses while more than this many bytes are waiting to be stored. */
 const WAITING_MAX_BYTES = 16 * PACKET_MAX_BYTES;
 const REFUSED = 128;
-/** mqtt.js sends no acknowledgement where a message fails, and reads the next one. */
+/**
+ * When the handler passes an error, mqtt.js sends no acknowledgement and reads the next message.
+ * That lets the hub acknowledge a message itself, after storing it.
+ */
 const ACKNOWLEDGED_LATER = new Error("acknowledged when it is stored");
 
 /** One connection to a broker, over MQTT 3.1.1. */
@@ -89,7 +100,9 @@ export class BrokerConnection {
     return promise;
   }
 
-  /** Without a DISCONNECT, after which a broker could end the session. */
+  /**
+   * Closes the connection without sending DISCONNECT, after which a broker could end the session.
+   */
   end(reason: string): void {
     if (this.endReason !== null) return;
     this.endReason = reason;
@@ -155,7 +168,7 @@ export class BrokerConnection {
     if (this.waitingBytes <= WAITING_MAX_BYTES) this.readNext();
   }
 
-  /** MQTT 3.1.1, 3.4: PUBACK. */
+  /** Writes a PUBACK packet (MQTT 3.1.1, 3.4). */
   private acknowledge(messageId: number): void {
     if (this.endReason === null) this.stream?.write(Buffer.of(0x40, 2, messageId >> 8, messageId & 0xff));
   }

@@ -1,31 +1,33 @@
 import type { Client, PublishPacket } from "aedes";
 
-/** A site behind a slow or dead connection holds up the others only so long. */
+/** A site with a slow or dead connection delays the other sites for at most this long. */
 const PATIENCE_MS = 1_000;
 
 interface Sent {
   messages: number;
   acknowledged: number;
-  /** Each with the number of its message. */
+  /** Each waiting caller, with the number of the message that it waits for. */
   waiting: { message: number; arrived: () => void }[];
 }
 
-/** Sends messages to clients, and knows which ones have arrived. */
+/** Sends messages to clients, and tracks which messages have arrived. */
 export class Deliveries {
   private readonly sent = new WeakMap<Client, Sent>();
 
-  /** Not awaited: aedes calls back when this client has taken the message. */
+  /**
+   * This does not wait for aedes' callback, which comes only when the client has taken the message.
+   */
   send(client: Client, message: Pick<PublishPacket, "topic" | "payload" | "retain">): void {
     this.of(client).messages += 1;
     client.publish({ cmd: "publish", qos: 1, dup: false, ...message }, () => {});
   }
 
-  /** With QoS 0: for messages that are neither retained nor repeated, QoS 1 brings no more. */
+  /** Sends with QoS 0. QoS 1 has no benefit for messages that are neither retained nor repeated. */
   sendOnce(client: Client, message: Pick<PublishPacket, "topic" | "payload">, onSent = (): void => {}): void {
     client.publish({ cmd: "publish", qos: 0, dup: false, retain: false, ...message }, onSent);
   }
 
-  /** Resolves when the client has acknowledged all that was sent to it, or is too slow, or ends. */
+  /** Resolves when the client has acknowledged all messages so far, is too slow, or disconnects. */
   arrived(client: Client): Promise<void> {
     const sent = this.of(client);
     return new Promise((resolve) => {
@@ -38,7 +40,9 @@ export class Deliveries {
     });
   }
 
-  /** A client acknowledges messages in their order (MQTT 3.1.1, section 4.6). */
+  /**
+   * Counting is enough, because a client acknowledges messages in order (MQTT 3.1.1, section 4.6).
+   */
   acknowledge(client: Client): void {
     const sent = this.of(client);
     sent.acknowledged += 1;

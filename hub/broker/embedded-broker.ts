@@ -26,37 +26,47 @@ import { UnroutedAedes } from "./unrouted-aedes.ts";
 
 export interface BrokerOptions {
   host: string;
-  /** 0 takes a free one: see `Bus.url`. Null: sites come only through `accept`. */
+  /**
+   * With 0, a free port is chosen (see `Bus.url`). With null, sites connect only through `accept`.
+   */
   port: number | null;
   fleet: string;
   isKnownSite(site: string): boolean;
-  /** The site has connected too often. Left out: none has. */
+  /** Whether the site has connected too often. By default, no site has to wait. */
   mustWait?(site: string): boolean;
-  /** Left out: passwords are ignored, as 0.1.0 ignored them. */
+  /** Without this option, passwords are ignored, as in 0.1.0. */
   proofs?: ConnectionProofs;
-  /** Sites of 0.1.0 send no password, and are then refused at `port`. */
+  /** If true, `port` refuses sites without a password, which includes all agents of 0.1.0. */
   requiresProof?: boolean;
-  /** Reads a file of the mirror for a site. Left out: sites use HTTPS. */
+  /** Reads a file from the mirror for a site. Without this option, sites use HTTPS. */
   readFile?(request: FileRequest): FileAnswer;
-  /** While it is false, connections are refused. Left out: always true. */
+  /**
+   * While this returns false, connections are refused. By default, the hub is always the leader.
+   */
   isLeading?(): boolean;
   log: Log;
-  /** From the TCP connection to the end of CONNECT. Default 10 s. */
+  /** The time limit from the TCP connection to the end of CONNECT. The default is 10 s. */
   connectTimeoutMs?: number;
 }
 
-/** For other brokers, and there are none. Four times this value must fit a timer's 31 bits. */
+/**
+ * aedes sends heartbeats to other brokers, and there are none. Four times this value must fit into
+ * a timer's 31 bits.
+ */
 const HEARTBEAT_MS = 86_400_000;
-/** CONNACK "bad user name or password": the site tries a higher number. */
+/** The CONNACK code "bad user name or password". The site then tries a higher connection number. */
 const BAD_PASSWORD = 4;
 const NO_PASSWORD = "connects without a password; upgrade its agent";
-/** CONNACK "identifier rejected": agents from 0.3.0 on wait longer after it. */
+/** The CONNACK code "identifier rejected". Agents from 0.3.0 on wait longer after it. */
 const ID_REJECTED = 2;
-/** CONNACK "not authorized". */
+/** The CONNACK code "not authorized". */
 const NOT_AUTHORIZED = 5;
-/** After so many messages, other work gets its turn. */
+/** After this many messages, publishing yields to the event loop. */
 const PUBLISHED_PER_TURN = 500;
-/** An agent asks for one after the other, but may be faster than the callback of the last one. */
+/**
+ * An agent requests one file at a time, but its next request may arrive before the callback for the
+ * last file has run.
+ */
 const MAX_WAITING_FILES = 8;
 
 export interface Broker extends Bus {
@@ -64,29 +74,32 @@ export interface Broker extends Bus {
   disconnect(): void;
   /** Calls `begin` when the hub has time for the TLS handshake of a site. */
   admitHandshake(socket: Duplex, begin: () => void): void;
-  /** Takes a connection from a listener with TLS. Its sites must prove themselves. */
+  /**
+   * Takes over a connection from a TLS listener. Sites that connect over TLS must prove their
+   * identity.
+   */
   accept(stream: Duplex, remote: string, hasTls?: boolean): void;
-  /** By site: null where the site has not proved who it is. */
+  /** Returns the connections by site. The value is null if the site has not proved its identity. */
   connections(): ReadonlyMap<string, SiteConnection | null>;
 }
 
 interface Session {
   socket: GuardedSocket;
-  /** The client id from CONNECT; before that, the remote address. */
+  /** The client id from CONNECT, or the remote address until CONNECT has arrived. */
   client: string;
   /** Why CONNECT is refused. */
   refused?: string;
   hasTls: boolean;
-  /** Files of the mirror that have not left the hub yet. */
+  /** The number of requested mirror files that have not been sent yet. */
   waitingFiles: number;
-  /** Null where it was let in without a proof; undefined before. */
+  /** This is null if the site was admitted without a proof, and undefined until it is admitted. */
   connection?: SiteConnection | null;
-  /** Open until a site that has sent a valid password answers it. */
+  /** The challenge for a site that has sent a valid password. It is set until the site answers. */
   question?: OpenQuestion;
   will?: unknown;
-  /** Bytes of messages that the hub has not stored yet. */
+  /** The total size of the messages that the hub has not stored yet. */
   waitingBytes: number;
-  /** A violation, or a message that could not be stored, ends the connection. */
+  /** Set after a violation, or after a message could not be stored. Either ends the connection. */
   failed: boolean;
 }
 
@@ -125,7 +138,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
 
   /** aedes acknowledges the message after `done`, when the hub has stored it. */
   function deliver(session: Session, packet: PublishPacket, done: (error?: Error | null) => void): void {
-    // Read now, because a second CONNECT could change it before the message is stored.
+    // The id is read now, because a second CONNECT could change it before the message is stored.
     const { client } = session;
     const isWill = packet === session.will;
     const { frame } = messageOf(packet);
@@ -135,10 +148,11 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     runInOrder(client, async () => {
       let failure: Error | null = null;
       try {
-        // The hub gets all messages of one turn together, and stores them in one commit.
+        // This lets the hub get all messages of one event loop iteration together, and store them
+        // in one transaction.
         await nextEventLoopTurn();
-        // The will of a failed connection is valid, but not that of a connection that the hub
-        // closes.
+        // The will of a failed connection is still delivered, unless the hub itself is shutting
+        // down.
         if (closing || (session.failed && !isWill)) throw new AppError("unreachable", "the connection has ended");
         await events.onMessage({ topic: packet.topic, client, frame });
       } catch (error) {
@@ -177,7 +191,8 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
       const session = sessionOf(client);
       session.client = packet.clientId;
       session.will = packet.will;
-      // aedes closes an older connection of the same id, before the new one has proved anything.
+      // The client id is made unique. Otherwise aedes would close an older connection with the same
+      // id before the new connection has proved anything.
       connections += 1;
       packet.clientId = `${packet.clientId} ${connections}`;
       const refused = connectViolation(fleet, { ...packet, clientId: session.client });
@@ -197,7 +212,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
       if (proofs !== undefined && problem === null && !session.socket.destroyed) {
         session.question = new OpenQuestion(session.client, proofs, () => session.socket.destroy());
       }
-      // Where no proof is required, a bad password counts as none.
+      // If no proof is required, a bad password is treated like no password.
       if (session.refused === undefined && (session.hasTls || options.requiresProof === true) && problem !== null) {
         [session.refused, returnCode] = [problem, BAD_PASSWORD];
       }
@@ -228,7 +243,8 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
       }
       const { question } = session;
       const isWill = packet === session.will;
-      // The site may be online: it has not proved this connection, or has a newer one.
+      // The will is dropped because the site may still be online. Either the site never proved this
+      // connection, or it has a newer connection.
       if (isWill && (question !== undefined || subscriptions.isReplaced(session.client, client))) return done();
       if (client !== null && packet.topic.endsWith("/up/file")) return sendFile(session, client, packet, done);
       if (question === undefined) return deliver(session, packet, done);
@@ -342,7 +358,9 @@ function messageOf({ topic, payload }: PublishPacket): { topic: string; frame: U
   return { topic, frame: typeof payload === "string" ? Buffer.from(payload) : payload };
 }
 
-/** Returns a function whose callers continue together, in the next turn of the event loop. */
+/**
+ * Returns a function whose callers all continue together, in the next iteration of the event loop.
+ */
 function eventLoopTurns(): () => Promise<void> {
   let next: Promise<void> | null = null;
   return () => {

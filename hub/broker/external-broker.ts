@@ -9,42 +9,44 @@ import { keyedQueue } from "./keyed-queue.ts";
 import { SiteConnections } from "./site-connections.ts";
 
 export interface ExternalBrokerOptions extends BrokerAccount {
-  /** Asked for each connection, in place of the fixed ones. */
+  /** Called for each new connection. Its result replaces the fixed credentials. */
   credentials?(): Omit<BrokerAccount, "url">;
   fleet: string;
-  /** Left out: connections are not asked who they are. */
+  /** Without this option, sites are not challenged to prove their identity. */
   proofs?: ConnectionProofs;
-  /** All sites with a record. */
+  /** Returns all sites that have a record. */
   sites(): Iterable<string>;
-  /** By the last signed presence of the site. */
+  /** Whether the site is online according to its last signed presence message. */
   isOnline(site: string): boolean;
-  /** While it is false, the hub does not connect again. Left out: always true. */
+  /** While this returns false, the hub does not reconnect. By default, it is always the leader. */
   isLeading?(): boolean;
   clock: Clock;
   random: Random;
   log: Log;
-  /** The longest delay before the second attempt to connect. Default 1 s. */
+  /** The longest delay before the second attempt to connect. The default is 1 s. */
   backoffMs?: number;
 }
 
 export interface ExternalBroker extends Bus {
-  /** Leaves the session at the broker to another hub. */
+  /** Closes the connection, so that another hub can take over the session at the broker. */
   disconnect(): void;
-  /** By site: null where the site has not proved who it is. */
+  /** Returns the connections by site. The value is null if the site has not proved its identity. */
   connections(): ReadonlyMap<string, SiteConnection | null>;
 }
 
 const MAX_BACKOFF_MS = 30_000;
-/** A connection that ends earlier counts as a failure. */
+/** A connection that ends sooner than this counts as a failure. */
 const STABLE_MS = 10_000;
 /**
- * Sites that say hello again send all that they have, so no more are asked while so many messages
- * wait.
+ * A site that says hello again also sends everything that it has queued, so no more sites are asked
+ * while this many messages are waiting.
  */
 const BUSY_MESSAGES = 100;
 const ASKED_PER_TURN = 50;
 const TURN_MS = 50;
-/** A node that is killed loses what it has acknowledged and not passed on yet. */
+/**
+ * A broker node that is killed loses the messages that it has acknowledged but not yet delivered.
+ */
 const MAYBE_LOST_MS = 60_000;
 /**
  * RabbitMQ never acknowledges a message for a site whose node has died. Such a site is not
@@ -54,19 +56,19 @@ const ACKNOWLEDGE_MS = 5_000;
 const EMPTY = Buffer.alloc(0);
 
 /**
- * The hub as a client of an MQTT broker or cluster, which keeps the connections of the sites. The
- * hub rests on nothing that the broker remembers: it sends its retained messages itself when a site
- * says hello, and asks all sites for that where the broker may have lost their messages. Returns
- * before it is connected, and connects again until `close`.
+ * Connects the hub as a client to an MQTT broker or cluster, which holds the connections of the
+ * sites. The hub does not rely on anything that the broker remembers. It resends its retained
+ * messages itself when a site says hello, and asks all sites for a hello if the broker may have
+ * lost their messages. Returns before it is connected, and keeps reconnecting until `close`.
  */
 export function externalBroker(options: ExternalBrokerOptions, events: BusEvents): ExternalBroker {
   const { url, fleet, proofs, clock, random, log, backoffMs: firstMs = 1_000 } = options;
   const connections = proofs && new SiteConnections(proofs, clock);
-  /** By site and topic. */
+  /** The retained messages, by site and then by topic. */
   const retained = new Map<string, Map<string, Buffer>>();
-  /** When each site was last sent one of them: monotonic, ms. */
+  /** When each site was last sent a retained message, in monotonic ms. */
   const sentAt = new Map<string, number>();
-  /** They have to say hello again. */
+  /** The sites that must be asked to say hello again. */
   const unheard = new Set<string>();
   const runInOrder = keyedQueue();
   let waitingMessages = 0;
@@ -80,7 +82,8 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
   let cancelQuestions = (): void => {};
 
   function open(): void {
-    // A hub that takes over gets the session, and the connection of the one before is closed.
+    // All hubs use the same client id, so a hub that takes over gets the session, and the broker
+    // closes the previous hub's connection.
     const clientId = `skerry_hub_${fleet}`;
     const filters = [`skerry/1/${fleet}/+/up/#`, `skerry/1/${fleet}/+/presence`];
     const { user, password, ca } = options.credentials?.() ?? options;
@@ -131,7 +134,7 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
         if (topic === topicOf(fleet, site, "up/hello")) welcome(site);
         resolve();
       } catch (error) {
-        // Now, so that nothing after this message is stored before it.
+        // The connection ends immediately, so that no later message is stored before this one.
         from.end(`a message was not stored: ${formatError(error)}`);
         reject(error);
       }
@@ -140,7 +143,7 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
     return promise;
   }
 
-  /** The site has a new connection. */
+  /** Sends the retained messages and a challenge to a site that has just connected. */
   function welcome(site: string): void {
     unheard.delete(site);
     const messages = [...(retained.get(site) ?? [])];
@@ -164,7 +167,8 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
   return {
     url,
     disconnect: () => connection.end("the lease of this hub has ended"),
-    // Without the broker, the hub does not hear that a site goes away.
+    // Without the broker, the hub would not notice that a site disconnects, so it lists no
+    // connections.
     connections: () => (upSince === null || connections === undefined ? new Map() : connections.list(options.isOnline)),
     async publish(topic, frame, { retain }) {
       if (frame.byteLength + topic.length + 4 > PACKET_MAX_BYTES) {

@@ -7,14 +7,14 @@ import { UNAUTHENTICATED_PACKET_MAX_BYTES } from "../../shared/messages/protocol
  * is complete. It can also pause, because aedes continues to read while the hub stores messages.
  */
 export class GuardedSocket extends Duplex {
-  /** The broker raises it after the authentication. */
+  /** The broker raises this limit after the authentication. */
   maxPacketBytes = UNAUTHENTICATED_PACKET_MAX_BYTES;
   readonly remote: string;
   readonly #socket: Duplex;
   #isPaused = false;
   #isFull = false;
 
-  /** `remote`: the address of the client, for messages. */
+  /** `remote` is the client's address, which is used in messages. */
   constructor(socket: Duplex, remote: string, onViolation: (words: string) => void) {
     super({ allowHalfOpen: false });
     this.#socket = socket;

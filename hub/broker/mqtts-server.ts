@@ -5,7 +5,7 @@ import type { Log } from "../../shared/ports.ts";
 import { listen } from "../tls/listen.ts";
 import type { ServerCertificate } from "../tls/server-certificate.ts";
 
-/** MQTT with TLS on a port of its own. Throws `config` where it cannot listen. */
+/** Serves MQTT over TLS on a separate port. Throws `config` if it cannot listen. */
 export async function mqttsServer(
   address: { host: string; port: number },
   certificate: ServerCertificate,

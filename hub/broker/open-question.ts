@@ -4,8 +4,8 @@ import type { ConnectionProofs, SiteConnection } from "./bus.ts";
 const TIMEOUT_MS = 30_000;
 
 /**
- * What a new connection must answer, because its password can be a copy of an earlier one. Until it
- * has, the hub sends it nothing else, and its messages wait.
+ * A challenge that a new connection must answer, because its password could be a replay. Until the
+ * connection has answered, the hub sends it nothing else, and its messages wait.
  */
 export class OpenQuestion {
   private readonly id = `identify-${randomBytes(16).toString("hex")}`;
@@ -20,7 +20,7 @@ export class OpenQuestion {
     this.timer = setTimeout(onTimeout, TIMEOUT_MS);
   }
 
-  /** To be sent once the client has subscribed, and can hear it. */
+  /** Send this message only after the client has subscribed, so that it can receive it. */
   message(): { topic: string; payload: Buffer; retain: false } {
     const { topic, frame } = this.proofs.question(this.site, this.id);
     return { topic, payload: Buffer.from(frame), retain: false };

@@ -5,12 +5,15 @@ import { publishViolation, subscribeViolation, UNKNOWN_SITE } from "./topic-rule
 export interface SiteAccessOptions {
   fleet: string;
   isKnownSite(site: string): boolean;
-  /** The site has connected too often. Left out: none has. */
+  /** Whether the site has connected too often. By default, no site has to wait. */
   mustWait?(site: string): boolean;
   proofs: ConnectionProofs;
 }
 
-/** The rules of the embedded broker, for a broker that asks. Refusals are reported as there. */
+/**
+ * Applies the embedded broker's rules on behalf of an external broker, and reports refusals in the
+ * same way.
+ */
 export function siteAccess(
   { fleet, isKnownSite, mustWait, proofs }: SiteAccessOptions,
   events: Pick<BusEvents, "onViolation">,
@@ -22,7 +25,8 @@ export function siteAccess(
     });
 
   function connectProblem({ id, user, password }: Parameters<SiteAccess["mayConnect"]>[0]): string | null {
-    // A broker closes the older connection of a client id, so a site must not use that of another.
+    // A broker closes the older connection with the same client id, so a site must not use another
+    // site's id.
     if (id !== user) return `connects with the client id ${JSON.stringify(id.slice(0, 80))}`;
     return isKnownSite(user) ? proofs.passwordProblem(user, password) : UNKNOWN_SITE;
   }

@@ -4,12 +4,12 @@ import type { ConnectionProofs, SiteConnection } from "./bus.ts";
 
 type Message = { topic: string; frame: Uint8Array };
 
-/** As long as the embedded broker waits. */
+/** The embedded broker has the same timeout. */
 const ANSWER_TIMEOUT_MS = 30_000;
 
 /**
- * Which sites have answered a question since their last hello. A broker that lies can repeat an old
- * hello, but not answer.
+ * Tracks which sites have answered a challenge since their last hello. A hostile broker can replay
+ * an old hello, but it cannot answer a challenge.
  */
 export class SiteConnections {
   private readonly proofs: ConnectionProofs;
@@ -22,7 +22,7 @@ export class SiteConnections {
     this.clock = clock;
   }
 
-  /** The question for a new connection of the site. */
+  /** Creates the challenge for a new connection of the site. */
   question(site: string): Message {
     const id = `identify-${randomBytes(16).toString("hex")}`;
     this.proven.delete(site);
@@ -30,7 +30,7 @@ export class SiteConnections {
     return this.proofs.question(site, id);
   }
 
-  /** Whether the message answers the question to this site. */
+  /** Returns whether the message answers the site's challenge, and records the proof if it does. */
   takeAnswer(site: string, message: Message): boolean {
     const question = this.questions.get(site);
     const answer = question === undefined ? null : this.proofs.readAnswer(site, question.id, message);
@@ -40,7 +40,7 @@ export class SiteConnections {
     return true;
   }
 
-  /** By site: null where it has not answered in time. */
+  /** Returns the connections by site. The value is null if the site has not answered in time. */
   list(isOnline: (site: string) => boolean): ReadonlyMap<string, SiteConnection | null> {
     const now = this.clock.monotonic();
     const late = [...this.questions].filter(([, { until }]) => until <= now);

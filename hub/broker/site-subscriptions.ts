@@ -3,16 +3,16 @@ import { parseTopic, TOPIC_KINDS, topicOf } from "../../shared/messages/protocol
 import type { Deliveries } from "./deliveries.ts";
 
 /**
- * Delivers the messages of the hub to the connected sites, and retains them in memory. Each site
- * has one subscription, so this is a lookup; aedes would match each message with all subscriptions,
- * and each new subscription with all retained messages.
+ * Delivers the hub's messages to the connected sites, and retains them in memory. Each site has one
+ * subscription, so delivery is a simple lookup. aedes would match each message against all
+ * subscriptions, and each new subscription against all retained messages.
  */
 export class SiteSubscriptions {
   private readonly fleet: string;
   private readonly deliveries: Deliveries;
-  /** By site. */
+  /** The subscribed client of each site. */
   private readonly clients = new Map<string, Client>();
-  /** By topic. */
+  /** The retained message of each topic. */
   private readonly retained = new Map<string, Buffer>();
 
   constructor(fleet: string, deliveries: Deliveries) {
@@ -20,7 +20,7 @@ export class SiteSubscriptions {
     this.deliveries = deliveries;
   }
 
-  /** An older connection of the site is closed: it has lost its place. */
+  /** The new connection replaces an older connection of the same site, which is closed. */
   subscribe(site: string, client: Client): void {
     if (client.closed) return;
     const older = this.clients.get(site);
@@ -32,7 +32,7 @@ export class SiteSubscriptions {
     }
   }
 
-  /** The site has connected again since. */
+  /** Whether the site has a newer connection than `client`. */
   isReplaced(site: string, client: Client | null): boolean {
     const present = this.clients.get(site);
     return present !== undefined && present !== client;
@@ -42,7 +42,10 @@ export class SiteSubscriptions {
     if (this.clients.get(site) === client) this.clients.delete(site);
   }
 
-  /** Resolves when a connected site has received a retained message. Others are not waited for. */
+  /**
+   * For a retained message, this waits until a connected site has received it. It does not wait for
+   * other messages.
+   */
   async publish(topic: string, payload: Buffer, { retain }: { retain: boolean }): Promise<void> {
     const client = this.clients.get(parseTopic(topic).site);
     if (!retain) {

@@ -1,6 +1,6 @@
 import { parseTopic } from "../../shared/messages/protocol.ts";
 
-/** Which topics a site may use. Each rule returns the violation, if there is one. */
+/** Defines which topics a site may use. Each rule returns the violation, if there is one. */
 
 interface Message {
   topic: string;
@@ -17,7 +17,7 @@ export function publishViolation(fleet: string, site: string, packet: Message): 
   return undefined;
 }
 
-/** Matches all messages of the hub to the site. */
+/** Returns the filter that matches all messages from the hub to the site. */
 export function siteFilter(fleet: string, site: string): string {
   return `skerry/1/${fleet}/${site}/down/#`;
 }

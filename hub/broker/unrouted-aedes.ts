@@ -3,11 +3,11 @@ import { Aedes } from "aedes";
 type Done = () => void;
 
 /**
- * Passes no message on. The hub has stored what a site sent before the broker acknowledges it, and
- * `SiteSubscriptions` delivers what the hub sends.
+ * An aedes broker that routes no messages. The hub stores what a site sends before the broker
+ * acknowledges it, and `SiteSubscriptions` delivers what the hub sends.
  */
 export class UnroutedAedes extends Aedes {
-  /** aedes leaves out the client for messages of its own. */
+  /** For its own messages, aedes omits the client and passes the callback in its place. */
   override publish(_packet: unknown, client: unknown, done?: Done): void {
     (done ?? (client as Done))();
   }

@@ -1,36 +1,36 @@
 import type { JoinRequest } from "../../shared/messages/join.ts";
 
-/** The join files of one `skerry join create`. The hub has only hashes of their tokens. */
+/** The join files from one `skerry join create`. The hub has only the hashes of their tokens. */
 export interface JoinBatch {
   name: string;
   createdAt: number;
   createdBy: string;
-  /** New machines may ask until then, ms. */
+  /** New machines may ask to join until this time, in ms since 1970. */
   until: number;
   revoked: { at: number; by: string } | null;
   tokens: readonly JoinToken[];
 }
 
 export interface JoinToken {
-  /** As `joinTokenHash` returns it. */
+  /** The token's hash, as `joinTokenHash` returns it. */
   hash: string;
-  /** The only site that may use it. */
+  /** The only site that may use the token. */
   site?: string | undefined;
-  /** How many machines may use it. */
+  /** How many machines may use the token. */
   limit: number;
 }
 
 /** A machine that asked to join the fleet. */
 export interface StoredJoinRequest {
-  /** SHA-256 of the request: a machine repeats the same one until it is accepted. */
+  /** The SHA-256 of the request. A machine repeats the same request until it is accepted. */
   id: string;
-  /** Null without a join file. */
+  /** This is null if the machine has no join file. */
   file: { batch: string; token: string } | null;
   request: JoinRequest;
   firstSeen: number;
   lastSeen: number;
-  /** From which it asked last. */
+  /** The address from which the machine last asked. */
   address: string;
-  /** It has received its site record. */
+  /** Whether the machine has received its site record. */
   joined: boolean;
 }

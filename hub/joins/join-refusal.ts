@@ -7,7 +7,7 @@ import type { JoinBatch, JoinToken } from "./join-batch.ts";
 export const JOIN_REFUSALS = [
   "unknown-token", // no batch of this hub has the token
   "revoked", // the batch was revoked
-  "expired", // the batch is over
+  "expired", // the batch has expired
   "limit-reached", // as many machines as allowed have used the join file
   "other-fleet", // the join file is for another fleet
   "other-site", // the join file is for another site
@@ -28,17 +28,23 @@ export interface JoinContext {
   fleet: string;
   hasRoot(digest: string): boolean;
   now: number;
-  /** Null without a join file, undefined for an unknown token. */
+  /** This is null if the machine has no join file, and undefined if its token is unknown. */
   file: { batch: JoinBatch; token: JoinToken } | null | undefined;
-  /** Report keys of the machines that used the token, or that wait without a join file. */
+  /**
+   * Returns the report keys of the machines that used the token. Without a join file, it returns
+   * those of all machines that wait without one.
+   */
   users(): ReadonlySet<string>;
 }
 
-/** Without a join file: anybody can send such requests. */
+/** Limits the machines that wait without a join file, because anybody can send such a request. */
 const MAX_GUESTS = 100;
 const NEW_FILE = "create a new one with `skerry join create`";
 
-/** Why a machine that asks for the first time may not wait for its site record. */
+/**
+ * Returns the reason why a machine that asks for the first time may not wait for its site record,
+ * or null if it may.
+ */
 export function joinRefusal(statement: JoinStatement, context: JoinContext): JoinRefusal | null {
   const { fleet, hasRoot, file } = context;
   if (statement.fleet !== fleet) {
@@ -57,14 +63,17 @@ export function joinRefusal(statement: JoinStatement, context: JoinContext): Joi
   return { code: "too-many", detail, fix: `use a join file (\`skerry join create\`), or try again in an hour` };
 }
 
-/** Also for machines that were waiting. */
+/** This refusal also applies to machines that were already waiting. */
 export function revokedRefusal({ name, revoked }: JoinBatch): JoinRefusal | null {
   if (revoked === null) return null;
   const detail = `the join file is not valid any more: ${revoked.by} revoked batch ${name}`;
   return { code: "revoked", detail, fix: NEW_FILE };
 }
 
-/** Why the machine cannot use the signed site record that has its report key. */
+/**
+ * Returns the reason why the machine cannot use the signed site record that has its report key, or
+ * null if it can.
+ */
 export function recordRefusal({ box }: JoinStatement, { id, box: signed, retired }: SiteRecord): JoinRefusal | null {
   if (retired === true) {
     const detail = `the site record of ${id} has the keys of this machine, and retires the site`;

@@ -12,15 +12,20 @@ export interface AckOptions {
   log: Log;
 }
 
-/** Signing acknowledgements gets at most a tenth of the time. Sites repeat messages after 15 s. */
+/**
+ * After each round of acknowledgements, the sender pauses for this multiple of the time it took, so
+ * signing uses at most a tenth of the hub's time. The pause is capped, because sites repeat their
+ * messages after 15 s.
+ */
 const REST = 10;
 const MAX_REST_MS = 2_000;
-/** After so many, other work gets its turn. */
+/** After this many acknowledgements, the sender yields to other work. */
 const SENT_PER_TURN = 50;
 
 /**
- * Acknowledges what is stored. An acknowledgement counts for all messages before it, so a busy hub
- * sends one for several messages. None is repeated: without it, a site sends its messages again.
+ * Acknowledges stored messages. An acknowledgement covers all earlier messages, so a busy hub sends
+ * one for several messages. Acknowledgements are never repeated, because a site that misses one
+ * sends its messages again.
  */
 export class AckSender {
   private readonly options: AckOptions;
@@ -32,7 +37,9 @@ export class AckSender {
     this.options = options;
   }
 
-  /** By site. */
+  /**
+   * Queues the acknowledgements. A newer acknowledgement replaces a waiting one for the same site.
+   */
   send(acks: Iterable<readonly [site: string, ack: Ack]>): void {
     for (const [site, ack] of acks) {
       const before = this.waiting.get(site);
@@ -59,7 +66,7 @@ export class AckSender {
     this.sendInTurns(acks, 0);
   }
 
-  /** `spentMs`: in the turns before. */
+  /** `spentMs` is the time that the earlier chunks of this round took. */
   private sendInTurns(acks: [string, Ack][], spentMs: number): void {
     const { clock } = this.options;
     const startedAt = clock.monotonic();

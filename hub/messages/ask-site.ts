@@ -14,7 +14,7 @@ export type Question =
   | { what: "repair"; boot: string; request: RepairRequest }
   | { what: "diff"; diff: string };
 
-/** Not awaited and not repeated: a site that is away does not answer. */
+/** Sends a request without waiting or retrying. A site that is offline simply does not answer. */
 export function askSite(
   { bus, signer, clock, journal, log }: { bus: Bus; signer: Signer; clock: Clock; journal: Journal; log: Log },
   { site, id, timeoutMs, ...question }: Question & { site: string; id: string; timeoutMs: number },

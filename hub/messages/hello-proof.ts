@@ -13,7 +13,7 @@ import {
 import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import { roleSigners, type TrustedRoot } from "../../shared/verify/root.ts";
 
-/** A hello includes frames that a hub signed for this site: they prove what the site was told. */
+/** A hello includes messages that a hub signed for this site. They prove what the site was told. */
 
 /** Throws a refusal unless the hello proves the assignment set that it names. */
 export function requireAssignmentProof({ assignment = [0, 0], shown }: Hello, site: string, root: TrustedRoot): void {
@@ -23,7 +23,9 @@ export function requireAssignmentProof({ assignment = [0, 0], shown }: Hello, si
   throw new AppError("assignment", `${claim}, and proves only ${set?.term}.${set?.number}`);
 }
 
-/** The last acknowledgement that the site received. Throws a refusal unless a hub signed it. */
+/**
+ * Returns the last acknowledgement that the site received. Throws a refusal unless a hub signed it.
+ */
 export function openAckProof({ report, event, shown }: Hello, site: string, root: TrustedRoot): Ack {
   const claim = `the site names report ${report} and event ${event} as acknowledged, which are not stored here`;
   const topic = topicOf(root.document.fleet, site, "down/ack");

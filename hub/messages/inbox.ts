@@ -7,7 +7,7 @@ interface Waiting {
   reject(error: unknown): void;
 }
 
-/** Accepted or rejected as a whole. */
+/** A batch is accepted or rejected as a whole. */
 export interface MessageBatch {
   messages: readonly ReceivedMessage[];
   accept(): void;
@@ -16,27 +16,30 @@ export interface MessageBatch {
 
 export interface InboxOptions {
   clock: Pick<Clock, "monotonic" | "after">;
-  /** More messages wait for the next batch, so that timers and the API get their turn. */
+  /** Further messages wait for the next batch, so that timers and the API are not starved. */
   maxBatch?: number;
   /** Called when there is a batch to take. */
   onBatch(): void;
 }
 
 const MAX_BATCH = 500;
-/** So many messages are worth a commit of their own. */
+/** With this many messages, a batch is stored without waiting for more. */
 const FULL_ENOUGH = 100;
-/** A commit waits for the disk, however little it stores. It gets at most a tenth of the time. */
+/**
+ * A transaction waits for the disk, however little it stores. After each batch, the inbox pauses
+ * for this multiple of the time it took, so storing uses at most a tenth of the hub's time.
+ */
 const REST = 10;
 const MAX_REST_MS = 50;
 
 /**
- * Collects messages, so that one commit stores many of them. After a pause the first message does
- * not wait.
+ * Collects messages, so that one transaction stores many of them. After a quiet period, the first
+ * message does not have to wait.
  */
 export class Inbox {
   private readonly options: InboxOptions;
   private waiting: Waiting[] = [];
-  /** Settles when other threads have verified all messages that came until now. */
+  /** Settles when other threads have verified all messages that have arrived so far. */
   private opened: Promise<void> = Promise.resolve();
   private isAnnounced = false;
   private nextAt = Number.NEGATIVE_INFINITY;
@@ -50,7 +53,7 @@ export class Inbox {
     return this.options.maxBatch ?? MAX_BATCH;
   }
 
-  /** Settles with its batch. */
+  /** The promise settles when the message's batch is accepted or rejected. */
   push(message: ReceivedMessage): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.waiting.push({ message, resolve, reject });
@@ -58,14 +61,17 @@ export class Inbox {
     return promise;
   }
 
-  /** `opening` never rejects. */
+  /** `opening` must never reject. */
   async pushOpened(opening: Promise<ReceivedMessage>): Promise<void> {
     const opened = this.opened;
     this.opened = opening.then(() => opened);
     return this.push(await opening);
   }
 
-  /** Resolves when `receive`, which takes a batch, has got all that sites have sent until now. */
+  /**
+   * Calls `receive`, which takes one batch, until it has taken all messages that have arrived so
+   * far.
+   */
   async drain(receive: () => Promise<void>): Promise<void> {
     await this.opened;
     for (let count = this.waiting.length; count > 0; count -= this.maxBatch) await receive();
@@ -79,7 +85,7 @@ export class Inbox {
       const now = clock.monotonic();
       this.nextAt = now + Math.min(MAX_REST_MS, REST * (now - takenAt));
       this.isAnnounced = false;
-      // Timers and requests get their turn before the next batch.
+      // Timers and requests get to run before the next batch.
       if (this.waiting.length > 0) setImmediate(() => this.announce());
     };
     return {
@@ -95,7 +101,7 @@ export class Inbox {
     };
   }
 
-  /** Announces what waits at once. */
+  /** Announces the waiting messages immediately. */
   flush(): void {
     this.nextAt = Number.NEGATIVE_INFINITY;
     this.announce();

@@ -18,18 +18,20 @@ import {
 } from "../../shared/messages/protocol.ts";
 import { type Report, report, reportDelta } from "../../shared/messages/report.ts";
 
-/** Every view of the fleet shows them, so one report must not make these slow. */
+/**
+ * Every view of the fleet shows a report's entries, so a single report must not make views slow.
+ */
 const MAX_REPORT_ENTRIES = 1_000;
 
-/** As it came from the broker, not verified. */
+/** A message as it came from the broker, before verification. */
 export interface IncomingMessage {
   topic: string;
-  /** Client id of the connection. */
+  /** The client id of the connection. */
   client: string;
   frame: Uint8Array;
 }
 
-/** Signed by its site, and valid. */
+/** A message that is valid and signed by its site. */
 export type VerifiedMessage = { site: string } & (
   | { kind: "hello"; body: Hello }
   | { kind: "report"; body: Report }
@@ -40,11 +42,11 @@ export type VerifiedMessage = { site: string } & (
 
 export interface KnownSenders {
   fleet: string;
-  /** The report keys of its site record; undefined where it has none. */
+  /** Returns the report keys in a site's record, or undefined if the site has no record. */
   keysOf(site: string): readonly PublicKey[] | undefined;
 }
 
-/** A message of a connection, or why it is refused. */
+/** A verified message from a client, or the reason why the message was refused. */
 export type ReceivedMessage = { client: string } & ({ message: VerifiedMessage } | { error: unknown });
 
 /** Throws a refusal. The frame is inflated and parsed only after its signature was verified. */
@@ -53,7 +55,10 @@ export function openMessage(incoming: IncomingMessage, senders: KnownSenders): V
   return verifiedMessage(sent, openFrame(sent.frame).json);
 }
 
-/** As `openMessage`, but another thread checks the signature, and the result names a refusal. */
+/**
+ * Works like `openMessage`, but verifies the signature in another thread, and returns a refusal
+ * instead of throwing it.
+ */
 export async function receiveMessage(incoming: IncomingMessage, senders: KnownSenders): Promise<ReceivedMessage> {
   const { client } = incoming;
   try {

@@ -35,7 +35,7 @@ export function signFrame({ fleet, key }: Signer, site: string, kind: TopicKind,
   return { topic, frame: encodeFrame({ topic, namespace, json: stringifySorted(body), format: "deflate", key }) };
 }
 
-/** A small buffer would keep its whole pool of 64 KB in memory. */
+/** A small Buffer would keep its whole pool of 64 KB in memory. */
 function copyFromPool(bytes: Uint8Array): Buffer {
   return Buffer.from(Uint8Array.from(bytes).buffer);
 }

@@ -7,17 +7,17 @@ import { openMessage } from "./open-message.ts";
 
 export interface SiteProofsOptions {
   fleet: string;
-  /** The report keys of a site's signed record; undefined for a site without one. */
+  /** Returns the report keys in a site's signed record, or undefined if the site has no record. */
   keysOf(site: string): readonly PublicKey[] | undefined;
-  /** The addresses of hubs in all roots that this hub knows. */
+  /** Returns the hub addresses from all roots that this hub knows. */
   hubUrls(): readonly string[];
   passwords: UsedPasswords;
 }
 
 /**
- * How a connection proves that it is its site's. The password of CONNECT keeps strangers out. It
- * could be replayed, so the site also signs the answer to a new question, before it is sent
- * anything.
+ * Verifies that a connection belongs to the site that it names. The CONNECT password keeps
+ * strangers out. A password could be replayed, so the site must also sign the answer to a new
+ * challenge before the hub sends it anything else.
  */
 export class SiteProofs {
   private readonly options: SiteProofsOptions;
@@ -26,7 +26,7 @@ export class SiteProofs {
     this.options = options;
   }
 
-  /** Why the password does not prove the site; null where it does. */
+  /** Returns the reason why the password does not prove the site, or null if it does. */
   passwordProblem(site: string, password: string): string | null {
     const { fleet, keysOf, hubUrls, passwords } = this.options;
     const proof = verifyConnectPassword(password, { fleet, site, keys: keysOf(site) ?? [] });

@@ -8,14 +8,16 @@ import type { Site } from "../fleet/site.ts";
 import type { ObjectsAnswer, RepairOutcome } from "../views/snapshot.ts";
 import type { Question } from "./ask-site.ts";
 
-/** The first agent that knows each question. Older ones refuse it. */
+/** The first agent version that knows each question. Older agents refuse the question. */
 const KNOWN_SINCE = {
   objects: { agent: "0.2.0", task: "list its objects" },
   logs: { agent: "0.3.0", task: "send logs" },
   repair: { agent: "0.4.0", task: "restart or suspend" },
 } as const;
 const ANSWER_TIMEOUT_MS = 20_000;
-/** An agent answers 12 questions a minute, so people who ask again soon get the same objects. */
+/**
+ * An agent answers only 12 questions a minute, so people who ask again soon get the same answer.
+ */
 const REUSE_MS = 10_000;
 
 type Topic = keyof typeof KNOWN_SINCE;
@@ -25,9 +27,9 @@ type Reply = Answer | { missing: string };
 export class SiteQuestions {
   private readonly clock: Clock;
   private readonly ask: (question: Question & { site: string; id: string; timeoutMs: number }) => void;
-  /** By id. */
+  /** The unanswered questions, by id. */
   private readonly open = new Map<string, { site: string; settle(reply: Reply): void }>();
-  /** By site. */
+  /** The pending or recent answer to `objects`, by site. */
   private readonly shared = new Map<string, { answer: Promise<ObjectsAnswer>; cancelTimer?: () => void }>();
   private asked = 0;
 
@@ -36,7 +38,7 @@ export class SiteQuestions {
     this.ask = ask;
   }
 
-  /** Asks once for all who want to know at the same time. */
+  /** Sends one question on behalf of all callers who ask at about the same time. */
   objects(site: Site): Promise<ObjectsAnswer> {
     const known = this.shared.get(site.id);
     if (known !== undefined) return known.answer;
@@ -53,7 +55,7 @@ export class SiteQuestions {
     return answer;
   }
 
-  /** Only the caller gets the answer. */
+  /** Unlike objects, logs are never shared between callers. */
   async logs(site: Site, query: LogQuery): Promise<SiteLogs> {
     const reply = await this.request(site, { what: "logs", boot: site.boot ?? "", query });
     return "missing" in reply ? reply : (reply.logs ?? { missing: "the site answered without logs" });
@@ -66,7 +68,7 @@ export class SiteQuestions {
     return ("missing" in reply ? undefined : reply.repair) ?? { isUnanswered: true };
   }
 
-  /** Verified answers of sites, to these and to other questions. */
+  /** Receives all verified answers from sites, and ignores those to questions from elsewhere. */
   onAnswers(answers: readonly { site: string; body: Answer }[]): void {
     for (const { site, body } of answers) {
       const question = this.open.get(body.id);
@@ -85,7 +87,8 @@ export class SiteQuestions {
     if (missing !== null) return Promise.resolve({ missing });
     const { promise, resolve } = Promise.withResolvers<Reply>();
     this.asked += 1;
-    // The time makes it unique over restarts: an answer to the hub before must not match.
+    // The time makes the id unique across restarts, so that an answer to an earlier hub process
+    // does not match.
     const id = `${question.what}-${this.clock.now().toString(36)}-${this.asked}`;
     const settle = (reply: Reply): void => {
       cancelTimer();

@@ -4,7 +4,7 @@ import { BODY_MAX_BYTES, PACKET_MAX_BYTES } from "../../shared/messages/protocol
 import { type TrustMessage, toRelay } from "../../shared/messages/relayed-documents.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 
-/** Numbers of the documents that a site has; 0 for none. */
+/** The numbers of the documents that a site has, or 0 for a document that it lacks. */
 export interface TrustVersions {
   root: number;
   record: number;
@@ -18,24 +18,27 @@ export interface NumberedDocument {
 
 /** The newest documents for a site. */
 export interface TrustDocuments {
-  /** Oldest first, without gaps. */
+  /** The roots, oldest first and without gaps. */
   roots: readonly NumberedDocument[];
-  /** Null where it is not valid under the newest root: the site would refuse it. */
+  /**
+   * This is null if the record is not valid under the newest root, because the site would refuse
+   * it.
+   */
   record: NumberedDocument | null;
   head: NumberedDocument | null;
 }
 
-/** For the MQTT header, topic and packet id around the frame. */
+/** Leaves space for the MQTT header, topic and packet id around the frame. */
 const PACKET_OVERHEAD = 512;
 
 /**
- * As many of the missing documents as fit in one packet, in the order in which the site needs them:
- * roots, its record, the head. The next report names what the site has then, and the rest follows.
- * Null where nothing is missing.
+ * Packs as many of the site's missing documents as fit into one packet, in the order in which the
+ * site needs them: roots, its record, the head. The rest follows after the site's next report.
+ * Returns null if nothing is missing.
  */
 export function trustFrame(versions: TrustVersions, { roots, record, head }: TrustDocuments): Uint8Array | null {
   const missing = roots.filter(({ number }) => number > versions.root).map(({ document }) => toRelay(document));
-  // For a new root, a record may be signed again without a new number.
+  // After a new root, a record may have been signed again without getting a new number.
   const needsRecord = record !== null && (record.number > versions.record || missing.length > 0);
   const newRecord = needsRecord ? { record: toRelay(record.document) } : {};
   const newHead = head !== null && head.number > versions.head ? { head: toRelay(head.document) } : {};

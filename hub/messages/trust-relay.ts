@@ -10,26 +10,26 @@ export interface TrustRelayOptions {
   bus: Bus;
   journal: Journal;
   log: Log;
-  /** What the hub has for the site now. */
+  /** Returns the hub's current documents for the site. */
   trustDocuments(site: string): TrustDocuments;
 }
 
 interface KnownSite {
   versions: TrustVersions;
-  /** The numbers of site and hub at the last transfer; null: send again. */
+  /** The document numbers of site and hub at the last transfer, or null if it must be repeated. */
   sent: string | null;
 }
 
 /**
- * Sends newer roots, records and heads to sites, one site after the other, and tells them of new
- * versions of their bundles. Nothing of it is stored: a site names its documents and polls whenever
- * it connects. A site that refuses what it was sent gets it again only after its next connect.
+ * Sends newer roots, records and heads to sites, one site at a time, and notifies sites of new
+ * versions of their bundles. The relay stores nothing, because a site names its documents and polls
+ * whenever it connects. A site that refuses a document gets it again only after its next connect.
  */
 export class TrustRelay {
   private readonly options: TrustRelayOptions;
   private readonly sites = new Map<string, KnownSite>();
   private readonly waiting = new Set<string>();
-  /** Sites that are not yet told of new versions. */
+  /** The sites that have not been notified of new versions yet. */
   private readonly untold = new Set<string>();
   private running: Promise<void> | null = null;
   private stopped = false;
@@ -39,7 +39,7 @@ export class TrustRelay {
   }
 
   onTrustVersions(site: string, versions: TrustVersions, isNewConnection: boolean): void {
-    // What was sent over the connection before may be lost.
+    // Anything that was sent over the previous connection may have been lost.
     const known = isNewConnection ? undefined : this.sites.get(site);
     if (known !== undefined && known.sent !== null && equalJson(known.versions, versions)) return;
     this.sites.set(site, { versions, sent: known?.sent ?? null });
@@ -95,7 +95,7 @@ export class TrustRelay {
     if (current !== undefined) current.sent = null;
   }
 
-  /** Returns whether the bus has taken the message. */
+  /** Returns whether the broker has accepted the message. */
   private async send(site: string, kind: TopicKind, frame: Uint8Array): Promise<boolean> {
     const { fleet, bus, journal, log } = this.options;
     try {

@@ -8,12 +8,18 @@ import { findDamage, isLayer, partOf, versionOf } from "../common/mirror/find-da
 import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
 import { listVersions } from "../common/mirror/mirror-version.ts";
 
-/** A part that sites keep asking for is checked so often. */
+/** A part that sites keep requesting is checked again after this time. */
 const RECHECK_MS = 60_000;
 const LAYER_RECHECK_MS = 600_000;
-/** The check of a large layer goes on while it is sent. */
+/**
+ * A request waits at most this long for the check of a layer. The check of a large layer then
+ * continues while the layer is sent.
+ */
 const LAYER_WAIT_MS = 10_000;
-/** Thousands of sites may ask for their records at once, and a poll must not wait for that. */
+/**
+ * Thousands of sites may request their records at once, and a poll must not wait for all those
+ * checks.
+ */
 const PARTS_PER_POLL = 100;
 const MAX_REQUESTED = 50_000;
 
@@ -26,14 +32,15 @@ interface GuardOptions {
 }
 
 /**
- * Checks the parts of the hub's mirror that are requested, and removes damaged ones. So the work
- * does not grow with the mirror, and a site that fails on a part causes its repair.
+ * Checks the parts of the hub's mirror that are requested, and removes the damaged parts. This way,
+ * the work does not grow with the size of the mirror, and a site that fails on a part triggers its
+ * repair.
  */
 export class MirrorGuard {
   private readonly options: GuardOptions;
   private readonly mirror: MirrorFolder;
   private readonly requested = new Set<string>();
-  /** By part: monotonic ms. */
+  /** When each part's last check expires, in monotonic ms. */
   private readonly checkedUntil = new Map<string, number>();
   private readonly layers = new Map<string, { changedAt: number; until: number; check: Promise<void> }>();
 
@@ -42,7 +49,10 @@ export class MirrorGuard {
     this.mirror = new MirrorFolder(options.folder, noJournal);
   }
 
-  /** Call it before a file is sent. A damaged layer is then gone, for a publisher to send again. */
+  /**
+   * Call this before a file is sent. It deletes a damaged layer, so that a publisher can upload the
+   * layer again.
+   */
   async onRequest(path: string): Promise<void> {
     const part = partOf(path);
     if (part === null) return;
@@ -50,12 +60,15 @@ export class MirrorGuard {
     if (this.requested.size < MAX_REQUESTED) this.requested.add(part);
   }
 
-  /** Call it while no version is written. True where the mirror must be written again. */
+  /**
+   * Call this only while no version is being written. Returns true if the mirror must be written
+   * again.
+   */
   async removeDamaged(): Promise<boolean> {
     const now = this.options.clock.monotonic();
     for (const [part, until] of this.checkedUntil) if (until <= now) this.checkedUntil.delete(part);
     for (const [part, { until }] of this.layers) if (until <= now) this.layers.delete(part);
-    // Versions come first in this order, and site records last.
+    // Alphabetical order puts versions first and site records last.
     const parts = [...this.requested].filter((part) => !this.checkedUntil.has(part)).toSorted();
     this.requested.clear();
     let isDamaged = false;
@@ -79,7 +92,7 @@ export class MirrorGuard {
     await withTimeout(known.check, { clock, ms: LAYER_WAIT_MS, whenLate: () => {} });
   }
 
-  /** True where the part was damaged. Never throws. */
+  /** Returns true if the part was damaged. Never throws. */
   private async remove(part: string, next: string): Promise<boolean> {
     const { folder, log, report } = this.options;
     let damaged: readonly string[] = [];
@@ -97,7 +110,10 @@ export class MirrorGuard {
     return damaged.length > 0;
   }
 
-  /** The mirror writes the versions that its list lacks. */
+  /**
+   * Removes a version from its bundle's list, because the mirror only writes versions that are not
+   * listed.
+   */
   private async unlist(part: string): Promise<void> {
     const of = versionOf(part);
     if (of === null) return;

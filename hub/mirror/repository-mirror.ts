@@ -23,11 +23,11 @@ type AcceptedVersion = Extract<BundleVersion, { kind: "accepted" }>;
 
 const DAMAGED: ReadonlySet<string> = new Set(["digest", "malformed", "schema"]);
 /**
- * A write that waits for the disk keeps one of the four threads of Node's pool, and the hub needs
- * the others to verify messages.
+ * A write that waits for the disk occupies one of the four threads in Node's pool, and the hub
+ * needs the other threads to verify messages.
  */
 const PARALLEL_WRITES = 2;
-/** A hub that stops waits for so many. */
+/** A hub that is shutting down waits for at most this many records to be written. */
 const RECORDS_AT_ONCE = 100;
 
 /** Keeps a mirror of the fleet repository, so that sites need no other address than the hub's. */
@@ -35,13 +35,13 @@ export class RepositoryMirror {
   private readonly folder: MirrorFolder;
   private readonly source: Pick<Source, "manifest" | "blobs">;
   private readonly log: Log;
-  /** By path, since the start. */
+  /** The documents that were written since the hub started, by path. */
   private readonly written = new Map<string, SignedDocument>();
-  /** Digests of versions whose files are not the signed ones. */
+  /** The digests of versions whose files in the repository do not match what was signed. */
   private readonly damaged = new Set<string>();
-  /** Ids of the groups of site records, as the index has them; null before the first update. */
+  /** The ids that the index has for the groups of site records, or null before the first update. */
   private groups: MirrorIndex["sites"] | null = null;
-  /** Not completely written yet. */
+  /** The state whose roots and versions are not completely written yet. */
   private pending: RepositoryState | null = null;
   private newest: RepositoryState | null = null;
   private recordsToWrite: RepositoryState["records"] | null = null;
@@ -52,16 +52,16 @@ export class RepositoryMirror {
   private isStopped = false;
 
   constructor({ folder, source, log }: { folder: string; source: Pick<Source, "manifest" | "blobs">; log: Log }) {
-    // Each step can be repeated, and the next start compares everything.
+    // No journal is needed, because each step is idempotent and the next start compares everything.
     this.folder = new MirrorFolder(folder, noJournal, PARALLEL_WRITES);
     this.source = source;
     this.log = log;
   }
 
   /**
-   * Resolves when the mirror has all roots and versions. Site records follow, because sites also
-   * get them from the hub. `polled` is null if nothing changed since the last call. After an error,
-   * which is logged, the next call continues.
+   * Resolves when the mirror has all roots and versions. Site records are written afterwards,
+   * because sites also get them over MQTT. `polled` is null if nothing has changed since the last
+   * call. An error is only logged, and the next call continues the work.
    */
   update(polled: RepositoryState | null): Promise<void> {
     this.newest = polled ?? this.newest;
@@ -83,11 +83,11 @@ export class RepositoryMirror {
     return this.versionsWritten;
   }
 
-  /** The next update compares all files, and writes those that are missing. */
+  /** Makes the next update compare all files, and write those that are missing. */
   forget(): void {
     this.written.clear();
     this.pending = this.newest;
-    // A copy, because a write that is under way ends when it has done its own records.
+    // The map is copied, because a running write would take the same map as a sign that it is done.
     this.recordsToWrite = this.newest && new Map(this.newest.records);
   }
 
@@ -122,13 +122,13 @@ export class RepositoryMirror {
     ].filter((document) => this.hasChanged(document));
     await writeDocuments(this.folder, documents);
     for (const { path, signed } of documents) this.written.set(path, signed);
-    // Sites poll while a new mirror fills.
+    // The index is written early, because sites already poll while a new mirror is being filled.
     if (index === null) await this.updateIndex();
     for (const [name, versions] of bundles) await this.writeVersions(name, [...versions.values()]);
     await this.updateIndex();
   }
 
-  /** Until no poll has brought others. */
+  /** Repeats until no poll has brought newer records in the meantime. */
   private async writeRecords(): Promise<void> {
     for (let records = this.recordsToWrite; records !== null && !this.isStopped; records = this.recordsToWrite) {
       const changed = [...records]
@@ -137,7 +137,8 @@ export class RepositoryMirror {
       for (let start = 0; start < changed.length; start += RECORDS_AT_ONCE) {
         if (this.isStopped) return;
         const some = changed.slice(start, start + RECORDS_AT_ONCE);
-        // People find thousands of records better in the fleet repository.
+        // Readable copies are left out, because people can search thousands of records more easily
+        // in the fleet repository.
         await writePacked(this.folder, some);
         for (const { path, signed } of some) this.written.set(path, signed);
       }
@@ -150,7 +151,7 @@ export class RepositoryMirror {
     return this.written.get(path) !== signed;
   }
 
-  /** One index at a time. */
+  /** Writes of the index are queued, so that only one runs at a time. */
   private updateIndex(changedGroups: readonly string[] = []): Promise<void> {
     const write = async () => {
       const known = Object.entries(this.groups ?? {}).filter(([group]) => !changedGroups.includes(group));
@@ -163,7 +164,7 @@ export class RepositoryMirror {
     const list = await this.withOwnFiles(() => listVersions(this.folder, name));
     const listed = new Set(list.map(({ digest }) => digest));
     const missing = versions.filter((version) => version.kind === "accepted" && !listed.has(version.digest));
-    // Oldest first: deltas lead from the versions before.
+    // The oldest version is written first, because deltas are built from earlier versions.
     for (const version of (missing as AcceptedVersion[]).toSorted((a, b) => compareVersionOrder(a.pair, b.pair))) {
       if (this.damaged.has(version.digest)) continue;
       if (this.isStopped) throw new AppError("unreachable", "the hub stops");
@@ -172,7 +173,10 @@ export class RepositoryMirror {
     }
   }
 
-  /** If the disk damaged the files that `work` reads, the next poll writes all of them again. */
+  /**
+   * If the mirror files that `work` reads are damaged, they are removed, so that the next poll
+   * writes all of them again.
+   */
   private async withOwnFiles<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
@@ -183,7 +187,7 @@ export class RepositoryMirror {
     }
   }
 
-  /** Null for a version that is damaged in the repository. */
+  /** Returns null if the version is damaged in the repository. */
   private async fetch(version: AcceptedVersion): Promise<CompleteVersion | null> {
     try {
       return await fetchVersion(this.source, version);
@@ -197,7 +201,10 @@ export class RepositoryMirror {
   }
 }
 
-/** The hub assigns a version only when sites can download it. */
+/**
+ * Makes each poll wait for the mirror, so that the hub assigns a version only when sites can
+ * download it.
+ */
 export function withMirror(
   repository: Pick<RepositoryReader, "poll">,
   mirror: RepositoryMirror,

@@ -9,8 +9,8 @@ import {
 import { fileId } from "../../shared/source/mirror-layout.ts";
 
 /**
- * Reads in this thread: all sites want the same few files, so they are in the cache of the system,
- * and the threads of Node's pool verify messages.
+ * Reads synchronously. All sites want the same few files, so these are in the system's cache, and
+ * the threads in Node's pool are needed to verify messages.
  */
 export function readSmallFile(folder: string, { path, has }: FileRequest): FileAnswer {
   const file = join(folder, path);
@@ -21,7 +21,7 @@ export function readSmallFile(folder: string, { path, has }: FileRequest): FileA
     const bytes = readFileSync(file);
     return has !== undefined && has === fileId(bytes) ? { kind: "unchanged" } : { kind: "content", bytes };
   } catch {
-    // There, the site learns what is wrong.
+    // Over HTTPS, the site learns what is wrong.
     return USE_HTTPS;
   }
 }

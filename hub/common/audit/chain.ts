@@ -2,10 +2,13 @@ import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import type { AuditEntry, AuditRow } from "./entry.ts";
 
-/** A place in the chain. With it, anybody can prove that nothing up to there was changed. */
+/**
+ * A position in the audit log's hash chain. Anybody who has kept it can prove that no row up to
+ * that position was changed.
+ */
 export type AuditHead = Pick<AuditRow, "number" | "hash">;
 
-/** Before the first row. */
+/** The head of an empty log. */
 export const NO_ROWS: AuditHead = { number: 0, hash: "" };
 
 export function chainRows(head: AuditHead, entries: readonly AuditEntry[]): AuditRow[] {
@@ -17,7 +20,10 @@ export function chainRows(head: AuditHead, entries: readonly AuditEntry[]): Audi
   });
 }
 
-/** The first thing that is wrong with the rows, oldest first; null where the chain is whole. */
+/**
+ * Describes the first break in the chain, or returns null if the chain is intact. `rows` must be
+ * ordered oldest first.
+ */
 export function findBreak(rows: Iterable<AuditRow>, known: readonly AuditHead[] = []): string | null {
   const expected = new Map(known.map(({ number, hash }) => [number, hash]));
   let last = NO_ROWS;

@@ -1,14 +1,14 @@
 import * as z from "zod/mini";
 import { positiveInteger, sha256, timestamp } from "../../../shared/documents/schema-types.ts";
 
-/** How the hub knows who it was. */
+/** The ways in which the hub can know who made a change. */
 export const PROOFS = [
-  "token", // the own token of a person
+  "token", // a person's own token
   "session", // a person who had signed in with a browser
   "login", // a person who had signed in with `skerry login`
-  "shared-token", // the token of the hub's configuration: the name is only a claim
-  "command", // `skerry-hub` at the machine of the hub; the name is that of the system's user
-  "commit", // the author of a commit, which Git does not prove; for roots and site records, who signed
+  "shared-token", // the token in the hub's configuration, so the name is not verified
+  "command", // `skerry-hub` on the hub's machine, with the name of the system user
+  "commit", // a commit's unverified author, or the signers of a root or site record
   "none", // somebody who could not sign in
 ] as const;
 
@@ -19,28 +19,30 @@ const fields = {
   at: timestamp,
   who: z.string(),
   by: z.enum(PROOFS),
-  /** The address of the connection: of a proxy, if there is one in front of the hub. */
+  /** The address that the connection came from. Behind a proxy, this is the proxy's address. */
   address: text,
-  /** The address that the request names for its sender. A proxy sends it, but anybody can. */
+  /**
+   * The sender's address according to the request itself. Proxies add it, but anybody can forge it.
+   */
   claimedAddress: text,
-  /** As in `pause`, `sync`, `sign-in` or `create-token`. */
+  /** For example `pause`, `sync`, `sign-in` or `create-token`. */
   action: z.string(),
-  /** As in `run pos-3`, `site s-4` or `token ada`. */
+  /** For example `run pos-3`, `site s-4` or `token ada`. */
   target: text,
   reason: text,
   before: state,
   after: state,
 };
 
-/** What somebody changed, or a sign-in. */
+/** Records a change that somebody made, or a sign-in. */
 export const auditEntry = z.strictObject(fields);
-/** As it is stored. The hash covers the entry, its number, and the hash before it. */
+/** An entry as it is stored. Its hash covers the entry, its number and the previous row's hash. */
 export const auditRow = z.strictObject({ number: positiveInteger, ...fields, hash: sha256 });
 
 export type AuditEntry = Readonly<z.infer<typeof auditEntry>>;
 export type AuditRow = Readonly<z.infer<typeof auditRow>>;
-/** Who sends a command, and from where. */
+/** How the sender of a command was identified, and where the command came from. */
 export type Origin = Pick<AuditEntry, "by" | "address" | "claimedAddress">;
 
-/** For callers inside of the hub's own process. */
+/** The origin for callers inside the hub's own process. */
 export const UNKNOWN_ORIGIN: Origin = { by: "none", address: null, claimedAddress: null };

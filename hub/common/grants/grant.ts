@@ -12,17 +12,23 @@ import { type Action, isPermitted, USER_ROLES } from "../../../shared/user-roles
 
 const fields = {
   roles: z.array(z.enum(USER_ROLES)).check(z.minLength(1)),
-  /** Only for bundles with these names. */
+  /** Limits the roles to the bundles that match these patterns. */
   bundles: z.optional(z.array(bundlePattern).check(z.minLength(1))),
-  /** Only at these sites. */
+  /** Limits the roles to the sites that match this selector. */
   sites: z.optional(labelSelector),
 };
 
-/** Roles, for the whole fleet or for some bundles at some sites. A person can have several. */
+/**
+ * A grant gives roles for the whole fleet, or for some bundles at some sites. A person can have
+ * several grants.
+ */
 export const grant = z.strictObject(fields);
 export type Grant = Readonly<z.infer<typeof grant>>;
 
-/** Null stands for what concerns all bundles, and for a site that has no record. */
+/**
+ * What an action applies to. `bundle` is null if the action concerns all bundles, and `labels` is
+ * null for a site that has no record.
+ */
 export interface Place {
   bundle: string | null;
   labels: Labels | null;
@@ -44,12 +50,12 @@ export function isLimited({ bundles, sites }: Grant): boolean {
   return bundles !== undefined || sites !== undefined;
 }
 
-/** Those that allow a verb somewhere. */
+/** Returns the grants whose roles allow a verb, regardless of their limits. */
 export function grantsFor(grants: readonly Grant[], verb: Action): Grant[] {
   return grants.filter(({ roles }) => isPermitted(roles, verb));
 }
 
-/** For people: `bundles pos*`, `sites team=north`. */
+/** Describes a grant's limits for people, such as `bundles pos*` and `sites team=north`. */
 export function describeLimits({
   bundles,
   sites,

@@ -8,9 +8,12 @@ export type VersionContent = Pick<CompleteVersion, "manifest" | "files">;
 export interface ObjectChange {
   name: string;
   action: "create" | "change" | "delete";
-  /** Empty unless it is changed. */
+  /** The list is empty unless `action` is `change`. */
   fields: Difference[];
-  /** It is a Secret, or a patch of one. Its encrypted values are placeholders. */
+  /**
+   * Whether the object is a Secret or a patch for a Secret. Encrypted values appear as
+   * placeholders.
+   */
   isSecret: boolean;
 }
 
@@ -29,8 +32,8 @@ const IGNORED_KEYS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * By name. The manifest counts as the object `bundle.json`, and a patch has the name of its file.
- * `before` is null for a first version.
+ * Compares the objects of two versions by name. The manifest counts as the object `bundle.json`,
+ * and a patch is named after its file. `before` is null for a bundle's first version.
  */
 export function compareVersions(
   before: VersionContent | null,

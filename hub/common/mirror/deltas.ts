@@ -3,13 +3,16 @@ import type { SignedDocument } from "../../../shared/ports.ts";
 import { changedFiles, createDelta, DELTA_MAX_BYTES } from "../../../shared/source/bundle-delta.ts";
 import { deltaName } from "../../../shared/source/source.ts";
 
-/** Sites with an even older version fetch the whole new version. */
+/**
+ * Deltas are built from this many previous versions. A site with an older version fetches the whole
+ * new version.
+ */
 export const MAX_DELTAS = 3;
 
 export interface CompleteVersion {
   manifest: BundleManifest;
   document: SignedDocument;
-  /** In the order of the manifest. */
+  /** The files in the order of the manifest. */
   files: readonly { path: string; bytes: Uint8Array }[];
 }
 
@@ -18,11 +21,16 @@ export interface DeltaBase {
   digest: string;
   manifest: BundleManifest;
   body: Uint8Array;
-  /** Content by path. Paths that the version does not have are left out. */
+  /**
+   * Returns the content of these files by path. Paths that the version does not have are left out.
+   */
   read(paths: readonly string[]): Promise<ReadonlyMap<string, Uint8Array>>;
 }
 
-/** A delta from each older version, if it is smaller than `wholeSize`, the whole version. */
+/**
+ * Builds a delta from each older version. A delta is kept only if it is smaller than `wholeSize`,
+ * the size of the whole version.
+ */
 export async function buildDeltas(
   { manifest, document, files }: CompleteVersion,
   older: readonly DeltaBase[],

@@ -1,12 +1,12 @@
 import type { SignedDocument } from "../../../shared/ports.ts";
 
 export interface TrustDocument {
-  /** In the repository and in a mirror, such as `root/1.json`. */
+  /** The path in the repository and in a mirror, such as `root/1.json`. */
   path: string;
   signed: SignedDocument;
 }
 
-/** The document and its signatures as files. */
+/** Returns one file for the document, and one for each of its signatures. */
 export function documentFiles({ path, signed }: TrustDocument): { path: string; bytes: Uint8Array }[] {
   const signatures = [...signed.signatures].map(([key, armored]) => ({
     path: `${path}.${key}.sig`,

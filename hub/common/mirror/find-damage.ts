@@ -1,4 +1,7 @@
-/** Finds files of a mirror that a disk has changed or lost. It needs nothing but the folder. */
+/**
+ * Finds files in a mirror that the disk has corrupted or lost. The check needs nothing but the
+ * folder.
+ */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -20,11 +23,14 @@ import { mirrorPath, readIndex, readVersionList, unpackSignedDocument } from "..
 import { documentFiles } from "./document-files.ts";
 
 const LAYERS = "images/blobs/sha256";
-/** Deltas are left out: a site that cannot use one downloads the whole. */
+/** Deltas are not checked, because a site that cannot use a delta downloads the full content. */
 const PART =
   /^(?:bundles\/[a-z0-9-]+\/\w[\w.+-]*(?=\/)|(?:index|head|(?:root|sites|bundles)\/[a-z0-9-]+)\.zst$|images\/blobs\/sha256\/[0-9a-f]{64}$)/;
 
-/** What is checked with this file: the folder of its version, or the file. Null for others. */
+/**
+ * Returns the part of the mirror that is checked as a unit with this file. That is the folder of
+ * the file's version, or else the file itself. Returns null for files that are not checked.
+ */
 export function partOf(path: string): string | null {
   return PART.exec(path)?.[0] ?? null;
 }
@@ -33,7 +39,7 @@ export function isLayer(part: string): boolean {
   return part.startsWith(LAYERS);
 }
 
-/** Bundle and version, where the part is a version. */
+/** Returns the bundle and the version, if the part is the folder of a version. */
 export function versionOf(part: string): { name: string; version: string } | null {
   const [top, name, version] = part.split("/");
   return top === "bundles" && name !== undefined && version !== undefined ? { name, version } : null;
@@ -48,7 +54,7 @@ export async function allParts(mirror: string): Promise<string[]> {
   return [...paths, ...files.flat()].flatMap((path) => partOf(path) ?? []);
 }
 
-/** The damaged files of a part; none where the mirror does not have the part. */
+/** Returns the damaged files of a part. The list is empty if the mirror does not have the part. */
 export async function findDamage(mirror: string, part: string): Promise<string[]> {
   const version = versionOf(part);
   if (version !== null) return damageOfVersion(mirror, version.name, version.version);
@@ -66,7 +72,7 @@ export async function findDamage(mirror: string, part: string): Promise<string[]
 async function damageOfVersion(mirror: string, name: string, version: string): Promise<string[]> {
   const read = (path: string) => readFile(join(mirror, path));
   const list = mirrorPath.versions(name);
-  // A damaged list is a part of its own.
+  // A damaged version list is ignored here, because it is checked as a separate part.
   const entry = await read(list)
     .then((bytes) => readVersionList(bytes, list).find((each) => each.version === version))
     .catch(() => undefined);

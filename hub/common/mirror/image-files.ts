@@ -9,10 +9,10 @@ import { withFile } from "../../../shared/files/with-file.ts";
 import { digestOfFile } from "../../../shared/images/file-digest.ts";
 
 const FOLDERS = ["images/blobs/sha256", "images/deltas", "images/uploads"];
-/** Images leave this much of the disk to the hub's database. */
+/** Image uploads leave this much disk space free for the hub's database. */
 const RESERVED_BYTES = 1e9;
 
-/** Unfinished files, too. */
+/** The list includes unfinished uploads. */
 export async function listImageFiles(mirror: string): Promise<{ path: string; size: number; writtenAt: string }[]> {
   const files = [];
   for (const folder of FOLDERS) {
@@ -34,14 +34,16 @@ export interface UploadPart {
 }
 
 /**
- * Adds a part to an upload, if it is the next one, and returns how much of the file is there. Sites
- * see the file when it is whole and has its hash. Throws `digest`, `too-large` and `storage`.
+ * Appends a part to an upload if it is the next part, and returns how many bytes of the file have
+ * arrived. Sites see the file only when it is complete and has the expected hash. Throws `digest`,
+ * `too-large` or `storage`.
  */
 export async function receivePart(mirror: string, { path, size, sha256, offset, bytes }: UploadPart): Promise<number> {
   if (!path.startsWith("images/deltas/") && path !== `images/blobs/sha256/${sha256}`)
     throw new AppError("digest", "a blob must have its hash as its name", { where: path });
   const [upload, file] = [join(mirror, "images/uploads", sha256), join(mirror, path)];
-  // No `await` until the part is written: two senders may upload the same file.
+  // There must be no `await` until the part is written, because two senders may upload the same
+  // file.
   const received = statSync(upload, { throwIfNoEntry: false })?.size ?? 0;
   if (received < size && offset !== received) return received;
   if (received < size || size === 0) {
@@ -57,7 +59,7 @@ export async function receivePart(mirror: string, { path, size, sha256, offset, 
     await withFile(upload, "r", (handle) => handle.sync());
     await rename(upload, file);
   } catch (error) {
-    // The other sender was faster.
+    // Another sender has already completed the same file.
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return size;
     await rm(upload, { force: true });
     throw error;

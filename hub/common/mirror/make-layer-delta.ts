@@ -19,7 +19,9 @@ import {
   writeSeekableLayer,
 } from "../../../shared/images/seekable-layer.ts";
 
-/** A larger delta saves too little for the work that it means for a site. */
+/**
+ * A delta above this share of the layer's size saves too little to be worth the work for a site.
+ */
 export const DELTA_MAX_SHARE = 0.7;
 
 const { constants } = zlib;
@@ -32,8 +34,8 @@ const COMPRESSION = {
 };
 
 /**
- * The bytes of a delta (`layer-delta.ts`) between the files of two layers. The
- * caller may stop reading when it has become too large.
+ * Yields the bytes of a delta (`shared/images/layer-delta.ts`) between two layer files. The caller
+ * may stop reading when the delta has become too large.
  */
 export async function* makeLayerDelta(oldLayer: string, newLayer: string): AsyncGenerator<Uint8Array> {
   const folder = await mkdtemp(join(tmpdir(), "skerry-delta-"));
@@ -57,7 +59,7 @@ export async function* makeLayerDelta(oldLayer: string, newLayer: string): Async
   }
 }
 
-/** For each fingerprint, the first block that has it. */
+/** Maps each fingerprint to the first block that contains it. */
 async function indexBlocks(base: SeekableLayer): Promise<Map<number, number>> {
   const index = new Map<number, number>();
   for (let block = 0; block < Math.min(base.blocks, HIGHEST_BLOCK + 1); block += 1) {
@@ -66,7 +68,7 @@ async function indexBlocks(base: SeekableLayer): Promise<Map<number, number>> {
   return index;
 }
 
-/** The blocks that share the most fingerprints with a segment, in their order. */
+/** Returns the blocks that share the most fingerprints with a segment, in ascending order. */
 function similarBlocks(segment: Buffer, index: ReadonlyMap<number, number>): number[] {
   const shared = new Map<number, number>();
   for (const print of fingerprints(segment)) {
@@ -81,8 +83,8 @@ const WINDOW_BYTES = 32;
 const GEAR = Int32Array.from({ length: 256 }, (_, byte) => zlib.crc32(`gear ${byte}`) * (2 * byte + 1));
 
 /**
- * Checksums of one in 512 places. A rolling "gear" hash of the last bytes chooses them, so equal
- * content gives equal ones, wherever it is.
+ * Returns checksums of the content at about one in 512 positions. A rolling "gear" hash of the last
+ * bytes chooses the positions, so the same content gives the same fingerprints at any offset.
  */
 function fingerprints(bytes: Buffer): Set<number> {
   const found = new Set<number>();

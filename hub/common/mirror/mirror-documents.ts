@@ -25,7 +25,7 @@ export async function writeDocuments(mirror: MirrorFolder, documents: readonly T
   );
 }
 
-/** Only the files for the sites. */
+/** Writes only the packed files that sites read, without the copies for people. */
 export function writePacked(mirror: MirrorFolder, documents: readonly TrustDocument[]): Promise<void> {
   return mirror.forEach(documents, ({ path, signed }) => mirror.write(packedPath(path), packSignedDocument(signed)));
 }
@@ -36,7 +36,7 @@ async function writeDocument(
   signatureFiles: readonly string[],
 ): Promise<void> {
   const packed = packSignedDocument(document.signed);
-  // Written last, so the other files are there, too.
+  // The packed file is written last, so if it is up to date, the other files are too.
   if ((await mirror.read(packedPath(document.path)))?.equals(packed) === true) return;
   const files = documentFiles(document);
   for (const file of signatureFiles) if (files.every(({ path }) => path !== file)) await mirror.remove(file);
@@ -44,14 +44,15 @@ async function writeDocument(
   await mirror.replace(packedPath(document.path), packed);
 }
 
-/** The file for the sites. */
+/** Returns the path of the packed file that sites read. */
 export function packedPath(path: string): string {
   return path.replace(/\.json$/, ".zst");
 }
 
 /**
- * Describes the present content of the folder. Written last, it publishes everything else. `known`
- * saves reading the groups of site records that did not change.
+ * Writes the index for the current content of the folder. The index must be written last, because
+ * it publishes everything else. `known` avoids reading the groups of site records that did not
+ * change.
  */
 export async function writeIndex(mirror: MirrorFolder, known: MirrorIndex["sites"] = {}): Promise<MirrorIndex> {
   await mirror.sync();
@@ -85,17 +86,17 @@ async function buildIndex(mirror: MirrorFolder, known: MirrorIndex["sites"]): Pr
   return { bundles, sites, trust: [Math.max(0, ...roots.map(Number)), await contentId(mirror, trustPaths)] };
 }
 
-/** The group of a site's record in the index. */
+/** Returns the group in the index that a site's record belongs to. */
 export function recordGroup(site: string): string {
   return recordBranch(sha256Hex(site)).slice("sites-".length);
 }
 
-/** Names of the `.zst` files in a folder, without the extension. */
+/** Returns the names of the `.zst` files in a folder, without the extension. */
 async function packedNames(mirror: MirrorFolder, folder: string): Promise<string[]> {
   return (await mirror.names(folder)).flatMap((file) => /^([^.]+)\.zst$/.exec(file)?.[1] ?? []);
 }
 
-/** Changes if any of the files changes. */
+/** Returns an id that changes whenever one of the files changes. */
 async function contentId(mirror: MirrorFolder, paths: readonly string[]): Promise<string> {
   const lines: string[] = [];
   for (const path of paths) lines.push(`${path} ${sha256Hex((await mirror.read(path)) ?? Buffer.alloc(0))}\n`);

@@ -12,7 +12,10 @@ import type { Journal } from "../../../shared/ports.ts";
 import { humanReadablePath } from "../../../shared/source/mirror-layout.ts";
 import { PACKED_DOCUMENT_MAX_BYTES } from "../../../shared/source/packed-document.ts";
 
-/** Contains the host and the process id of the publisher. A killed publisher leaves it behind. */
+/**
+ * The lock file contains the publisher's host name and process id. A killed publisher leaves the
+ * file behind.
+ */
 const LOCK = ".lock";
 /** A lock file is empty for a moment after its creation. */
 const EMPTY_LOCK_MAX_AGE_MS = 10_000;
@@ -25,7 +28,10 @@ export class MirrorFolder {
   readonly #journal: Journal;
   readonly #parallelWrites: number;
   readonly #written = new Set<string>();
-  /** Folders that exist, and are no links out of the mirror. Checked again after each `sync`. */
+  /**
+   * The folders that are known to exist and not to link out of the mirror. They are checked again
+   * after each `sync`.
+   */
   readonly #checked = new Set<string>();
 
   constructor(top: string, journal: Journal, parallelWrites = PARALLEL_WRITES) {
@@ -34,7 +40,10 @@ export class MirrorFolder {
     this.#parallelWrites = parallelWrites;
   }
 
-  /** Several at a time. After an error, too, it ends only when no write is left running. */
+  /**
+   * Runs several writes at a time. It settles only when no write is still running, even after an
+   * error.
+   */
   async forEach<T>(items: Iterable<T>, write: (item: T) => Promise<void>): Promise<void> {
     const waiting = [...items].values();
     const writeWaiting = async () => {
@@ -44,12 +53,12 @@ export class MirrorFolder {
     for (const result of done) if (result.status === "rejected") throw result.reason;
   }
 
-  /** Null if the file does not exist. */
+  /** Returns null if the file does not exist. */
   read(path: string): Promise<Buffer | null> {
     return readRegularFile(this.#top, path);
   }
 
-  /** Names in a folder, sorted; empty if the folder does not exist. */
+  /** Returns the sorted names in a folder, or an empty list if the folder does not exist. */
   names(path: string): Promise<string[]> {
     return listFolder(join(this.#top, path));
   }
@@ -67,7 +76,7 @@ export class MirrorFolder {
     });
   }
 
-  /** For a file of any size. `onCopied`: the bytes so far. */
+  /** Copies a file of any size. `onCopied` receives the number of bytes that were copied so far. */
   async copy(path: string, source: string, onCopied: (bytes: number) => void): Promise<void> {
     await this.#effect("mirror.write", path, async (file, between) => {
       await rm(unfinishedPath(file), { recursive: true, force: true });
@@ -90,7 +99,7 @@ export class MirrorFolder {
     await this.write(path, compressZstd(Buffer.from(text)));
   }
 
-  /** A file, or a folder with its content. */
+  /** Removes a file, or a folder with its content. */
   async remove(path: string): Promise<void> {
     this.#journal("mirror.remove", "before");
     this.#checked.clear();
@@ -98,7 +107,7 @@ export class MirrorFolder {
     this.#journal("mirror.remove", "after");
   }
 
-  /** Replaces a folder by one with exactly these files. */
+  /** Replaces a folder with a new folder that has exactly these files. */
   async putFolder(path: string, files: readonly { path: string; bytes: Uint8Array }[]): Promise<void> {
     await this.#effect("mirror.version", path, async (folder, between) => {
       const unfinished = unfinishedPath(folder);
@@ -136,7 +145,7 @@ export class MirrorFolder {
   }
 
   /**
-   * The folder may be on a USB stick of unknown origin, with links to other folders of this
+   * The mirror may be on a USB drive of unknown origin, with links to other folders of this
    * machine.
    */
   async #check(folder: string, path: string): Promise<void> {
@@ -177,8 +186,8 @@ async function takeLock(folder: string): Promise<void> {
     fix: "wait until it ends; delete the lock file if no such process runs",
   });
   if (isPublisherAlive(owner, Date.now() - mtimeMs)) throw busy;
-  // If two processes take over the lock at once, the slower one moves the new lock away here,
-  // notices it, and puts it back.
+  // If two processes take over a stale lock at once, the slower process moves the winner's new lock
+  // away here. It notices that by the owner, and puts the lock back.
   const removed = `${LOCK}.${process.pid}`;
   await rename(lock, join(folder, removed)).catch(() => Promise.reject(busy));
   if (String(await readRegularFile(folder, removed)) !== owner) {
@@ -189,7 +198,7 @@ async function takeLock(folder: string): Promise<void> {
   await takeLock(folder);
 }
 
-/** False if there is a lock already. */
+/** Returns false if a lock already exists. */
 async function createLock(lock: string): Promise<boolean> {
   try {
     await writeFile(lock, `${hostname()} ${process.pid}\n`, { flag: "wx" });
@@ -214,7 +223,10 @@ function isPublisherAlive(owner: string, ageMs: number): boolean {
   }
 }
 
-/** Null if the file does not exist. Links, devices and very large files are refused. */
+/**
+ * Returns null if the file does not exist. Refuses devices, very large files, and links that lead
+ * out of the folder.
+ */
 async function readRegularFile(folder: string, path: string): Promise<Buffer | null> {
   const file = await openRegularFile(folder, path).catch(rethrowAsStorageError(path));
   try {

@@ -25,8 +25,8 @@ export async function listVersions(mirror: MirrorFolder, name: string): Promise<
 }
 
 /**
- * Adds a version that the mirror does not list yet. The list of versions comes last. Returns the
- * deltas that were left out, with the reason.
+ * Adds a version that the mirror does not list yet. The list of versions is written last. Returns
+ * the deltas that were left out, each with the reason.
  */
 export async function writeVersion(mirror: MirrorFolder, added: CompleteVersion): Promise<string[]> {
   const { manifest, document, files } = added;
@@ -53,14 +53,14 @@ export async function writeVersion(mirror: MirrorFolder, added: CompleteVersion)
   return leftOut;
 }
 
-/** Those that the mirror does not have yet. */
+/** Writes only the blobs that the mirror does not have yet. */
 async function writeBlobs(mirror: MirrorFolder, files: CompleteVersion["files"]): Promise<void> {
   const missing = new Map(files.map(({ bytes }) => [mirrorPath.blob(sha256Hex(bytes)), bytes]));
   for (const name of await mirror.names("blobs")) missing.delete(`blobs/${name}`);
   await mirror.forEach(missing, async ([path, bytes]) => mirror.replace(path, await compressZstdInBackground(bytes)));
 }
 
-/** Throws `digest` where the mirror does not have the version as it was signed. */
+/** Throws `digest` if the mirror does not have the version exactly as it was signed. */
 export async function readVersion(mirror: MirrorFolder, name: string, entry: NamedVersion): Promise<VersionContent> {
   const { manifest, read } = await readDeltaBase(mirror, name, entry);
   const contents = await read(manifest.files.map(({ path }) => path));

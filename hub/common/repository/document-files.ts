@@ -1,6 +1,8 @@
 import { type SignedDocument } from "../../../shared/ports.ts";
 
-/** JSON documents by path, with their signatures from the files `<path>.<key>.sig`. */
+/**
+ * Returns the JSON documents by path, each with its signatures from the files `<path>.<key>.sig`.
+ */
 export function signedDocuments(
   files: readonly { path: string; bytes: Uint8Array }[],
 ): ReadonlyMap<string, SignedDocument> {
@@ -15,7 +17,7 @@ export function signedDocuments(
   return documents;
 }
 
-/** Null for a path that is not of a site record. */
+/** Returns null if the path is not the path of a site record. */
 export function siteOfPath(path: string): string | null {
   return /^sites\/([^/]+)\.json$/.exec(path)?.[1] ?? null;
 }

@@ -1,8 +1,8 @@
-/** Writes X.509 certificates (RFC 5280): Node reads them, and makes none. */
+/** Creates X.509 certificates (RFC 5280), which Node can read but not create. */
 import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
 import { isIP } from "node:net";
 
-/** PEM. */
+/** Both fields are PEM. */
 export interface KeyAndCertificate {
   key: string;
   cert: string;
@@ -11,23 +11,23 @@ export interface KeyAndCertificate {
 export interface CertificateContent {
   subject: string;
   issuer: string;
-  /** Host names and addresses that it is for; of an authority none. */
+  /** The host names and IP addresses that the certificate is for. An authority has none. */
   hosts: readonly string[];
   isAuthority: boolean;
   from: Date;
   until: Date;
 }
 
-/** Sites pin the key, so that a long life takes nothing from their safety. */
+/** Sites pin the key, so a long lifetime does not make them less safe. */
 const LIFETIME_YEARS = 30;
 
-/** Object identifiers, without their tag. */
+/** These are object identifiers in DER, without their tag and length. */
 const ECDSA_WITH_SHA256 = "2a8648ce3d040302";
 const COMMON_NAME = "550403";
 const ALTERNATIVE_NAMES = "551d11";
 const BASIC_CONSTRAINTS = "551d13";
 
-/** A new key with a certificate that it signed itself. */
+/** Generates a key and a self-signed certificate for it. */
 export function selfSigned(hosts: readonly [string, ...string[]], now: number): KeyAndCertificate {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const [from, until] = [new Date(now), new Date(now)];
@@ -36,7 +36,7 @@ export function selfSigned(hosts: readonly [string, ...string[]], now: number): 
   return { key: privateKeyPem(privateKey), cert: certificate(content, privateKey, privateKey) };
 }
 
-/** For `key`, signed by the key of the issuer. Both are EC keys. */
+/** Returns a certificate for `key`, signed with `issuerKey`. Both must be EC keys. */
 export function certificate(content: CertificateContent, key: KeyObject, issuerKey: KeyObject): string {
   const { subject, issuer, hosts, isAuthority, from, until } = content;
   const algorithm = sequence(identifier(ECDSA_WITH_SHA256));
@@ -46,7 +46,7 @@ export function certificate(content: CertificateContent, key: KeyObject, issuerK
   ];
   const signed = sequence(
     der(0xa0, integer(Buffer.of(2))),
-    // A serial number is positive, and its first byte is not zero.
+    // A serial number must be positive, and its first byte must not be zero.
     integer(Buffer.concat([Buffer.of(0x40), randomBytes(15)])),
     algorithm,
     commonName(issuer),
@@ -83,7 +83,7 @@ function extension(id: string, value: Uint8Array): Buffer {
   return sequence(identifier(id), der(0x04, value));
 }
 
-/** Two digits for the year until 2049, then four. */
+/** X.509 writes the year with two digits until 2049, and with four digits after that. */
 function time(date: Date): Buffer {
   const digits = `${date.toISOString().slice(0, 19).replaceAll(/[-T:]/g, "")}Z`;
   return date.getUTCFullYear() < 2050 ? der(0x17, Buffer.from(digits.slice(2))) : der(0x18, Buffer.from(digits));
@@ -101,7 +101,7 @@ function integer(bytes: Uint8Array): Buffer {
   return der(0x02, bytes);
 }
 
-/** A tag, the length, the contents (ASN.1 in DER, X.690). */
+/** Encodes a tag, the length and the contents (ASN.1 in DER, X.690). */
 function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const contents = Buffer.concat(parts);
   if (contents.length < 128) return Buffer.concat([Buffer.of(tag, contents.length), contents]);

@@ -6,7 +6,10 @@ export function approvalsAfter({ waves }: Pick<Rollout, "waves">, wave: string |
   return waves.find(({ name }) => name === wave)?.approve ?? 0;
 }
 
-/** `approve` is asked after a wave, so it protects only the sites of later waves. */
+/**
+ * Warns of approvals that protect nothing. An approval is requested after its wave, so it protects
+ * only the sites of later waves.
+ */
 export function approvalWarnings(spec: Pick<Rollout, "waves">, { waves }: Pick<Plan, "waves">): string[] {
   return spec.waves.flatMap(({ name, approve }) => {
     const index = waves.findIndex((wave) => wave.name === name);

@@ -14,13 +14,13 @@ import { stratify } from "./stratify.ts";
 import { timeZoneOf, ZONE_LABEL } from "./time-zone.ts";
 
 /**
- * Assigns the selected sites to waves, in the order of a hash of the seed and the site's id. So the
- * canaries are not always the first sites of the alphabet, and a site that joins or leaves moves at
- * most one other site from each wave to the next.
+ * Assigns the selected sites to waves, ordered by a hash of the seed and the site's id. This way,
+ * the canaries are not always the first sites in the alphabet, and a site that joins or leaves
+ * moves at most one other site from each wave to the next.
  *
- * Throws an `AppError` with a JSON pointer into the rollout file as `where`. Its code is `schema`
+ * Throws an `AppError` whose `where` is a JSON pointer into the rollout file. Its code is `schema`
  * if the selection or a wave matches no site, and `record`, `scope` or `floor` if no selected site
- * can have the target.
+ * can run the target.
  */
 export function createPlan(spec: Rollout, target: Target, fleet: readonly PlanSite[], seed: string): Plan {
   if (fleet.length === 0) {
@@ -58,7 +58,10 @@ export function createPlan(spec: Rollout, target: Target, fleet: readonly PlanSi
   };
 }
 
-/** Without such a wave, the later ones would get a version that it has not tested. */
+/**
+ * Refuses a wave in which no site can run the target, because later waves would then get a version
+ * that this wave has not tested.
+ */
 function checkWavesCanTest({ waves }: Rollout, target: Target, selected: readonly PlanSite[]): void {
   for (const [index, { name, sites }] of waves.entries()) {
     const members = sites === undefined ? [] : selected.filter(({ labels }) => matchesLabels(sites, labels));
@@ -101,7 +104,7 @@ function shuffle(members: readonly PlanSite[], seed: string): PlanSite[] {
   return members
     .map((member) => {
       const hash = sha256Hex(`${seed}\n${member.id}`);
-      // Numbers sort faster than strings. 13 hex digits are what a number holds exactly.
+      // Numbers sort faster than strings, and a number can hold 13 hex digits exactly.
       return { member, hash, prefix: Number.parseInt(hash.slice(0, 13), 16) };
     })
     .toSorted((a, b) => a.prefix - b.prefix || (a.hash < b.hash ? -1 : 1))

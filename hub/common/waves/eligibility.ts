@@ -10,8 +10,8 @@ import type { ExcludedSite, Target } from "./plan.ts";
 import { type PlanSite, runningAt } from "./plan.ts";
 
 /**
- * Why the site cannot have the target; null if it can. The site checks this again, by the signed
- * documents.
+ * Returns the reason why the site cannot run the target, or null if it can. The site checks this
+ * again against the signed documents.
  */
 export function ineligibleReason(member: PlanSite, target: Target): Omit<ExcludedSite, "site"> | null {
   const { bundle, version, pair } = target;
@@ -39,7 +39,7 @@ export function isAllowedByRecord(member: PlanSite, bundle: string): boolean {
   return member.barred === undefined && matchesAnyPattern(member.bundles, bundle);
 }
 
-/** The site has committed a newer version before, and does not run the target. */
+/** Whether the site has committed a newer version before, and does not already run the target. */
 export function isDowngrade(member: PlanSite, { bundle, pair, digest }: Target): boolean {
   const running = runningAt(member, bundle);
   const highest = running?.marks?.[0];
@@ -47,7 +47,10 @@ export function isDowngrade(member: PlanSite, { bundle, pair, digest }: Target):
   return running?.digest !== shortenDigest(digest);
 }
 
-/** The site refuses versions below this; undefined: there is no limit for this target. */
+/**
+ * Returns the oldest version that the site accepts, or undefined if no limit applies to this
+ * target.
+ */
 function floorOf(member: PlanSite, target: Target): VersionOrder | undefined {
   const item = runningAt(member, target.bundle);
   const digest = shortenDigest(target.digest);

@@ -3,7 +3,7 @@ import { isDowngrade } from "./eligibility.ts";
 import type { Plan, Target } from "./plan.ts";
 import { type PlanSite, runningAt } from "./plan.ts";
 
-/** Jobs that these sites ran in their last upgrade. A rollback does not undo them. */
+/** Counts the Jobs that these sites ran in their last upgrade. A rollback does not undo them. */
 export function finishedJobsAt(members: Iterable<PlanSite>, bundle: string): FinishedJob[] {
   const counts = new Map<string, number>();
   for (const member of members) {

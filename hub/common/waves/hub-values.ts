@@ -25,7 +25,10 @@ export function checkHubValues(
   }
 }
 
-/** Sites whose own record sets some of the rollout's values, by id. There the record wins. */
+/**
+ * Lists the sites whose own record sets some of the rollout's values, sorted by id. At these sites,
+ * the record takes precedence.
+ */
 export function sitesWithOwnValues(
   { bundle, values }: Pick<Rollout, "bundle" | "values">,
   fleet: readonly PlanSite[],

@@ -1,14 +1,17 @@
-/** Percentages of sites, in whole numbers: `0.29 * 100` is less than 29 in floating point. */
+/**
+ * Computes percentages of sites with integers, because in floating point `0.29 * 100` is less than
+ * 29.
+ */
 
 /** Percentages have up to three decimals. */
 const WHOLE = 100_000;
 
-/** The least number of sites that is at least this share. */
+/** Returns the smallest number of sites that reaches this percentage. */
 export function minCount(percentage: string, of: number): number {
   return Math.ceil((parts(percentage) * of) / WHOLE);
 }
 
-/** Whether `count` is more than this share. */
+/** Whether `count` is more than this percentage of `of`. */
 export function exceeds(count: number, percentage: string, of: number): boolean {
   return count * WHOLE > parts(percentage) * of;
 }

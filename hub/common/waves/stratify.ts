@@ -24,7 +24,7 @@ export function stratify(labels: readonly string[], members: readonly PlanSite[]
   return members.filter((member) => taken.has(member));
 }
 
-/** Whole numbers throughout: `size * count` stays far below 2^53. */
+/** Uses only integers, which is safe because `size * count` stays far below 2^53. */
 function proportionalShares(sizes: readonly number[], count: number, total: number): number[] {
   const shares = sizes.map((size) => Math.floor((size * count) / total));
   const missing = count - shares.reduce((sum, share) => sum + share, 0);

@@ -2,12 +2,12 @@ import { isTimeZone } from "../../../shared/cron.ts";
 import { type Labels } from "../../../shared/documents/schema-types.ts";
 
 /**
- * The label with a site's time zone. Labels have no slash, so `Europe/Berlin` is written
- * `Europe.Berlin`.
+ * The label that holds a site's time zone. Label values cannot contain a slash, so `Europe/Berlin`
+ * is written as `Europe.Berlin`.
  */
 export const ZONE_LABEL = "zone";
 
-/** Undefined if the site has no such label, or an unknown zone. */
+/** Returns undefined if the site lacks the label, or if the zone is unknown. */
 export function timeZoneOf(labels: Labels): string | undefined {
   const zone = labels[ZONE_LABEL]?.replaceAll(".", "/");
   return zone !== undefined && isTimeZone(zone) ? zone : undefined;
