@@ -17,15 +17,15 @@ const provider = z.strictObject({
   clientSecretFile: z.optional(text),
   /** The claim that lists the groups of a person. */
   groupsClaim: z._default(text, "groups"),
-  /** In place of those that the hub chooses. */
+  /** Replaces the scopes that the hub would choose. */
   scopes: z.optional(z.array(text)),
   caFile: z.optional(text),
 });
 
-/** `login` of the hub's configuration. */
+/** The section `login` in the hub's configuration. */
 export const loginConfig = z
   .strictObject({
-    /** Looking needs a login also on the port without TLS. */
+    /** If true, reading requires a login even on the port without TLS. */
     required: z._default(z.boolean(), false),
     /** An OpenID provider. */
     provider: z.optional(provider),

@@ -15,24 +15,33 @@ export interface ProviderOptions {
   clientSecret?: Credential;
   /** The claim that lists the groups of a person. */
   groupsClaim: string;
-  /** Without `openid`. Left out: those of `OPTIONAL_SCOPES` that the provider offers. */
+  /**
+   * The scopes besides `openid`. The default is those in `OPTIONAL_SCOPES` that the provider
+   * offers.
+   */
   scopes?: readonly string[] | undefined;
   ca?: Credential;
   proxy: ProxyEnv;
   clock: Pick<Clock, "now">;
 }
 
-/** Asked for where the provider offers them. */
+/** These scopes are requested if the provider offers them. */
 const OPTIONAL_SCOPES = ["profile", "email", "groups", "offline_access"];
-/** The end of the path at which Keycloak lets people sign in. */
+/** Keycloak is recognised by this end of its authorization endpoint's path. */
 const KEYCLOAK_PATH = "/protocol/openid-connect/auth";
 
-/** An OpenID provider: authorization code with PKCE. Errors are for the person who signs in. */
+/**
+ * Signs people in at an OpenID provider, with the authorization code flow and PKCE. Errors are
+ * worded for the person who signs in.
+ */
 export class IdentityProvider {
   readonly issuer: string;
   private readonly options: ProviderOptions;
   private discovered: Promise<client.Configuration> | null = null;
-  /** A provider offers several ways to send the secret, and may allow one for each client. */
+  /**
+   * Whether the client secret is sent with HTTP Basic authentication. A provider offers several
+   * ways to send it, but may allow only one for each client.
+   */
   private usesBasic = false;
 
   constructor(options: ProviderOptions) {
@@ -40,7 +49,7 @@ export class IdentityProvider {
     this.issuer = options.issuer;
   }
 
-  /** The address of the provider to which the browser goes. */
+  /** Returns the address at the provider to which the browser is redirected. */
   async start({ state, nonce, verifier }: SignInFlow, callback: string): Promise<URL> {
     const configuration = await this.configuration();
     const scope = [...new Set(["openid", ...this.scopes(configuration)])].join(" ");
@@ -54,7 +63,7 @@ export class IdentityProvider {
     });
   }
 
-  /** `answer`: the address to which the provider sent the browser back. */
+  /** `answer` is the address to which the provider redirected the browser back. */
   finish({ state, nonce, verifier }: SignInFlow, answer: URL): Promise<ProviderUser> {
     return this.ask(async (configuration) => {
       const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
@@ -63,11 +72,14 @@ export class IdentityProvider {
     });
   }
 
-  /** The person as the provider knows them now. Throws `sender` where it ended their access. */
+  /**
+   * Returns the person as the provider currently knows them. Throws `sender` if the provider has
+   * ended their access.
+   */
   refresh(refreshToken: string, subject: string): Promise<ProviderUser> {
     return this.ask(async (configuration) => {
       const tokens = await client.refreshTokenGrant(configuration, refreshToken).catch((error: unknown) => {
-        // Dex says this of a token that it has ended.
+        // Dex answers `invalid_request` for a token that it has revoked.
         if (isRefusedAs(error, "invalid_request")) error.error = "invalid_grant";
         throw error;
       });
@@ -89,8 +101,8 @@ export class IdentityProvider {
   }
 
   /**
-   * Most providers give a refresh token only for `offline_access`. Keycloak always gives one, and
-   * with that scope the token would outlive the person's sign-out there.
+   * Most providers issue a refresh token only for the scope `offline_access`. Keycloak always
+   * issues one, and with that scope the token would outlive the person's sign-out at Keycloak.
    */
   private scopes(configuration: client.Configuration): readonly string[] {
     const { scopes_supported: offered = ["profile", "email"], authorization_endpoint: address } =
@@ -99,7 +111,10 @@ export class IdentityProvider {
     return this.options.scopes ?? OPTIONAL_SCOPES.filter((name) => offered.includes(name) && name !== unwanted);
   }
 
-  /** The provider may leave groups out of the ID token, or send those of the sign-in again. */
+  /**
+   * Also asks the userinfo endpoint, because an ID token may lack the groups, or repeat the groups
+   * from the original sign-in.
+   */
   private async readUser(
     configuration: client.Configuration,
     { access_token: token, refresh_token: refreshToken }: client.TokenEndpointResponse,
@@ -133,7 +148,9 @@ export class IdentityProvider {
     }
   }
 
-  /** Read at the first sign-in: the hub also starts without the provider. */
+  /**
+   * Discovery waits until the first sign-in, so that the hub can start while the provider is down.
+   */
   private async configuration(): Promise<client.Configuration> {
     this.discovered ??= this.discover();
     try {
@@ -147,7 +164,7 @@ export class IdentityProvider {
   private discover(): Promise<client.Configuration> {
     const { issuer, clientId, clientSecret, clock } = this.options;
     const url = new URL(issuer);
-    // The lifetime of tokens is checked by the clock of the hub.
+    // The skew makes the library check the lifetime of tokens against the hub's `clock`.
     const metadata = { [client.clockSkew]: Math.round((clock.now() - Date.now()) / 1000) };
     const authentication: client.ClientAuth = (...request) => {
       const withSecret = this.usesBasic ? client.ClientSecretBasic : client.ClientSecretPost;
@@ -155,7 +172,7 @@ export class IdentityProvider {
     };
     return client.discovery(url, clientId, metadata, authentication, {
       [client.customFetch]: providerFetch(this.options),
-      // The configuration allows it for this machine and private networks only.
+      // The configuration allows plain HTTP only for this machine and private networks.
       ...(url.protocol === "http:" && { execute: [client.allowInsecureRequests] }),
     });
   }
@@ -164,7 +181,7 @@ export class IdentityProvider {
 const IDLE_TIMEOUT_MS = 15_000;
 const ANSWER_MAX_BYTES = 1024 * 1024;
 
-/** `fetch` through the proxy of the machine, with the certificate authority of `ca`. */
+/** Returns a `fetch` that uses the machine's proxy and trusts the certificate authority in `ca`. */
 function providerFetch({ ca, proxy }: { ca?: Credential; proxy: ProxyEnv }) {
   return async (url: string, { method, headers, body }: CustomFetchOptions): Promise<Response> => {
     const http = new HttpClient({
@@ -180,7 +197,7 @@ function providerFetch({ ca, proxy }: { ca?: Credential; proxy: ProxyEnv }) {
         headers,
         ...(body != null && { body: Buffer.from(String(body)) }),
         maxBytes: ANSWER_MAX_BYTES,
-        // Its body says what is wrong.
+        // The body of these responses says what is wrong.
         expects: [401, 403],
       });
       const type = answer.headers["content-type"] ?? "";

@@ -2,7 +2,9 @@ import { matchesPattern } from "../../shared/documents/schema-types.ts";
 import { coversLabels, type Grant } from "../common/grants/grant.ts";
 import type { FleetMember } from "../fleet/site.ts";
 
-/** The site as a person with these grants may see it; null where they may not know of it. */
+/**
+ * Returns the site as a person with these grants may see it, or null if they may not see it at all.
+ */
 export function limitMember(member: FleetMember, grants: readonly Grant[]): FleetMember | null {
   const here = grants.filter((grant) => coversLabels(grant, member.labels));
   if (here.length === 0) return null;
@@ -30,7 +32,10 @@ export function limitMember(member: FleetMember, grants: readonly Grant[]): Flee
 
 type Report = NonNullable<FleetMember["site"]["report"]>["body"];
 
-/** Filters each list with entries for bundles, so that a new list in reports is limited, too. */
+/**
+ * Filters every list that has entries for bundles, so that a list added to reports later is
+ * filtered too.
+ */
 function limitReport(body: Report, isVisible: (bundle: string) => boolean): Report {
   const isKept = (entry: number | { bundle?: string | undefined }) =>
     typeof entry === "number" || entry.bundle === undefined || isVisible(entry.bundle);

@@ -1,15 +1,15 @@
 import type { SiteVerb, Verb } from "../../shared/run-verbs.ts";
 
-/** These verbs give a version to further sites. */
+/** These verbs hand a version out to more sites. */
 const HANDS_OUT: ReadonlySet<Verb | SiteVerb> = new Set(["resume", "promote", "retry", "start", "redeploy"] as const);
 
-/** Why the whole fleet stands still. */
+/** The reasons for which all rollouts of the fleet can be stopped. */
 export interface FleetStop {
   paused?: object | undefined;
   restored?: string | null;
 }
 
-/** Why a role with limits may not use this verb now; null where it may. */
+/** Returns the reason why a limited role may not use this verb now, or null if it may. */
 export function whyNotDuringPause(verb: Verb | SiteVerb, { paused, restored }: FleetStop): string | null {
   if (paused !== undefined && HANDS_OUT.has(verb)) return `the fleet is paused: ${verb} needs a role without limits`;
   if (restored == null || !HANDS_OUT.has(verb)) return null;

@@ -18,14 +18,14 @@ export interface RunWithStatus extends AvailableVerbs {
 
 export interface RunLimits {
   grants: readonly Grant[];
-  /** The whole fleet. */
+  /** All sites of the fleet, including those that the person may not see. */
   members: ReadonlyMap<string, FleetMember>;
   runs: readonly { run: Run }[];
   stop: FleetStop;
   isVisibleRollout(name: string): boolean;
 }
 
-/** The run as a person may see it; null where they may not know of it. */
+/** Returns the run as a person may see it, or null if they may not see it at all. */
 export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus | null {
   const { grants, members, isVisibleRollout } = limits;
   const { run, verbs } = seen;
@@ -61,14 +61,14 @@ export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus 
   return { ...rest, ...allowed, run: limited, status: statusOf(limited), ...(preview && { preview }) };
 }
 
-/** Whether the person may know of the run: it updates one of their sites, or they see all sites. */
+/** A person may see a run if it concerns one of their sites, or if they may see all sites. */
 export function isVisibleRun(run: Run, { grants, members }: Pick<RunLimits, "grants" | "members">): boolean {
   const isVisible = (site: string) => coversSite(grants, run, members.get(site));
   if (isVisible("")) return true;
   return [...run.sites].some(([site]) => isVisible(site)) || run.plan.left.some(({ site }) => isVisible(site));
 }
 
-/** Why the limits of a person forbid a verb for this run; null where they do not. */
+/** Returns the reason why a person's limits forbid a verb for this run, or null if they do not. */
 export function whyNotAllowed(verb: Verb, run: Run, { grants, members }: Pick<RunLimits, "grants" | "members">) {
   const allowing = grantsFor(grants, verb);
   const sites = [...run.sites].map(([site]) => site);
@@ -82,7 +82,7 @@ function coversSite(grants: readonly Grant[], { target }: Run, member: FleetMemb
   return grants.some((grant) => covers(grant, { bundle: target.bundle, labels: member?.labels ?? null }));
 }
 
-/** The hub groups all sites of a run. Here, only the visible ones count. */
+/** The hub's own preview groups all sites of a run. This preview groups only the visible sites. */
 function limitPreview({ target, sites }: Run, members: ReadonlyMap<string, FleetMember>): Preview | null {
   const groups = new SiteGroups();
   for (const [site] of sites) groups.update(site, members.get(site)?.site.report?.body.prepared ?? []);

@@ -5,15 +5,15 @@ import type { Run } from "../rollout/run.ts";
 import { FAILURES, type SiteProgress } from "../rollout/sites/site-progress.ts";
 
 const SAMPLE_SIZE = 10;
-/** Stands for the name of a rollout, run or site that the person may not know. */
+/** Replaces the name of a rollout, run or site that the person may not see. */
 const ANOTHER = "another";
 const PARTIAL = { partial: true } as const;
 
 interface StatusLimits {
   whole: Run;
-  /** With only those sites that the person may see. */
+  /** The run with only the sites that the person may see. */
   run: Run;
-  /** All runs of the hub, whole. */
+  /** All runs of the hub, unfiltered. */
   runs: readonly { run: Run }[];
   isVisibleRollout(name: string): boolean;
   /** An empty name stands for all sites. */
@@ -23,8 +23,8 @@ interface StatusLimits {
 type Status<Kind extends RunStatus["kind"]> = Extract<RunStatus, { kind: Kind }>;
 
 /**
- * The status of a run for a role with limits. One that counts only visible sites stays as it is.
- * Any other becomes `partial`, with the numbers of the visible sites.
+ * Returns the status of a run for a limited role. A status that counts only visible sites is
+ * unchanged. Any other status is marked as `partial`, and counts only the visible sites.
  */
 export function limitStatus(whole: RunStatus, limits: StatusLimits): RunStatus {
   const { run, isVisibleRollout } = limits;
@@ -89,7 +89,7 @@ export function limitStatus(whole: RunStatus, limits: StatusLimits): RunStatus {
       const behind = sites.where((progress) => isSentBack(progress) && progress.outcome !== "reverted");
       const left = status.left.filter((site) => run.sites.has(site));
       const of = back + behind.count + left.length;
-      // Jobs are counted over all sites.
+      // Jobs are left out, because their counts include all sites.
       return {
         kind: status.kind,
         why: limitReason(status.why, limits),
@@ -109,7 +109,10 @@ export function limitStatus(whole: RunStatus, limits: StatusLimits): RunStatus {
   }
 }
 
-/** The stop of another rollout names that rollout, and may name its failed sites. */
+/**
+ * If another rollout has stopped this version, the reason names that rollout and may name its
+ * failed sites. Both are hidden from a person who may not see them.
+ */
 function withoutOtherRollouts(status: RunStatus, { isVisibleRollout, isVisibleSite }: StatusLimits): RunStatus {
   const limit = (why: PauseReason): PauseReason => {
     const [, rollout] = (why.kind === "person" && /^rollout (.+)$/.exec(why.who)) || [];
@@ -126,12 +129,12 @@ function keepingOf({ keeping }: { keeping?: SiteSample }, run: Run): { keeping?:
   return keeping === undefined ? {} : { keeping: countSites(run, null).of("succeeded") };
 }
 
-/** Of one wave; `null`: of the run. */
+/** Whether the person sees all sites of a wave, or of the whole run if `wave` is null. */
 function seesAll({ whole, run }: StatusLimits, wave: string | null): boolean {
   return run === whole || sitesOf(run, wave).length === sitesOf(whole, wave).length;
 }
 
-/** So many of the `visible` sites are needed even if all others succeed. */
+/** Returns how many of the `visible` sites are needed even if all other sites succeed. */
 function leastNeeded({ needed, of }: { needed: number; of: number }, visible: number): number {
   return Math.max(0, needed - Math.max(0, of - visible));
 }
@@ -146,7 +149,9 @@ function limitQueued(status: Status<"queued">, limits: StatusLimits): RunStatus 
   return { ...status, ...names, site: shared[0]?.[0] ?? ANOTHER, sites: shared.length, ...PARTIAL };
 }
 
-/** It counts the sites of the whole fleet, and names a few that are missing. */
+/**
+ * This status counts the sites of the whole fleet, and names a few sites that are still offline.
+ */
 function limitReturning(status: Status<"quorum">, { isVisibleSite }: StatusLimits): RunStatus {
   if (isVisibleSite("")) return status;
   const first = status.offline.first.filter(({ site }) => isVisibleSite(site));
@@ -154,7 +159,7 @@ function limitReturning(status: Status<"quorum">, { isVisibleSite }: StatusLimit
   return { ...status, counted: 0, of: count, needed: count, offline: { count, first }, ...PARTIAL };
 }
 
-/** The reason itself where it concerns only visible sites. */
+/** Returns the same object if the reason concerns only visible sites. */
 function limitReason(why: PauseReason, limits: StatusLimits): PauseReason {
   if (why.kind === "person" || why.kind === "file") return why;
   const wave = "wave" in why ? why.wave : null;

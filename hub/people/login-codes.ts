@@ -3,17 +3,18 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { Origin } from "../common/audit/entry.ts";
 
-/** People may have to type the code, so no two of these look alike. */
+/** People may have to type the code, so no two of these characters look alike. */
 const CHARACTERS = "23456789abcdefghjkmnpqrstuvwxyz";
 const LENGTH = 10;
 const VALID_MS = 600_000;
 
-/** Returns the secret of the new session; null where the person has lost access since. */
+/** Returns the secret of the new session, or null if the person has lost access in the meantime. */
 export type StartSession = (origin: Origin) => Promise<string | null>;
 
 /**
- * One-time codes for `skerry login`. As in PKCE (RFC 7636), a code works only together with the
- * secret whose hash, the challenge, came with the request. So a code is worth nothing to others.
+ * One-time codes for `skerry login`. As in PKCE (RFC 7636), the request carries the hash of a
+ * secret (the challenge), and the code works only together with that secret. A code is therefore
+ * useless to anybody else.
  */
 export class LoginCodes {
   private readonly clock: Pick<Clock, "monotonic">;
@@ -31,7 +32,7 @@ export class LoginCodes {
     return code;
   }
 
-  /** Null for a code that is unknown, used, or too old, and for another secret. */
+  /** Returns null if the code is unknown, used or expired, or if the verifier is wrong. */
   redeem(code: string, verifier: string): StartSession | null {
     const found = this.open.get(code);
     this.open.delete(code);

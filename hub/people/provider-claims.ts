@@ -1,6 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 
-/** Of an ID token, and of the provider's answer about the user. */
+/** The claims in an ID token or in the provider's userinfo response. */
 export interface Claims {
   sub: string;
   [claim: string]: unknown;
@@ -9,17 +9,17 @@ export interface Claims {
 /** A person as the identity provider describes them. */
 export interface ProviderUser {
   subject: string;
-  /** Contains an `@`, so it is never the name of a token's owner. */
+  /** The name contains an `@`, so it never collides with the name of a token's owner. */
   name: string;
-  /** In lower case. */
+  /** The addresses are in lower case. */
   emails: readonly string[];
   /**
-   * Names and addresses that may be theirs, also unproven ones, in lower case. They give no right,
-   * and only prevent approvals. Left out in sessions of 0.2.0.
+   * Names and addresses that may belong to the person, in lower case, including unverified ones.
+   * They grant no rights, and only prevent approvals. Sessions from 0.2.0 lack this field.
    */
   aliases?: readonly string[];
   groups: readonly string[];
-  /** Null where the provider gives none: the person then signs in again after an hour. */
+  /** This is null if the provider issues none. The person must then sign in again after an hour. */
   refreshToken: string | null;
 }
 
@@ -28,11 +28,11 @@ export function userOf(
   { issuer, groupsClaim }: { issuer: string; groupsClaim: string },
 ): Omit<ProviderUser, "refreshToken"> {
   const { sub: subject, email, email_verified: isVerified, preferred_username: username } = claims;
-  // People can write any address into some providers, until they have to prove it.
+  // Some providers let people enter any address, so an address marked as unverified is ignored.
   const address = typeof email === "string" && isVerified !== false ? email.trim().toLowerCase() : null;
   const own = typeof username === "string" && /^[\w.-]{1,60}$/.test(username) ? username : subject;
   const groups = claimAt(claims, groupsClaim);
-  // Entra ID sends a link in their place.
+  // If there are too many groups, Entra ID sends a link instead of them.
   if (groups === undefined && claimAt(claims["_claim_names"], groupsClaim) !== undefined) {
     throw new AppError("sender", "the identity provider leaves out your groups, because they are too many", {
       fix: "ask an administrator to let it send only the groups that are assigned to this application",
@@ -50,8 +50,9 @@ export function userOf(
 }
 
 /**
- * The claims of an access token that is a JWT about this person; null for any other. The hub got
- * the token from the provider itself, like the ID token, so it needs no check of the signature.
+ * Returns the claims of an access token if it is a JWT about this person, and otherwise null. The
+ * signature needs no check, because the hub got the token directly from the provider, like the ID
+ * token.
  */
 export function accessClaims(token: string, subject: string): unknown {
   const [, payload = ""] = token.split(".");
@@ -64,7 +65,10 @@ export function accessClaims(token: string, subject: string): unknown {
   }
 }
 
-/** `name` may have dots itself, as an address has, or be a path such as `realm_access.roles`. */
+/**
+ * `name` may be a single claim that contains dots, as a URL does, or a path such as
+ * `realm_access.roles`.
+ */
 export function claimAt(claims: unknown, name: string): unknown {
   if (typeof claims !== "object" || claims === null) return undefined;
   const entries = new Map<string, unknown>(Object.entries(claims));

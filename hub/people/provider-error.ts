@@ -3,7 +3,7 @@ import { AppError } from "../../shared/errors.ts";
 
 const AGAIN = "sign in again";
 
-/** What went wrong at a sign-in, for the person who signs in. */
+/** Converts a failure during a sign-in to an error for the person who signs in. */
 export function providerError(error: unknown, issuer: string): AppError {
   if (error instanceof AppError && error.code === "sender") return error;
   const known = findAppError(error);
@@ -49,7 +49,7 @@ export function providerError(error: unknown, issuer: string): AppError {
   return new AppError("malformed", message, { where: issuer, cause: error, fix: "check `login.provider.issuer`" });
 }
 
-/** `code`: as in RFC 6749, 5.2. */
+/** `code` is an error code from RFC 6749, section 5.2. */
 export function isRefusedAs(error: unknown, code: string): error is ResponseBodyError {
   return error instanceof ResponseBodyError && error.error === code;
 }

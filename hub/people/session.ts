@@ -1,27 +1,27 @@
 import type { ProviderUser } from "./provider-claims.ts";
 
-/** Somebody who signed in with a browser or `skerry login`. */
+/** The session of somebody who signed in with a browser or `skerry login`. */
 export interface Session {
-  /** SHA-256 of the secret, which the browser has in a cookie. */
+  /** The SHA-256 of the session's secret, which the browser keeps in a cookie. */
   id: string;
   startedAt: number;
-  /** Of the last request, to within some minutes. */
+  /** The time of the last request, accurate to a few minutes. */
   usedAt: number;
   by: TokenProof | ProviderProof;
 }
 
-/** The session lasts as long as this token. */
+/** A session that began with a token ends when that token does. */
 interface TokenProof {
   kind: "token";
-  /** SHA-256 of the token. */
+  /** The SHA-256 of the token. */
   hash: string;
 }
 
 export interface ProviderProof extends ProviderUser {
   kind: "provider";
-  /** When the provider last named the groups. */
+  /** When the provider last confirmed the person's groups. */
   confirmedAt: number;
-  /** Encrypted with the secret of the session, which the hub does not store. */
+  /** The token is encrypted with the session's secret, which the hub does not store. */
   refreshToken: string | null;
 }
 
@@ -35,12 +35,12 @@ export function sessionEnd(session: Session): number {
   return by.kind === "provider" ? Math.min(latestEnd(session), by.confirmedAt + HOUR_MS) : latestEnd(session);
 }
 
-/** Until then, the provider may confirm the groups again. */
+/** Returns when the session ends even if the provider keeps confirming the groups. */
 export function latestEnd({ startedAt, usedAt }: Session): number {
   return Math.min(startedAt + LONGEST_MS, usedAt + IDLE_MS);
 }
 
-/** The groups must be asked for again. */
+/** Whether the hub must ask the provider for the person's groups again. */
 export function isRefreshDue({ confirmedAt, refreshToken }: ProviderProof, now: number): boolean {
   return refreshToken !== null && now - confirmedAt >= REFRESH_MS;
 }

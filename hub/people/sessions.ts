@@ -20,7 +20,7 @@ export interface SessionsOptions {
   stored: readonly Session[];
   writer: { commit(effect: "session", change: SessionChange): Promise<void> };
   store: { findPerson(hash: string): Promise<TokenOwner | null>; listPeople(): Promise<readonly TokenOwner[]> };
-  /** Null where people sign in with tokens only. */
+  /** This is null if people sign in only with tokens. */
   provider: Pick<IdentityProvider, "refresh" | "revoke"> | null;
   /** What the members of a group may do. */
   groups: readonly (Grant & { group: string })[];
@@ -33,22 +33,28 @@ export interface SignedIn {
   name: string;
   aliases: readonly string[];
   grants: readonly Grant[];
-  /** ms. */
+  /** When the session ends, in ms since 1970. */
   until: number;
 }
 
 /** How often the time of the last request is stored. */
 const USED_STORED_MS = 300_000;
-/** After a failure, the provider is not asked for so long. */
+/** After a failure, the provider is not asked again for this long. */
 const RETRY_MS = 30_000;
 
-/** Of people who signed in with a browser or `skerry login`. They outlive a restart of the hub. */
+/**
+ * The sessions of people who signed in with a browser or `skerry login`. Sessions survive a restart
+ * of the hub.
+ */
 export class Sessions {
   private readonly options: SessionsOptions;
-  /** By id. */
+  /** The sessions by id. */
   private readonly sessions: Map<string, Session>;
   private readonly refreshes = new Map<string, Promise<void>>();
-  /** For each session, so that one whose refresh fails does not let the others keep their roles. */
+  /**
+   * The time is kept per session, so that one failing refresh does not delay the others, which
+   * would let them keep outdated roles.
+   */
   private readonly retryAt = new WeakMap<ProviderProof, number>();
 
   constructor(options: SessionsOptions) {
@@ -56,18 +62,18 @@ export class Sessions {
     this.sessions = new Map(options.stored.map((session) => [session.id, session]));
   }
 
-  /** Returns the secret for the cookie; null for an unknown token. */
+  /** Returns the secret for the cookie, or null for an unknown token. */
   startWithToken(token: string, origin: Origin): Promise<string | null> {
     return this.startWithTokenHash(sha256Hex(token), origin);
   }
 
-  /** `machine`: that of `skerry login`. */
+  /** `machine` names the machine on which `skerry login` runs. */
   async startWithTokenHash(hash: string, origin: Origin, machine?: string): Promise<string | null> {
     const owner = await this.options.store.findPerson(hash);
     return owner && this.start(owner.name, origin, () => ({ kind: "token", hash }), machine);
   }
 
-  /** Throws `sender` where none of the groups has a role. */
+  /** Throws `sender` if none of the person's groups has a role. */
   async startWithUser(user: ProviderUser, origin: Origin, machine?: string): Promise<string> {
     if (this.grantsOf(user).length === 0) {
       const named = user.groups.length === 0 ? "the identity provider names no groups" : user.groups.join(", ");
@@ -79,13 +85,19 @@ export class Sessions {
     return this.start(named.name, origin, (secret) => this.proofOf(named, secret), machine);
   }
 
-  /** Of the token with which the session began; null where it began at the identity provider. */
+  /**
+   * Returns the hash of the token with which the session began, or null if it began at the identity
+   * provider.
+   */
   tokenHashOf(secret: string): string | null {
     const by = this.sessions.get(sha256Hex(secret))?.by;
     return by?.kind === "token" ? by.hash : null;
   }
 
-  /** Null where the session has ended. `isUse`: it counts as a use, and postpones the end. */
+  /**
+   * Returns null if the session has ended. With `isUse`, the call counts as activity and postpones
+   * the idle timeout.
+   */
   async find(secret: string, { isUse }: { isUse: boolean }): Promise<SignedIn | null> {
     const id = sha256Hex(secret);
     await this.refresh(id, secret);
@@ -114,7 +126,7 @@ export class Sessions {
     if (session?.by.kind === "provider") await this.revoke(session.by, secret);
   }
 
-  /** Somebody guesses tokens. */
+  /** Records in the audit log that somebody is guessing tokens. */
   async recordGuesses(count: number, origin: Origin): Promise<void> {
     const entry = { ...this.entry("refuse-sign-in", "unknown", origin), after: { wrongTokens: count } };
     await this.options.writer.commit("session", { audit: [entry] });
@@ -165,7 +177,7 @@ export class Sessions {
     return this.options.groups.flatMap(({ group, ...grant }) => (groups.includes(group) ? [grant] : []));
   }
 
-  /** Providers accept a refresh token once, so requests at the same time share one refresh. */
+  /** Providers accept a refresh token only once, so concurrent requests share one refresh. */
   private async refresh(id: string, secret: string): Promise<void> {
     const by = this.sessions.get(id)?.by;
     const now = this.options.clock.now();
@@ -175,7 +187,9 @@ export class Sessions {
     await running.finally(() => this.refreshes.delete(id));
   }
 
-  /** While the provider is away, the groups stay as they are. That ends with the session. */
+  /**
+   * While the provider is unreachable, the person keeps their groups, until the session expires.
+   */
   private async askProvider(id: string, by: ProviderProof, secret: string): Promise<void> {
     const { provider, clock, log } = this.options;
     if (provider === null || by.refreshToken === null) return;
@@ -192,7 +206,10 @@ export class Sessions {
     }
   }
 
-  /** The session has ended already, and the hub has deleted its only copy of the token. */
+  /**
+   * A failure is only logged, because the session has already ended and the hub has deleted its
+   * only copy of the token.
+   */
   private async revoke({ name, refreshToken }: ProviderProof, secret: string): Promise<void> {
     const { provider, log } = this.options;
     try {
@@ -208,7 +225,10 @@ export class Sessions {
     return { ...user, kind: "provider", confirmedAt: this.options.clock.now(), refreshToken };
   }
 
-  /** With the name of their token, because one person with two names could approve twice. */
+  /**
+   * If the person also has a token, its name is used, because one person with two names could
+   * approve twice.
+   */
   private async withKnownName(user: ProviderUser): Promise<ProviderUser> {
     const people = await this.options.store.listPeople();
     const owner = people.find(({ emails }) => emails.some((address) => user.emails.includes(address)));
@@ -222,7 +242,7 @@ export class Sessions {
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-/** AES-256-GCM with a key from a random secret. */
+/** Encrypts with AES-256-GCM, using a key that is derived from a random secret. */
 function seal(text: string, secret: string): string {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv("aes-256-gcm", keyOf(secret), nonce);
@@ -230,7 +250,7 @@ function seal(text: string, secret: string): string {
   return Buffer.concat([nonce, cipher.getAuthTag(), sealed]).toString("base64url");
 }
 
-/** Throws for another secret. */
+/** Throws if the secret is wrong. */
 function unseal(sealed: string, secret: string): string {
   const bytes = Buffer.from(sealed, "base64url");
   const decipher = createDecipheriv("aes-256-gcm", keyOf(secret), bytes.subarray(0, NONCE_BYTES));

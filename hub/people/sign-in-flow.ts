@@ -2,13 +2,14 @@ import { randomBytes } from "node:crypto";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 
 /**
- * One attempt to sign in at the identity provider. The browser keeps its secret in a cookie, so the
- * hub stores nothing until it succeeds, and an answer for another browser is refused.
+ * One attempt to sign in at the identity provider. The browser keeps the attempt's secret in a
+ * cookie, so the hub stores nothing until the sign-in succeeds, and an answer that was meant for
+ * another browser is refused.
  */
 export interface SignInFlow {
   state: string;
   nonce: string;
-  /** Of PKCE, RFC 7636. */
+  /** The PKCE code verifier (RFC 7636). */
   verifier: string;
 }
 

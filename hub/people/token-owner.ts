@@ -8,7 +8,7 @@ export interface TokenOwner {
   roles: readonly UserRole[];
   bundles?: readonly string[];
   sites?: LabelSelector;
-  /** In lower case. */
+  /** The addresses are in lower case. */
   emails: readonly string[];
 }
 

@@ -5,8 +5,8 @@ export interface HubEnvironment {
   log: Log;
   clock: Clock;
   random: Random;
-  /** Script of the child process that runs Git. */
+  /** The script of the child process that reads Git packs. */
   gitChild: string;
-  /** Folder of the built web page. */
+  /** The folder that contains the built web UI. */
   assets: string;
 }

@@ -7,7 +7,7 @@ import type { MetricsSources } from "../metrics/hub-metrics.ts";
 import type { Store } from "../store/store.ts";
 import type { ServerCertificate } from "../tls/server-certificate.ts";
 
-/** While PostgreSQL is away, metrics and alerts go on. */
+/** The wait is short, so that metrics and alerts keep working while PostgreSQL is unreachable. */
 const BACKUP_WAIT_MS = 1_000;
 
 interface HealthParts {
@@ -18,7 +18,10 @@ interface HealthParts {
 
 type Health = Pick<MetricsSources, "databaseSize" | "backupAt" | "certificateEndsAt">;
 
-/** What the hub's files and its store say about it. PostgreSQL has its own sizes. */
+/**
+ * Reports the database's size, the last backup and the certificate's expiry. PostgreSQL reports its
+ * own size, so the size is null there.
+ */
 export function hubHealth(config: HubConfig, { store, certificate, clock }: HealthParts): Health {
   const isServer = config.store !== undefined;
   const file = databaseFile(config);

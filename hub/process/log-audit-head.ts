@@ -5,8 +5,9 @@ import type { Store } from "../store/store.ts";
 const INTERVAL_MS = 10_000;
 
 /**
- * Writes the newest row of the audit log to the hub's own log, which usually leaves the machine. So
- * it shows later whether the end of the audit log was removed. Returns a function that stops it.
+ * Writes the number and hash of the audit log's newest row to the hub's own log, which is usually
+ * shipped off the machine. That log can later show whether rows were removed from the end of the
+ * audit log. Returns a function that stops the logging.
  */
 export function logAuditHead(store: Pick<Store, "audit">, { clock, log }: { clock: Clock; log: Log }): () => void {
   let logged = "";

@@ -24,13 +24,13 @@ interface BrokerParts {
   isLeading(): boolean;
 }
 
-/** All ways by which sites reach this hub over MQTT. */
+/** Combines all the ways in which sites reach this hub over MQTT. */
 interface SiteBus extends Bus, Pick<Broker, "admitHandshake"> {
-  /** Lets all sites go, so that they find the hub that leads. */
+  /** Disconnects all sites, so that they find the hub that is the leader. */
   disconnect(): void;
-  /** Takes a connection from a listener with TLS. */
+  /** Takes over a connection from a TLS listener. */
   accept(stream: Duplex, remote: string): void;
-  /** By site: null where the site has not proved who it is. */
+  /** Returns the connections by site. The value is null if the site has not proved its identity. */
   connections(): ReadonlyMap<string, SiteConnection | null>;
 }
 
@@ -48,13 +48,13 @@ export async function openBroker(config: HubConfig, parts: BrokerParts): Promise
     disconnect: () => {
       for (const each of all) each.disconnect();
     },
-    // While a fleet moves from one to the other, a site may be at either.
+    // While a fleet moves between the embedded and an external broker, a site may be at either.
     publish: async (...message) => void (await Promise.all(all.map((each) => each.publish(...message)))),
     close: async () => void (await Promise.all(all.map((each) => each.close()))),
   };
 }
 
-/** The embedded broker with all its ports. */
+/** Opens the embedded broker with all its ports. */
 async function openEmbeddedBroker(
   { fleet, mqtt, tls }: HubConfig,
   { engine, state, proofs, certificate, readFile, isLeading, environment: { log, clock } }: BrokerParts,
@@ -83,14 +83,14 @@ async function openExternalBroker(
     const { auth, ca } = readCredentials({ user, passwordFile, caFile });
     return { ...(auth !== undefined && "basic" in auth && auth.basic), ca };
   });
-  // Loaded only where it is used: the client costs memory.
+  // The module is loaded only when it is needed, because the MQTT client costs memory.
   const { externalBroker } = await import("../broker/external-broker.ts");
   const sites = () => state.members.keys();
   const isOnline = (site: string) => state.site(site).presence === "online";
   return externalBroker({ ...environment, url, credentials, fleet, proofs, sites, isOnline, isLeading }, engine);
 }
 
-/** Undefined where no broker asks this hub who a site is. */
+/** Returns undefined unless an external broker is configured to ask this hub about its clients. */
 export function brokerQuestions(
   { fleet, broker }: HubConfig,
   { engine, proofs }: { engine: Engine; proofs: ConnectionProofs },

@@ -14,7 +14,7 @@ interface PeopleParts extends Pick<HubEnvironment, "clock" | "log"> {
   stored: Pick<StoredState, "sessions">;
 }
 
-/** How people sign in. Throws `config` for an unreadable file. */
+/** Sets up the sessions and the identity provider. Throws `config` if a file cannot be read. */
 export function openPeople({ login }: Pick<HubConfig, "login">, parts: PeopleParts): PeopleOptions {
   const { store, writer, stored, clock, log } = parts;
   const groups = login?.groups ?? [];

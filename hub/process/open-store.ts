@@ -20,8 +20,8 @@ import type { Store } from "../store/store.ts";
 type StoreConfig = Pick<HubConfig, "dataDir" | "store">;
 
 /**
- * The store that the configuration names: SQLite in `dataDir`, or PostgreSQL. `log`: of a hub that
- * runs; commands take no lease, and watch for no lost changes.
+ * Opens the configured store, which is SQLite in `dataDir` or PostgreSQL. Only a running hub passes
+ * `log`. Commands do not, because they take no lease and do not watch for lost changes.
  */
 export async function openHubStore(config: StoreConfig, journal: Journal, log?: Log): Promise<Store> {
   mkdirSync(config.dataDir, { recursive: true });
@@ -30,20 +30,20 @@ export async function openHubStore(config: StoreConfig, journal: Journal, log?: 
   return postgresStore(readPostgresAccess(config.store), { journal, witness });
 }
 
-/** For `skerry-hub migrate`. */
+/** Does the work of `skerry-hub migrate`. */
 export async function moveHubStore(from: StoreConfig, to: StoreConfig): Promise<Readonly<Record<string, number>>> {
   if (to.store === undefined) mkdirSync(to.dataDir, { recursive: true });
   return moveStore(placeOf(from), placeOf(to), noJournal);
 }
 
-/** For `skerry-hub backup` and `restore`. */
+/** The PostgreSQL operations for `skerry-hub backup` and `skerry-hub restore`. */
 export const serverStore: ServerStore = {
   copy: (config, file) => copyPostgresToFile(accessOf(config), file),
   requireNoLeader: (config) => requireNoLeader(accessOf(config)),
   replace: (config, files) => replacePostgres(accessOf(config), files),
 };
 
-/** Remembers a complete backup where the hub looks for it. */
+/** Records a completed backup in the place where the hub looks for it. */
 export async function recordBackup(config: StoreConfig, file: string): Promise<void> {
   if (config.store === undefined) markBackup(config.dataDir, file);
   else await recordPostgresBackup(readPostgresAccess(config.store));

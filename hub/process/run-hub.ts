@@ -35,18 +35,18 @@ import { startStatusSender } from "./start-status-sender.ts";
 import { trackTokens } from "./track-tokens.ts";
 
 export interface RunningHub {
-  /** Of the API and the web page. Without a port in `http`, the one with TLS. */
+  /** The address of the API and the web UI. If `http` has no port, this is the address with TLS. */
   url: string;
-  /** null without `tls`. */
+  /** This is null if `tls` is not configured. */
   httpsUrl: string | null;
-  /** Empty if sites connect only with `tls`. */
+  /** This is empty if sites connect only through `tls`. */
   mqttUrl: string;
-  /** Resolves when another hub has taken the lease: this one has to stop. */
+  /** Resolves when another hub has taken the lease, which means that this hub has to stop. */
   lost: Promise<void>;
   stop(): Promise<void>;
 }
 
-/** Waits for the lease of the store, then runs a hub. Null where `signal` ended the wait. */
+/** Waits for the store's lease, then runs a hub. Returns null if `signal` aborted the wait. */
 export async function runHub(
   config: HubConfig,
   environment: HubEnvironment,
@@ -92,13 +92,14 @@ export async function runHub(
     const mirror = new RepositoryMirror({ folder: mirrorFolder, source, log });
     const report = (words: string) => leaderLease.commit("mirror", { notices: [notice(clock.now(), "source", words)] });
     const guard = new MirrorGuard({ folder: mirrorFolder, clock, log, report });
-    // After the source, whose end stops a download.
+    // Cleanups run in reverse order. The source closes first, which aborts a download that the
+    // mirror would wait for.
     cleanups.push(() => mirror.stop());
     cleanups.push(() => source.close());
     const state = new EngineState(stored, roots, records);
     const counters = new HubCounters(clock);
     const writer = counters.countCommits(recordProofs.addTo(leaderLease));
-    // Once after an upgrade of the hub, or with a new assign key.
+    // This happens once after an upgrade of the hub, or after a change of the assign key.
     if (unproven.length > 0) {
       const onError = (error: unknown) =>
         log.warn({}, `the next start verifies all site records again: ${formatError(error)}`);
@@ -155,7 +156,7 @@ export async function runHub(
       environment,
     });
     cleanups.push(() => bus.close());
-    // The page, metrics and alerts go on, so that people can see what is wrong.
+    // The web UI, metrics and alerts keep running, so that people can see what is wrong.
     leaderLease.watch({
       onRenewalFailed: () => void (counters.failedCommits += 1),
       onExpired: () => {
@@ -228,7 +229,7 @@ export async function runHub(
   }
 }
 
-/** Runs a hub whenever it gets the lease, until `signal`. */
+/** Runs a hub whenever this process holds the lease, until `signal` is aborted. */
 export async function runWithFailover(
   config: HubConfig,
   environment: HubEnvironment,

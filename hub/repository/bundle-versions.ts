@@ -16,13 +16,19 @@ import type { BundleVersion } from "./repository-state.ts";
 import { refusalOrThrow } from "./signed-documents.ts";
 
 export interface ReadVersions {
-  /** By the version in the signed manifest, or by the name in the source where it is refused. */
+  /**
+   * The key is the version in the signed manifest. For a refused version, it is the version's name
+   * in the source.
+   */
   versions: ReadonlyMap<string, BundleVersion>;
-  /** By the id in the source. */
+  /** The key is the version's id in the source. */
   refused: ReadonlyMap<string, AppError>;
 }
 
-/** All versions at a head of `bundles/<name>`. `known` caches them by their id, for one root. */
+/**
+ * Reads all versions at a head of `bundles/<name>`. `known` caches them by id, and is valid for
+ * only one root.
+ */
 export async function readVersions(
   source: Source,
   name: string,
@@ -32,7 +38,7 @@ export async function readVersions(
 ): Promise<ReadVersions> {
   const versions = new Map<string, BundleVersion>();
   const refused = new Map<string, AppError>();
-  // Oldest first: if two have the same version or order, the newer one is refused.
+  // The oldest is read first, so that if two have the same version or order, the newer is refused.
   const refs = (await source.versions(head)).toReversed();
   const ids = new Set(refs.map(({ id }) => id));
   for (const id of known.keys()) if (!ids.has(id)) known.delete(id);
@@ -50,7 +56,10 @@ export async function readVersions(
   return { versions, refused };
 }
 
-/** Compares all files of a version with its signed manifest. Returns why it is refused, or null. */
+/**
+ * Compares all files of a version with its signed manifest. Returns the reason for refusing the
+ * version, or null.
+ */
 export async function checkFiles(
   source: Source,
   name: string,
@@ -134,7 +143,7 @@ async function fetchManifest(source: Source, ref: VersionRef): Promise<SignedDoc
   }
 }
 
-/** Finds an older bundle with the same version or order, but other content. */
+/** Finds an earlier entry with the same version or order, but different content. */
 function findEquivocation(
   name: string,
   read: Extract<BundleVersion, { kind: "accepted" }> & { version: string },

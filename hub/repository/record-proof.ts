@@ -5,15 +5,16 @@ import { VERSION } from "../../shared/version.ts";
 import type { StoredRecord, Writer } from "../store/store.ts";
 
 /**
- * Proofs that this hub has verified a stored site record. Without them, each start would verify the
- * signatures of all sites again, because the database may have been edited. The key of the proofs
- * derives from the assign key, which is not in the database, so an edited row has no valid proof. A
- * proof of another version of the hub does not count, because that one may have checked less.
+ * Creates and checks proofs that this hub has verified a stored site record. Without them, every
+ * start would have to verify the signatures of all sites again, because the database may have been
+ * edited. The key for the proofs is derived from the assign key, which is not in the database, so
+ * an edited row has no valid proof. A proof from another version of the hub does not count, because
+ * that version may have checked less.
  */
 export class RecordProofs {
   readonly #hmac: (bytes: Uint8Array) => Buffer;
 
-  /** `rootDigest`: of the pinned root. */
+  /** `rootDigest` is the digest of the pinned root. */
   constructor(assignKey: PrivateKey, rootDigest: string) {
     const secret = assignKey.keyObject.export({ type: "pkcs8", format: "der" });
     const purpose = `skerry-hub-records@v1 ${VERSION} ${rootDigest}`;
@@ -26,7 +27,9 @@ export class RecordProofs {
     return proof.length === expected.length && timingSafeEqual(proof, expected);
   }
 
-  /** Adds a proof to each record of a commit. The engine commits verified records only. */
+  /**
+   * Wraps a writer so that it adds a proof to each record. The engine stores only verified records.
+   */
   addTo(writer: Pick<Writer, "commit">): Pick<Writer, "commit"> {
     const prove = (record: StoredRecord) => ({ ...record, proof: this.#proofOf(record).toString("base64") });
     return {
@@ -37,7 +40,7 @@ export class RecordProofs {
 
   #proofOf({ site, root, document }: StoredRecord): Buffer {
     const signatures = [...document.signatures].toSorted(([a], [b]) => (a < b ? -1 : 1));
-    // The JSON has no line end, so it cannot pass for a part of the body.
+    // The JSON contains no line break, so the boundary between it and the body is unambiguous.
     const head = Buffer.from(`${JSON.stringify([site, root, signatures])}\n`);
     return this.#hmac(Buffer.concat([head, document.body]));
   }

@@ -4,20 +4,24 @@ import type { Clock, Log } from "../../shared/ports.ts";
 import type { RepositoryState } from "./repository-state.ts";
 
 export interface PolledRepository {
-  /** Null where nothing changed. `onRead` may get the result before sites can download it. */
+  /**
+   * Returns null if nothing changed. `onRead` may get the new state before sites can download its
+   * content.
+   */
   poll(onRead: (state: RepositoryState) => Promise<void>): Promise<RepositoryState | null>;
 }
 
 export interface PollerOptions {
   repository: PolledRepository;
-  /** From the end of one poll to the next. */
+  /** The time from the end of one poll to the start of the next. */
   everyMs: number;
   clock: Clock;
   log: Log;
   /** The versions of `state` may not be in the mirror yet. */
   onRead(state: RepositoryState): Promise<void>;
   /**
-   * `state` is null if nothing changed. `words` report the loss or the return of the repository.
+   * `state` is null if nothing changed. The second argument is a message that the repository has
+   * become unreachable or reachable again, and is otherwise null.
    */
   onPoll(state: RepositoryState | null, words: string | null): Promise<void>;
 }
@@ -29,7 +33,7 @@ const DEBOUNCE_MS = 1_000;
 export class RepositoryPoller {
   private readonly options: PollerOptions;
   private hasFailed = false;
-  /** Monotonic: the server has asked to wait until then. */
+  /** The server has asked the hub to wait until this monotonic time. */
   private notBefore = 0;
   private isPollDue = false;
   private isPolling = false;
@@ -45,7 +49,7 @@ export class RepositoryPoller {
     this.isPollDue = false;
     void this.poll().then(() => {
       this.isPolling = false;
-      // A push during the poll may have been too late for it.
+      // The poll may have missed a push that came while it was running.
       if (!this.stopped) this.schedule(this.isPollDue ? DEBOUNCE_MS : this.options.everyMs);
     });
   }

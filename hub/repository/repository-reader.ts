@@ -26,9 +26,9 @@ import {
 export interface RepositoryOptions {
   source: FleetSource;
   journal: Journal;
-  /** SHA-256 of the pinned root. */
+  /** The SHA-256 of the pinned root. */
   digest: string;
-  /** The stored ones, verified. */
+  /** The stored roots and records, which the caller has verified. */
   roots: readonly AcceptedRoot[];
   records: ReadonlyMap<string, AcceptedRecord>;
 }
@@ -51,9 +51,12 @@ export class RepositoryReader {
   private readonly refusals = new Map<string, AppError>();
   /** The heads that were read with the newest root, by branch. */
   private readonly readHeads = new Map<string, string>();
-  /** By bundle, then by the id in the source. */
+  /** Caches the versions by bundle, and then by their id in the source. */
   private readonly readVersionsByBundle = new Map<string, Map<string, BundleVersion & { version: string }>>();
-  /** Since the last returned state: a poll that fails half-way may have changed something. */
+  /**
+   * Whether anything changed since the last state was returned. This outlives a poll, because a
+   * poll that fails halfway may already have changed something.
+   */
   private hasChanged = false;
 
   constructor(options: RepositoryOptions) {
@@ -63,8 +66,8 @@ export class RepositoryReader {
   }
 
   /**
-   * Null where nothing changed. Throws `unreachable`, and the next poll continues from there. Other
-   * errors are among the refusals of the state, and are tried again with the next poll.
+   * Returns null if nothing changed. If it throws `unreachable`, the next poll continues where this
+   * poll stopped. Other errors appear among the state's refusals, and the next poll tries again.
    */
   async poll(): Promise<RepositoryState | null> {
     const heads = await this.fetch((source) => source.heads());
@@ -123,7 +126,7 @@ export class RepositoryReader {
 
   private async readRoots(head: string): Promise<void> {
     const { digest } = this.options;
-    // All of them, to find a second document with the number of an accepted one.
+    // All roots are fetched, to detect a second document with the number of an accepted root.
     const documents = await this.fetch((source) => source.roots(head, 0));
     const { roots, refused } = extendRoots(this.roots, documents, digest);
     if (roots.length > this.roots.length) {
@@ -179,7 +182,7 @@ export class RepositoryReader {
         ahead = null;
         const files = await reading;
         if (index + 1 < changed.length) ahead = read(changed[index + 1]);
-        // An error counts when its branch has its turn.
+        // An error is handled later, when the loop reaches its branch.
         ahead?.catch(() => {});
         await this.readRecords(branch, files, root);
       });
@@ -192,7 +195,7 @@ export class RepositoryReader {
       const site = siteOfPath(path);
       if (site === null) return [];
       const current = this.records.get(site);
-      // After a start, nearly all of them are as they are stored.
+      // After a start, nearly all records are identical to the stored ones, and need no new check.
       const isKnown = current && isAcceptedBy(root, current) && isSameDocument(current.document, document);
       return isKnown ? [] : [{ site, document, current }];
     });

@@ -12,9 +12,11 @@ import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";
 
 /** The fleet repository. Besides signed documents and bundles, it has files that people write. */
 export interface FleetSource extends Source {
-  /** Files below a folder at a head, sorted by path. A path begins with the folder. */
+  /**
+   * Returns the files below a folder at a head, sorted by path. Each path begins with the folder.
+   */
   files(head: string, folder: string): Promise<{ path: string; bytes: Uint8Array }[]>;
-  /** The commit that last changed each file, by path, as far as it is known. */
+  /** Returns the commit that last changed each file, by path, as far as it is known. */
   lastCommits(head: string, paths: readonly string[]): Promise<ReadonlyMap<string, FileCommit>>;
 }
 
@@ -23,26 +25,29 @@ export interface FileCommit {
   commit: string;
   name: string;
   email: string;
-  /** By its own account, ms. */
+  /** The commit time that the commit itself states, in ms since 1970. */
   at?: number;
 }
 
-/** The verified content of the fleet repository, always complete. */
+/** The verified content of the fleet repository. It is always the full state, not a difference. */
 export interface RepositoryState {
-  /** From the pinned root to the newest, without gaps. */
+  /** The roots from the pinned root to the newest, without gaps. */
   roots: readonly AcceptedRoot[];
-  /** See `rootsBefore`. */
+  /** The roots before the pinned root. See `rootsBefore`. */
   earlierRoots: readonly AcceptedRoot[];
   records: ReadonlyMap<string, AcceptedRecord>;
-  /** The signed fleet head; null where there is no valid one. */
+  /** The signed fleet head, or null if there is no valid head. */
   head: AcceptedHead | null;
-  /** By name, then by version. */
+  /** The versions, by the bundle's name and then by version. */
   bundles: ReadonlyMap<string, ReadonlyMap<string, BundleVersion>>;
-  /** Null where site records could not be read: a plan made now would miss their sites. */
+  /** This is null if site records could not be read, because a plan would then miss their sites. */
   rollouts: ReadonlyMap<string, RolloutFile> | null;
-  /** Known commits of `main` up to that of the rollout files, the newest first. */
+  /**
+   * The known commits of `main`, up to the commit that the rollout files were read from, newest
+   * first.
+   */
   mainCommits: readonly MainCommit[];
-  /** Everything that is refused now. */
+  /** Everything that is currently refused. */
   refusals: ReadonlyMap<string, AppError>;
 }
 
@@ -57,18 +62,21 @@ export interface AcceptedHead {
 export interface AcceptedRecord {
   record: VerifiedSiteRecord;
   document: SignedDocument;
-  /** Number of the root that accepted it. */
+  /** The number of the root under which the record was accepted. */
   root: number;
-  /** The newest root rejects it: until it is signed again, its site gets no new assignments. */
+  /**
+   * Set if the newest root rejects the record. Until the record is signed again, its site gets no
+   * new assignments.
+   */
   rejected: { root: number; error: AppError } | null;
 }
 
-/** Where a version comes from, for people. */
+/** Tells people where a version comes from. */
 export interface Publication {
   createdAt: string;
-  /** Names of the keys in the root. */
+  /** The names that the root gives the signing keys. */
   signedBy: readonly string[];
-  /** What it was built from. */
+  /** The source that the version was built from. */
   source: Pick<BundleManifest["source"], "repo" | "commit" | "path">;
 }
 
@@ -82,22 +90,22 @@ export type BundleVersion =
       variables: Readonly<Record<string, VariableDeclaration>>;
       scope?: BundleManifest["scope"];
       requires?: BundleManifest["requires"];
-      /** As `name:tag@digest`. */
+      /** The images, each as `name:tag@digest`. */
       images?: readonly string[];
-      /** It deletes the bundle. */
+      /** The version deletes the bundle. */
       removes?: boolean;
-      /** It has a phase with `noReturn`. */
+      /** The version has a phase with `noReturn`. */
       noReturn?: boolean;
-      /** Its objects depend on the labels of a site, or on its secret values. */
+      /** The version's objects depend on a site's labels, through overlays or variables. */
       readsLabels?: boolean;
-      /** The sites that may send its logs; null: none. */
+      /** The sites that may send this version's logs, or null if none may. */
       logSites?: LabelSelector | null;
       filesChecked: boolean;
       publication: Publication;
     }
   | { kind: "refused"; error: AppError };
 
-/** Names of the bundles with an accepted version that `before` does not have. */
+/** Returns the names of the bundles that have an accepted version that `before` lacks. */
 export function bundlesWithNews(before: RepositoryState["bundles"], after: RepositoryState["bundles"]): string[] {
   const digestOf = (version: BundleVersion | undefined) => (version?.kind === "accepted" ? version.digest : null);
   return [...after]
@@ -111,11 +119,11 @@ export function bundlesWithNews(before: RepositoryState["bundles"], after: Repos
 
 /** A file `rollouts/<name>.yaml`. */
 export type RolloutFile = {
-  /** The commit that last changed it. */
+  /** The commit that last changed the file. */
   commit: string;
-  /** Null where it is not known. */
+  /** This is null if the file's last change is not known. */
   author: FileCommit | null;
   sha256: string;
-  /** The signed authorization; null where the root requires none. */
+  /** The signed authorization, or null if the root requires none. */
   move: AuthorizedContent | null;
 } & ({ kind: "read"; spec: Rollout; where(pointer: string): string } | { kind: "refused"; error: AppError });

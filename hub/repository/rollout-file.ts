@@ -7,10 +7,13 @@ import { signedDocuments } from "../common/repository/document-files.ts";
 import { openRolloutFile } from "../common/repository/open-rollout-file.ts";
 import type { FileCommit, RolloutFile } from "./repository-state.ts";
 
-/** Runs have names like `<rollout>-12`, which must be DNS labels. */
+/** The length is limited because runs have names like `<rollout>-12`, which must be DNS labels. */
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,50}[a-z0-9])?$/;
 
-/** Rollout files by name. With the role `move`, each needs a signed `<name>.move.json`. */
+/**
+ * Returns the rollout files by name. If the root has the role `move`, each file needs a signed
+ * `<name>.move.json`.
+ */
 export function readRolloutFiles(
   files: readonly { path: string; bytes: Uint8Array }[],
   commit: string,
@@ -33,7 +36,7 @@ interface FileContext {
   commit: string;
   author: FileCommit | null;
   root: TrustedRoot;
-  /** By path; null where the root requires none. */
+  /** The authorizations by path, or null if the root requires none. */
   authorizations: ReadonlyMap<string, SignedDocument> | null;
 }
 

@@ -20,8 +20,8 @@ export function extendRoots(
 }
 
 /**
- * Roots before the pinned one, for sites that have been offline since then. The hub only passes
- * them on: its pin does not prove them, and sites verify them from their own.
+ * Returns the roots before the pinned root, for sites that have been offline since then. The hub
+ * only passes them on. Its pin does not prove them, and each site verifies them from its own root.
  */
 export function rootsBefore(pinned: AcceptedRoot, documents: readonly SignedDocument[]): AcceptedRoot[] {
   const earlier: AcceptedRoot[] = [];
@@ -41,8 +41,8 @@ export function rootsBefore(pinned: AcceptedRoot, documents: readonly SignedDocu
 }
 
 /**
- * Verifies a site record, with its signatures in other threads. Throws a refusal; `record` for one
- * that is older than `current`.
+ * Verifies a site record, and checks its signatures in other threads. Throws a refusal, which is
+ * `record` if the record is older than `current`.
  */
 export async function acceptRecord(
   site: string,
@@ -51,7 +51,8 @@ export async function acceptRecord(
   current?: AcceptedRecord,
 ): Promise<AcceptedRecord> {
   const { keys } = roleSigners(root.root, "site");
-  // Most records have one. A hostile one may have thousands, which are refused without a check.
+  // Most records have one signature. A hostile record may have thousands, and is refused without
+  // checking them all.
   const signatures = [...document.signatures.values()].slice(0, 2);
   const verify = await verifySshInBackground(document.body, signatures, SITE_NAMESPACE, keys);
   const record = verifySiteRecord(document, site, root.root, verify);
@@ -60,7 +61,9 @@ export async function acceptRecord(
   return { record, document, root: root.root.document.number, rejected: null };
 }
 
-/** Verifies an accepted record with a newer root. A rejected one is kept and marked. */
+/**
+ * Verifies an accepted record against a newer root. A rejected record is kept, and marked as such.
+ */
 export async function recheckRecord(
   site: string,
   accepted: AcceptedRecord,
@@ -75,10 +78,15 @@ export async function recheckRecord(
   }
 }
 
-/** So many records are verified at the same time: messages of sites wait for the same threads. */
+/**
+ * Only this many records are verified at once, because messages from sites need the same threads.
+ */
 const AT_ONCE = 100;
 
-/** Calls `verify` for each item. The hub answers others meanwhile. The results keep their order. */
+/**
+ * Calls `verify` for each item, in batches so that the hub stays responsive. The results keep the
+ * order of the items.
+ */
 export async function verifyEach<T, R>(items: readonly T[], verify: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (let start = 0; start < items.length; start += AT_ONCE) {
@@ -87,7 +95,7 @@ export async function verifyEach<T, R>(items: readonly T[], verify: (item: T) =>
   return results;
 }
 
-/** Returns an error about the content, and throws any other. */
+/** Returns the error if it is about the content, and throws any other error. */
 export function refusalOrThrow(error: unknown): AppError {
   if (error instanceof AppError && error.code !== "unreachable" && error.code !== "internal") return error;
   throw error;

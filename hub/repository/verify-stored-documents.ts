@@ -9,9 +9,9 @@ import { acceptRecord, extendRoots, recheckRecord, verifyEach } from "./signed-d
 
 /**
  * Verifies the stored documents again at each start, because the database may have been edited. A
- * record needs a valid proof, or is verified with the root that accepted it; then a newer root has
- * to accept it too. `unproven` are valid records without a proof. Throws `config` where the roots
- * do not begin with the pinned one.
+ * record needs a valid proof, or else is verified against the root that accepted it. After that,
+ * the newest root has to accept it too. `unproven` lists the valid records without a proof. Throws
+ * `config` if the stored roots do not begin with the pinned root.
  */
 export async function verifyStoredDocuments(
   { roots: documents, records: stored }: Pick<StoredState, "roots" | "records">,

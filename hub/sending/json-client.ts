@@ -5,12 +5,14 @@ import { ServerRefusal } from "./server-refusal.ts";
 
 const IDLE_TIMEOUT_MS = 30_000;
 const RESPONSE_MAX_BYTES = 256 * 1024;
-/** The text of these answers says why, so they are not errors of the connection. */
+/**
+ * The body of these responses explains the refusal, so they are not treated as connection errors.
+ */
 const EXPLAINED = [301, 302, 303, 307, 308, 401, 403];
 
 export interface JsonClientOptions extends Pick<HttpClientOptions, "url" | "authorization" | "ca" | "proxy"> {
   clock: Pick<Clock, "now">;
-  /** What to do if the server refuses something. */
+  /** The advice to give if the server refuses a request. */
   fix: string;
 }
 
@@ -25,8 +27,8 @@ export class JsonClient {
   }
 
   /**
-   * Returns the text of a 2xx answer. Throws `ServerRefusal` for any other. `name`: of the address
-   * in messages, where the address itself is a secret.
+   * Returns the body of a 2xx response, and throws `ServerRefusal` for any other status. `name`
+   * replaces the URL in messages, if the URL itself is a secret.
    */
   async post(url: string, body: string, headers: Readonly<Record<string, string>> = {}, name = url): Promise<string> {
     const answer = await this.#http.request({
@@ -43,7 +45,7 @@ export class JsonClient {
       expects: EXPLAINED,
       bodyIsOptional: true,
     });
-    // The status decides. A text that breaks off must not have the same message sent again.
+    // Only the status counts. A truncated body must not cause the same message to be sent again.
     const text = await readBody(answer).then(
       (bytes) => Buffer.from(bytes).toString("utf8"),
       () => "",

@@ -4,17 +4,17 @@ import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { ServerRefusal } from "./server-refusal.ts";
 
 export interface SenderOptions<T> {
-  /** Such as `the commit status`, for the log. */
+  /** Names what is sent in log messages, such as `the commit status`. */
   what: string;
-  /** Name in the journal. */
+  /** The name of the effect in the journal. */
   effect: string;
   unsent(): readonly T[];
   send(item: T): Promise<void>;
-  /** Stores that it was sent. */
+  /** Records that the item was sent. */
   onSent(item: T): Promise<void>;
-  /** Fields for the log. */
+  /** Returns the fields that identify the item in the log. */
   describe(item: T): object;
-  /** Default 10 minutes. */
+  /** The default is 10 minutes. */
   maxBackoffMs?: number | undefined;
   clock: Clock;
   random: Random;
@@ -28,8 +28,8 @@ const MIN_BACKOFF_MS = 5_000;
 const MAX_BACKOFF_MS = 600_000;
 
 /**
- * Sends to a server of others, and repeats what failed with backoff, without end. What was sent but
- * not stored as sent is sent again.
+ * Sends items to a third-party server, and retries failures indefinitely with backoff. An item that
+ * was sent but not recorded as sent is sent again.
  */
 export class RetryingSender<T> {
   readonly #options: SenderOptions<T>;
@@ -68,7 +68,10 @@ export class RetryingSender<T> {
     });
   }
 
-  /** Null if all were sent. A server that asks to wait gets nothing more in the meantime. */
+  /**
+   * Returns null if all items were sent. A server that asks the hub to wait gets nothing more in
+   * the meantime.
+   */
   async #sendAll(): Promise<{ retryAfterMs: number } | null> {
     const { what, effect, unsent, send, onSent, describe, journal, log } = this.#options;
     let failure: { retryAfterMs: number } | null = null;

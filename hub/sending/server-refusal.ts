@@ -3,7 +3,7 @@ import { AppError, type ErrorDetails } from "../../shared/errors.ts";
 /** A server did not accept what was sent to it. */
 export class ServerRefusal extends AppError {
   readonly status: number;
-  /** How long the server asks to wait; 0 where it does not. */
+  /** How long the server asks the hub to wait, or 0 if it does not ask. */
   readonly retryAfterMs: number;
 
   constructor(status: number, text: string, details: ErrorDetails & { retryAfterMs: number }) {

@@ -15,25 +15,28 @@ export const ALERT_KINDS = [
 ] as const;
 export type AlertKind = (typeof ALERT_KINDS)[number];
 
-/** A problem that people are told of once when it begins, and once when it is over. */
+/** A problem that people are notified of once when it begins, and once when it ends. */
 export interface Alert {
   id: string;
   kind: AlertKind;
-  /** When it began, ms. */
+  /** When the problem began, in ms since 1970. */
   since: number;
-  /** Runs, sites or error codes that still have the problem, as far as it is not over. */
+  /** The runs, sites or error codes that still have the problem, as long as the alert is open. */
   subjects: readonly string[];
-  /** The first of them at the beginning, and how many they were. */
+  /** The first subject when the alert began, and how many subjects there were. */
   first: string;
   total: number;
-  /** The explanation for the first of them. */
+  /** The explanation for the first subject. */
   words: string;
-  /** When the last of them recovered. */
+  /** When a subject last recovered. */
   changedAt: number;
   endedAt: number | null;
-  /** The few that were left over when most had recovered: that message named them. */
+  /**
+   * The alert covers the few subjects that were left when most had recovered. The message about
+   * that recovery has already named them.
+   */
   isRest?: true;
-  /** By receiver: the last message that it accepted. */
+  /** For each receiver, the last message that it accepted. */
   sent: Readonly<Record<string, AlertPhase>>;
 }
 
@@ -41,6 +44,6 @@ export type AlertPhase = "open" | "ended";
 
 export interface AlertState {
   alerts: readonly Alert[];
-  /** Problems that are too young for an alert: since when, by kind and subject. */
+  /** Problems that are too recent for an alert, with their start times by kind and subject. */
   pending: Readonly<Partial<Record<AlertKind, Readonly<Record<string, number>>>>>;
 }

@@ -8,10 +8,12 @@ type Row = Readonly<Record<string, Value>>;
 /** Writes rows to an empty table. */
 type Write = (table: { name: string; table: Table; changes: { rows: readonly Row[] } }) => void | Promise<void>;
 
-/** The plan of a run can have megabytes. */
+/** Pages are small because the plan of a single run can take megabytes. */
 const ROWS_PER_PAGE = 100;
 
-/** Copies the whole content of a store that does not change meanwhile, apart from its lease. */
+/**
+ * Copies the whole content of a store, except for its lease. The store must not change meanwhile.
+ */
 export async function copyTables(read: Query, write: Write): Promise<void> {
   for (const [name, described] of Object.entries<Table>(TABLES)) {
     const table = withRowNumbers(described);
@@ -19,7 +21,9 @@ export async function copyTables(read: Query, write: Write): Promise<void> {
   }
 }
 
-/** Compares the numbers of rows, and returns them. */
+/**
+ * Checks that both stores have the same number of rows in each table, and returns these numbers.
+ */
 export async function verifyCopy(source: Query, copy: Query): Promise<Readonly<Record<string, number>>> {
   const counts: Record<string, number> = {};
   for (const name of Object.keys(TABLES)) {
@@ -32,7 +36,9 @@ export async function verifyCopy(source: Query, copy: Query): Promise<Readonly<R
   return counts;
 }
 
-/** The rows of a log keep their numbers, because pages of events are read by them. */
+/**
+ * The rows of a log keep their numbers in the copy, because clients page through events by them.
+ */
 function withRowNumbers(table: Table): Table {
   if (table.log === undefined) return table;
   const { log: _log, ...rest } = table;

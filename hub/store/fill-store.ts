@@ -14,17 +14,17 @@ import { writeChanges } from "./write-postgres.ts";
 
 /** The content of a store to copy. */
 export interface StoreContent {
-  /** Of its last lease. */
+  /** The epoch of the store's last lease. */
   epoch: number;
   read: Query;
 }
 
-/** Numbers of rows by table. */
+/** The number of rows in each table. */
 export type RowCounts = Readonly<Record<string, number>>;
 
 /**
- * Replaces the content of a database in one transaction, which `finish` can still prevent. Throws
- * `busy` while a hub leads there.
+ * Replaces the content of a database in one transaction, which `finish` can still abort by
+ * throwing. Throws `busy` while a hub is the leader for that database.
  */
 export function fillPostgres(
   postgres: Postgres,
@@ -38,14 +38,14 @@ export function fillPostgres(
     for (const name of Object.keys(TABLES)) await query(`DELETE FROM ${name}`);
     await copyTables(read, (changes) => writeChanges(query, changes));
     const counts = await verifyCopy(read, query);
-    // Hubs that knew the content before are fenced.
+    // The higher epoch fences off all hubs that knew the earlier content.
     await query("UPDATE lease SET epoch = ?, holder = '', until = 0", Math.max(lease.epoch, epoch) + 1);
     await finish();
     return counts;
   });
 }
 
-/** Writes everything into a new database of SQLite, which only its owner may read. */
+/** Writes everything into a new SQLite database, which only its owner may read. */
 export async function fillFile(file: string, { epoch, read }: StoreContent, journal: Journal): Promise<RowCounts> {
   createFile(file);
   const database = openDatabase({ file, migrations: MIGRATIONS, journal });

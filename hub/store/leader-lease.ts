@@ -16,17 +16,20 @@ export interface LeaseOptions {
 
 export interface LeaseEvents {
   onRenewalFailed(): void;
-  /** Another hub may lead now. If none does, a later renewal makes the lease valid again. */
+  /** Another hub may be the leader now. If none is, a later renewal makes the lease valid again. */
   onExpired(): void;
 }
 
 const RETRY_MS = 1_000;
-/** On a full disk, the small write of a renewal may still work while each commit fails. */
+/**
+ * A failed commit is reported for at least this long, unless another commit succeeds. On a full
+ * disk, the small write of a renewal may still work while every commit fails.
+ */
 const COMMIT_FAILURE_MS = 60_000;
 
 /**
- * Opens the store. Waits while its server is away, and while older hubs use a database that has to
- * be upgraded. Null where `signal` ended the wait.
+ * Opens the store. Waits while the store's server is unreachable, and while older hubs use a
+ * database that has to be upgraded. Returns null if `signal` aborted the wait.
  */
 export async function openStore(
   open: () => Store | Promise<Store>,
@@ -50,13 +53,15 @@ export async function openStore(
   return null;
 }
 
-/** Waits until the lease of the store is free; null where `signal` ended the wait. */
+/**
+ * Waits until the store's lease is free, and takes it. Returns null if `signal` aborted the wait.
+ */
 export async function acquireLease(options: LeaseOptions, signal: AbortSignal): Promise<LeaderLease | null> {
   const { store, holder, ms, clock, log } = options;
   for (let isStandingBy = false; !signal.aborted; isStandingBy = true) {
     const requestedAt = clock.monotonic();
     const writer = await store.acquireLease(holder, ms).catch((error: unknown) => {
-      // The file may be locked by the other hub, if that one was suspended during a write.
+      // The other hub may hold a lock on the file, if it was suspended during a write.
       const isRepeated = error instanceof AppError && error.code === "storage" && isStandingBy;
       if (!isRepeated && !isAway(error)) throw error;
       log.warn({}, `requesting the lease failed: ${formatError(error)}`);
@@ -82,22 +87,27 @@ function sleep(clock: Clock, signal: AbortSignal): Promise<void> {
 }
 
 /**
- * The lease of the leading hub, renewed after each third of its time. If a renewal is late, nothing
- * is published until it succeeds; the lease is lost only when another hub has taken it.
+ * The leader's lease, which is renewed after each third of its duration. If a renewal is late,
+ * nothing is published until it succeeds. The lease is lost only when another hub has taken it.
  */
 export class LeaderLease {
-  /** Resolves when another hub has taken it, or the store has another state. */
+  /**
+   * Resolves when another hub has taken the lease, or when the store's state differs from the
+   * hub's.
+   */
   readonly lost: Promise<void>;
   readonly #options: LeaseOptions;
   readonly #writer: Writer;
   #resolveLost: () => void = () => {};
   #isLost = false;
-  /** Monotonic. Never later than the time in the store. */
+  /** A monotonic time that is never later than the lease's end in the store. */
   #validUntil: number;
   #cancel = (): void => {};
   #events: LeaseEvents | null = null;
   #cancelExpiry = (): void => {};
-  /** A renewal that works ends it from `until` on: monotonic. */
+  /**
+   * The last failed write. A successful renewal clears it only after the monotonic time `until`.
+   */
   #failure: { message: string; until: number } | null = null;
 
   constructor(options: LeaseOptions, writer: Writer, until: number) {
@@ -118,7 +128,7 @@ export class LeaderLease {
     return !this.#isLost && this.#options.clock.monotonic() < this.#validUntil;
   }
 
-  /** Why the last write failed; null where writes work. */
+  /** Returns the reason why the last write failed, or null if writes work. */
   writeFailure(): string | null {
     return this.#failure?.message ?? null;
   }
@@ -137,7 +147,7 @@ export class LeaderLease {
     }
   }
 
-  /** A bus that refuses to publish while the lease is not valid. */
+  /** Wraps a bus so that it refuses to publish while the lease is not valid. */
   fence(bus: Bus): Bus {
     return {
       ...bus,
@@ -153,7 +163,7 @@ export class LeaderLease {
     this.#cancel();
     if (!this.#isLost)
       await this.#writer.release().catch((error: unknown) => {
-        // It ends with its time, too.
+        // If the store is unreachable, the lease simply expires.
         if (!isAway(error)) throw error;
       });
     this.#isLost = true;
@@ -182,7 +192,10 @@ export class LeaderLease {
     });
   }
 
-  /** A renewal may never answer. After a suspend it gets a moment, because it mostly succeeds. */
+  /**
+   * A timer detects the expiry, because a renewal may never return. After a suspend, the renewal
+   * gets a short grace period, because it usually succeeds.
+   */
   #watchExpiry(): void {
     const events = this.#events;
     if (events === null) return;

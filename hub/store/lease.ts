@@ -4,9 +4,9 @@ import type { ProcessIdentity } from "../../shared/process/process-identity.ts";
 import { refuseMoved } from "./moved.ts";
 
 /**
- * The lease of the store. All hubs of a store run on one machine, so its uptime is their common
- * clock. A lease ends with its time, with its process, or with a reboot. Time only decides who may
- * take the lease: a write is valid if its epoch is the current one.
+ * The lease of an SQLite store. All hubs of such a store run on one machine, so they share its
+ * uptime as their clock. A lease ends when it expires, when its process ends, or at a reboot. Time
+ * only decides who may take the lease. A write is valid if its epoch is the current epoch.
  */
 interface Lease {
   epoch: number;
@@ -20,13 +20,13 @@ interface LeaseRequest {
   machine: ProcessIdentity;
   holder: string;
   ms: number;
-  /** Takes it from a hub that runs. */
+  /** Takes the lease even from a running hub. */
   isForced?: boolean;
 }
 
-/** Returns the new epoch; null where another process has the lease. */
+/** Returns the new epoch, or null if another process has the lease. */
 export function takeLease(database: Database, request: LeaseRequest): number | null {
-  // Checked before the transaction too, so that a hub that stands by writes nothing.
+  // This is checked before the transaction too, so that a standby hub writes nothing.
   if (isTaken(readUsableLease(database), request)) return null;
   return database.transaction("lease.take", () => {
     const before = readUsableLease(database);
@@ -56,7 +56,7 @@ export function releaseLease(database: Database, epoch: number): void {
   });
 }
 
-/** Throws `fenced` where another process has taken the lease since. */
+/** Throws `fenced` if another process has taken the lease in the meantime. */
 export function refuseFenced(database: Database, epoch: number): void {
   const { epoch: current, holder } = readLease(database);
   if (current === epoch) return;
@@ -66,7 +66,7 @@ export function refuseFenced(database: Database, epoch: number): void {
 function isTaken({ holder, boot, until, ms }: Lease, { machine, holder: requester, isForced }: LeaseRequest): boolean {
   if (isForced === true || holder === requester || boot !== machine.boot || machine.isGone(holder)) return false;
   const left = until - machine.now();
-  // More than its whole time is left only if the clock started again.
+  // If more than the lease's full duration is left, the clock has restarted and the lease is stale.
   return left > 0 && left <= ms;
 }
 

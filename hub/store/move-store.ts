@@ -13,12 +13,15 @@ import { migratePostgres } from "./postgres-schema.ts";
 import { PostgresWriter } from "./postgres-writer.ts";
 import { MIGRATIONS } from "./schema.ts";
 
-/** A store in a file of SQLite, or in PostgreSQL. `name` is for people, without a password. */
+/** A store in an SQLite file or in PostgreSQL. `name` is for messages, and contains no password. */
 export type StorePlace = { name: string } & ({ file: string } | { postgres: PostgresAccess });
 
-/** A store whose content moves. Its hub stands by meanwhile, and goes on if the move fails. */
+/**
+ * The store whose content is moved. Its hub stands by during the move, and continues if the move
+ * fails.
+ */
 interface Source extends StoreContent {
-  /** No hub can use it after this. */
+  /** After this, no hub can use the store. */
   markMoved(): Promise<void>;
   close(): Promise<void>;
 }
@@ -26,8 +29,9 @@ interface Source extends StoreContent {
 const LEASE_MS = 60_000;
 
 /**
- * Moves a fleet to an empty store. The target is complete or empty at any moment. Right before it
- * is complete, the source is marked: so no two hubs ever lead on two stores.
+ * Moves a fleet to an empty store. At every moment, the target is either complete or empty. The
+ * source is marked as moved just before the target is complete, so there are never two leaders on
+ * two stores.
  */
 export async function moveStore(from: StorePlace, to: StorePlace, journal: Journal): Promise<RowCounts> {
   if ("file" in to) return moveToFile(from, to, journal);
@@ -82,14 +86,14 @@ function openFile(file: string, mark: string, journal: Journal): Source {
   const setHolder = (holder: string) =>
     database.transaction("lease.move", () => database.run("UPDATE lease SET holder = ?, until = 0", holder));
   try {
-    // The command was killed before the target was complete.
+    // An earlier run of this command was killed before the target was complete.
     if (readFileLease(database).holder === mark) setHolder("");
     const epoch = takeLease(database, { machine, holder: machine.self, ms: LEASE_MS, isForced: true }) ?? 0;
     const renewal = setInterval(() => {
       try {
         renewLease(database, { machine, epoch, ms: LEASE_MS });
       } catch {
-        // If a hub has taken it meanwhile, `markMoved` fails.
+        // If a hub has taken the lease in the meantime, `markMoved` fails later.
       }
     }, LEASE_MS / 3);
     return {

@@ -2,12 +2,16 @@ import { AppError } from "../../shared/errors.ts";
 
 const MOVED = "moved to ";
 
-/** The holder of the lease of a store whose fleet is in another one now. */
+/**
+ * Returns the text that is stored as the lease's holder after the fleet has moved to another store.
+ */
 export function movedTo(place: string): string {
   return MOVED + place;
 }
 
-/** Two hubs on two stores would decide for the same sites. */
+/**
+ * A moved store must not be used, because two hubs on two stores would decide for the same sites.
+ */
 export function refuseMoved({ holder }: { holder: string }): void {
   if (!holder.startsWith(MOVED)) return;
   throw new AppError("config", `this fleet was ${holder}`, {

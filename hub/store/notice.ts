@@ -5,7 +5,10 @@ import type { Notice } from "./store.ts";
 
 const MAX_WORDS = 300;
 
-/** An event of the hub itself. The store gives it its number. `who`: the person who did it. */
+/**
+ * Creates an event of the hub itself. The store assigns its number. `who` is the person who caused
+ * the event.
+ */
 export function notice(
   at: number,
   kind: EventKind,

@@ -3,8 +3,8 @@ import { connectPostgres, type PostgresAccess, type PostgresQuery } from "./post
 import { SERVER_TIME } from "./postgres-lease.ts";
 
 /**
- * Remembers in the database itself that `skerry-hub backup` copied it, because that can run on any
- * machine. The first backup creates the table.
+ * Records a backup in the database itself, because `skerry-hub backup` can run on any machine. The
+ * first backup creates the table.
  */
 export async function recordPostgresBackup(access: PostgresAccess): Promise<void> {
   const postgres = await connectPostgres(access, noJournal);
@@ -18,7 +18,7 @@ export async function recordPostgresBackup(access: PostgresAccess): Promise<void
   }
 }
 
-/** By the server's clock, ms; null before the first. */
+/** Returns the time on the server's clock in ms, or null if there is no backup yet. */
 export async function newestPostgresBackup(query: PostgresQuery): Promise<number | null> {
   const [table] = await query<{ name: string | null }>("SELECT to_regclass('backups')::text AS name");
   if (table?.name == null) return null;

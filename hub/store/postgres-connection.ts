@@ -8,7 +8,7 @@ import type { Value } from "./table.ts";
 export interface PostgresAccess {
   url: string;
   password?: Credential;
-  /** PEM. */
+  /** The certificate authority, as PEM. */
   ca?: string;
 }
 
@@ -18,32 +18,35 @@ export type PostgresQuery = <Row>(sql: string, ...values: (Value | readonly Valu
 export interface Postgres {
   query: PostgresQuery;
   /**
-   * As `transaction` of SQLite. Statements that `work` does not wait for are sent together. After
-   * `unreachable`, the changes may be stored or not.
+   * Works like `transaction` for SQLite. Statements that `work` does not await are sent together.
+   * After `unreachable`, the changes may or may not be stored.
    */
   transaction<T>(effect: string, work: (query: PostgresQuery) => Promise<T>): Promise<T>;
   close(): Promise<void>;
 }
 
 const CONNECT_MS = 5_000;
-/** A network that drops packets gives no error. */
+/** Queries need a timeout, because a network that drops packets causes no error. */
 const QUERY_MS = 30_000;
 const INT8 = 20;
-/** pg_hba.conf refuses a connection with TLS or one without, or the handshake fails. */
+/**
+ * These codes mean that pg_hba.conf refuses a connection with TLS or without it, or that the
+ * handshake failed.
+ */
 const WRONG_WAY = /^(?:28000$|EPROTO$|ERR_SSL_)/;
 
 /**
- * A hub that is suspended or cut off in a transaction must not lock out the next one. An
- * acknowledged commit must survive a crash, also where the server's default is another one.
+ * A hub that is suspended or cut off during a transaction must not lock out the next hub. An
+ * acknowledged commit must survive a crash, even if the server's default does not guarantee that.
  */
 const BEGIN = `BEGIN;
   SET LOCAL synchronous_commit = on;
   SET LOCAL idle_in_transaction_session_timeout = '5s';
   SET LOCAL lock_timeout = '10s'`;
 
-/** Connects when it is first used. All errors are `unreachable` or `storage`. */
+/** Connects on first use. All errors are `unreachable` or `storage`. */
 export async function connectPostgres(access: PostgresAccess, journal: Journal): Promise<Postgres> {
-  // Loaded only where it is used: a hub on SQLite needs no memory for it.
+  // The driver is loaded only when it is needed, so that it costs a hub on SQLite no memory.
   const { default: pg } = await import("pg");
   let pools = (await optionsOf(access)).map((options): Pool => {
     const pool = new pg.Pool({
@@ -58,7 +61,7 @@ export async function connectPostgres(access: PostgresAccess, journal: Journal):
     pool.on("connect", (client: Client) => client.on("error", () => {}));
     return pool;
   });
-  /** The way that worked is tried first the next time. */
+  /** Tries each TLS mode in order. The mode that worked is tried first the next time. */
   const connect = async (): Promise<PoolClient> => {
     let failure: unknown;
     for (const pool of pools) {
@@ -69,7 +72,7 @@ export async function connectPostgres(access: PostgresAccess, journal: Journal):
       } catch (error) {
         const { code = "", message } = error as NodeJS.ErrnoException;
         const hasNoTls = message.includes("does not support SSL");
-        // The refusal of the other way says more.
+        // An error from the other attempt is more helpful than "does not support SSL".
         if (!hasNoTls || failure === undefined) failure = error;
         if (!hasNoTls && !WRONG_WAY.test(code)) break;
       }
@@ -110,7 +113,8 @@ export async function connectPostgres(access: PostgresAccess, journal: Journal):
         await query("COMMIT");
         isFailed = false;
       } finally {
-        // Closing the connection rolls back. The next one may reach another server.
+        // Closing the connection rolls the transaction back. A new connection may reach another
+        // server.
         client.release(isFailed);
       }
       journal(effect, "after");
@@ -122,7 +126,10 @@ export async function connectPostgres(access: PostgresAccess, journal: Journal):
   };
 }
 
-/** For each way to connect that `sslmode` allows, in the order in which psql tries them. */
+/**
+ * Returns the options for each way to connect that `sslmode` allows, in the order in which psql
+ * tries them.
+ */
 async function optionsOf({ url, password, ca }: PostgresAccess): Promise<PoolConfig[]> {
   const { parse, toClientConfig } = await import("pg-connection-string");
   try {
@@ -138,7 +145,7 @@ async function optionsOf({ url, password, ca }: PostgresAccess): Promise<PoolCon
       ssl,
       pipeline: true,
       application_name: `skerry-hub@${hostname()}`,
-      // Commits, renewals of the lease, and what people read.
+      // The connections serve commits, renewals of the lease, and read requests from people.
       max: 4,
       connectionTimeoutMillis: CONNECT_MS,
       query_timeout: QUERY_MS,
@@ -151,7 +158,7 @@ async function optionsOf({ url, password, ca }: PostgresAccess): Promise<PoolCon
 
 type Tls = NonNullable<PoolConfig["ssl"]>;
 
-/** `parsed`: what the address says of TLS. With `ca`, the certificate is always verified. */
+/** `parsed` is the TLS setting from the address. With `ca`, the certificate is always verified. */
 function tlsAttempts(mode: string | undefined, parsed: Tls | undefined, ca: string | undefined): Tls[] {
   if (ca !== undefined) return [{ ca, ...(mode === "verify-ca" && { checkServerIdentity: () => undefined }) }];
   const unverified = { ...(typeof parsed === "object" && parsed), rejectUnauthorized: false };
@@ -165,7 +172,7 @@ function numbered(sql: string): string {
 }
 
 /**
- * The server is away or is no server to write to, so that a later attempt can succeed:
+ * These codes mean that the server is unavailable or read-only, so a later attempt can succeed. See
  * https://www.postgresql.org/docs/current/errcodes-appendix.html
  */
 const UNREACHABLE = /^(?:08|57P|53300$|25006$|25P03$)/;
@@ -180,12 +187,15 @@ const FIXES: Readonly<Record<string, string>> = {
   "53300": "raise `max_connections` of the server, or end other programs; a hub needs 4",
 };
 
-/** With the words of PostgreSQL. An error of another origin stays as it is. */
+/**
+ * Converts an error to an AppError that quotes PostgreSQL's message. An AppError is returned
+ * unchanged.
+ */
 function postgresError(cause: unknown): unknown {
   if (!(cause instanceof Error) || cause instanceof AppError) return cause;
   const { code = "" } = cause as { code?: string };
   const isFromServer = /^[0-9A-Z]{5}$/.test(code) && "severity" in cause;
-  // Node tried several addresses.
+  // If Node tried several addresses, it throws an AggregateError without a message.
   const message = cause.message || (cause instanceof AggregateError ? String(cause.errors[0]) : code);
   const isUnreachable = !isFromServer || UNREACHABLE.test(code);
   return new AppError(isUnreachable ? "unreachable" : "storage", `PostgreSQL: ${message}`, { fix: FIXES[code], cause });

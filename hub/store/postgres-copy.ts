@@ -8,7 +8,7 @@ import { readLease, refuseLeader } from "./postgres-lease.ts";
 import { knownSchema, migratePostgres } from "./postgres-schema.ts";
 import { MIGRATIONS } from "./schema.ts";
 
-/** Copies a store in PostgreSQL to a new database of SQLite, also while a hub uses it. */
+/** Copies a PostgreSQL store to a new SQLite database, even while a hub uses the store. */
 export async function copyPostgresToFile(access: PostgresAccess, file: string): Promise<void> {
   const postgres = await connectPostgres(access, noJournal);
   try {
@@ -19,8 +19,8 @@ export async function copyPostgresToFile(access: PostgresAccess, file: string): 
 }
 
 /**
- * Replaces a store in PostgreSQL by that in a file, and keeps what was there in the file `kept`.
- * Returns false where nothing was there. Throws `busy` while a hub leads.
+ * Replaces a PostgreSQL store with the content of `file`, and saves the old content in the file
+ * `kept`. Returns false if the store was empty. Throws `busy` while a hub is the leader.
  */
 export async function replacePostgres(
   access: PostgresAccess,
@@ -43,7 +43,7 @@ export async function replacePostgres(
   }
 }
 
-/** Throws `busy` while a hub leads on this store. */
+/** Throws `busy` while a hub is the leader for this store. */
 export async function requireNoLeader(access: PostgresAccess): Promise<void> {
   const postgres = await connectPostgres(access, noJournal);
   try {
@@ -53,7 +53,10 @@ export async function requireNoLeader(access: PostgresAccess): Promise<void> {
   }
 }
 
-/** Whether a hub ever led there. */
+/**
+ * Throws `busy` while a hub is the leader. Otherwise returns whether any hub has ever used the
+ * store.
+ */
 async function requireFreeLease(postgres: Postgres): Promise<boolean> {
   const request = { machine, holder: machine.self };
   await migratePostgres(postgres, request);

@@ -4,27 +4,27 @@ import { refuseMoved } from "./moved.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
 
 /**
- * The lease of a store in PostgreSQL. Its hubs run on several machines, so the server's clock is
- * the common one. It may be set: then a hub takes over too early or too late, but the epoch still
- * fences the other one.
+ * The lease of a PostgreSQL store. Its hubs run on several machines, so they share the server's
+ * clock. If that clock is changed, a hub takes over too early or too late, but the epoch still
+ * fences off the old leader.
  */
 interface Lease {
   epoch: number;
   holder: string;
-  /** Boot of the machine on which the holder runs. */
+  /** The boot id of the machine on which the holder runs. */
   boot: string;
   until: number;
   ms: number;
   lastCommit: string;
-  /** By the server's clock. */
+  /** The current time on the server's clock. */
   now: number;
 }
 
-/** Who asks for the lease. */
+/** Identifies the process that asks for the lease. */
 export interface PostgresLease {
   machine: ProcessIdentity;
   holder: string;
-  /** Takes it from a hub that runs. */
+  /** Takes the lease even from a running hub. */
   isForced?: boolean;
 }
 
@@ -50,11 +50,11 @@ export function isLeaseTaken({ holder, boot, until, ms, now }: Lease, request: P
   // Another machine may have a process with the same name.
   if (boot === machine.boot && (holder === request.holder || machine.isGone(holder))) return false;
   const left = until - now;
-  // More than its whole time is left only if the clock was set back.
+  // If more than the lease's full duration is left, the clock was set back.
   return left > 0 && left <= ms;
 }
 
-/** Throws `busy` while a hub leads. */
+/** Throws `busy` while a hub is the leader. */
 export function refuseLeader(lease: Lease, request: PostgresLease): void {
   if (isLeaseTaken(lease, request)) throw new AppError("busy", "a hub uses this database", { fix: "stop it first" });
 }
@@ -63,12 +63,12 @@ export function fencedError({ epoch }: Pick<Lease, "epoch">): AppError {
   return new AppError("fenced", `another hub took over the store: epoch ${epoch}`);
 }
 
-/** Returns the new epoch and the last commit; null where another hub has the lease. */
+/** Returns the new epoch and the id of the last commit, or null if another hub has the lease. */
 export async function takePostgresLease(
   postgres: Postgres,
   request: PostgresLease & { ms: number },
 ): Promise<{ epoch: number; lastCommit: string } | null> {
-  // Checked before the transaction too, so that a hub that stands by writes nothing.
+  // This is checked before the transaction too, so that a standby hub writes nothing.
   if (isLeaseTaken(await readUsableLease(postgres.query), request)) return null;
   return postgres.transaction("lease.take", async (query) => {
     const { epoch, lastCommit, ...before } = await readUsableLease(query, "FOR UPDATE");

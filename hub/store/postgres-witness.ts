@@ -9,7 +9,7 @@ import { readUsableLease } from "./postgres-lease.ts";
 import { LAST_AUDIT } from "./queries.ts";
 import { writeUpdate } from "./write-postgres.ts";
 
-/** How far a database has come. `audit` and `hash`: of the newest row of the audit log. */
+/** How far a database has advanced. `audit` and `hash` identify the newest row of the audit log. */
 const position = z.object({ term: z.int(), epoch: z.int(), commits: z.int(), audit: z.int(), hash: z.string() });
 export type Position = z.infer<typeof position>;
 
@@ -19,14 +19,15 @@ const POSITION = `SELECT term, epoch, last_commit AS "lastCommit", coalesce(head
   FROM meta, lease LEFT JOIN (${LAST_AUDIT}) AS head ON true`;
 const LOST = "the database has lost changes, for example in a failover to a replica that was behind";
 
-/** The id of a commit begins with its number. Those of 0.2.0 have none. */
+/** The id of a commit begins with its number. Ids from 0.2.0 have no number. */
 export function commitNumber(id: string): number {
   return Number(/^(\d+) /.exec(id)?.[1] ?? 0);
 }
 
 /**
- * Remembers outside of PostgreSQL how far it has come. A replica that takes over may lack a pause
- * or an abort, and no site can prove such a loss. Each hub is a witness, also while it stands by.
+ * Remembers outside PostgreSQL how far the database has advanced. A replica that takes over may
+ * lack a pause or an abort, and no site can prove such a loss. Every hub is a witness, even while
+ * it stands by.
  */
 export class PostgresWitness {
   readonly #file: string;
@@ -56,7 +57,7 @@ export class PostgresWitness {
     }
   }
 
-  /** Null where the database lacks something that this hub has seen. */
+  /** Returns null if the database lacks something that this hub has seen. */
   async read(query: PostgresQuery): Promise<Position | null> {
     const seen = this.#seen;
     const [row] = await query<Omit<Position, "commits"> & { lastCommit: string; knownHash: string }>(
@@ -66,19 +67,25 @@ export class PostgresWitness {
     if (row === undefined) return null;
     const { lastCommit, knownHash, ...rest } = row;
     const found = { ...rest, commits: commitNumber(lastCommit) };
-    // The runs were paused when the term rose.
+    // A higher term is accepted, because the runs were already paused when the term was raised.
     if (found.term > seen.term) return found;
-    // The hash also shows a loss after which another hub has written more.
+    // The hash reveals a loss even if another hub has written more rows since.
     return compare(found, seen) < 0 || knownHash !== seen.hash ? null : found;
   }
 
-  /** Only for what is committed. An answer that a newer one has overtaken changes nothing. */
+  /**
+   * Call this only for committed changes. A position that is older than the known position is
+   * ignored.
+   */
   remember(found: Partial<Position>): void {
     const next = { ...this.#seen, ...found };
     if (compare(next, this.#seen) >= 0) this.#seen = next;
   }
 
-  /** The hub goes on without the file, because the fleet does not depend on this disk. */
+  /**
+   * If the file cannot be written, the hub continues, because the fleet does not depend on this
+   * disk.
+   */
   save(): void {
     const text = JSON.stringify(this.#seen);
     if (text === this.#saved) return;
@@ -92,7 +99,7 @@ export class PostgresWitness {
 
   async #markLost(query: PostgresQuery): Promise<Position | null> {
     const { epoch, now } = await readUsableLease(query, "FOR UPDATE");
-    // Another hub may have been faster.
+    // Another hub may already have marked the loss.
     const found = await this.read(query);
     if (found !== null) return found;
     const term = this.#seen.term + 1;

@@ -8,10 +8,13 @@ import { isAway, retryWhileAway } from "./retry-while-away.ts";
 import type { Batch, Writer } from "./store.ts";
 import { writeUpdate } from "./write-postgres.ts";
 
-/** A restart of the server takes some seconds. After this time, people should get an answer. */
+/**
+ * Commits are retried for this long. That covers a restart of the server, and still gives people a
+ * timely answer.
+ */
 const RETRY_MS = 10_000;
 
-/** Rolls back what was sent again. */
+/** Thrown to roll back a repeated attempt when the first attempt turns out to be stored. */
 const IS_STORED = new Error("this commit is stored");
 
 /** The answer to a commit can get lost with the connection, so the hub does not know its result. */
@@ -22,12 +25,12 @@ function mayBeStored(cause: unknown): AppError {
   });
 }
 
-/** A lease on a store in PostgreSQL. */
+/** Writes to a PostgreSQL store under a lease. */
 export class PostgresWriter implements Writer {
   readonly epoch: number;
   readonly #postgres: Postgres;
   readonly #witness: PostgresWitness | undefined;
-  /** The database has no other commit after this one. */
+  /** The id of the newest commit. The database must have no other commit after it. */
   #lastCommit: string;
   readonly #commits = new TurnQueue();
 
@@ -79,18 +82,19 @@ export class PostgresWriter implements Writer {
     });
     this.#lastCommit = commit;
     this.#witness?.remember(reached);
-    // Before the person gets an answer. Other commits are too many, and wait for the next renewal.
+    // The witness saves a person's change before the person gets an answer. Other commits are too
+    // frequent for that, and are saved at the next renewal.
     if (isByPerson) this.#witness?.save();
   }
 
-  /** Throws `IS_STORED` where the connection was lost after this commit had been stored. */
+  /** Throws `IS_STORED` if an earlier attempt stored this commit before the connection was lost. */
   async #begin(query: PostgresQuery, commit: string): Promise<void> {
     const sql = "UPDATE lease SET last_commit = ? WHERE epoch = ? AND last_commit = ? RETURNING 1";
     if ((await query(sql, commit, this.epoch, this.#lastCommit)).length > 0) return;
     const found = await readLease(query);
     if (found.epoch !== this.epoch) throw fencedError(found);
     if (found.lastCommit === commit) throw IS_STORED;
-    // A commit whose result never came is stored, or a standby server lacks the last ones.
+    // Either a commit whose result never arrived was stored, or a replica lacks the last commits.
     throw new AppError("fenced", "the database has another state than this hub, which has to read it again");
   }
 }

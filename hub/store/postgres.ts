@@ -12,12 +12,12 @@ import { MIGRATIONS } from "./schema.ts";
 import { type Store, tokenExists } from "./store.ts";
 import { writeUpdate } from "./write-postgres.ts";
 
-/** A hub that takes over must not end because the server restarts at this moment. */
+/** A hub that takes over must not exit just because the server restarts at that moment. */
 const LOAD_RETRY_MS = 60_000;
 
 /**
- * The store in a database of PostgreSQL, for hubs on several machines. Throws `unreachable` while
- * the server is away, and `busy` while an older hub uses the database.
+ * Opens the store in a PostgreSQL database, for hubs on several machines. Throws `unreachable`
+ * while the server cannot be reached, and `busy` while an older hub uses the database.
  */
 export async function postgresStore(
   access: PostgresAccess,

@@ -37,14 +37,14 @@ interface Body {
   body: string;
 }
 
-/** For `Stored`. */
+/** These three queries read the fields of `Stored`. */
 export const LAST_NOTICE = "SELECT max(number) AS number FROM events WHERE site = ''";
 export const LAST_AUDIT = "SELECT number, hash FROM audit ORDER BY number DESC LIMIT 1";
 export const RUN_ID = "SELECT id FROM runs WHERE id = ?";
 
-/** The reading half of a store. */
+/** Implements the read methods of a store. */
 export function readsOver(all: Query): Reads {
-  /** Documents of one type. */
+  /** Runs a query, and parses the `body` of each row as JSON. */
   const documents = async <T>(sql: string, ...values: Value[]) =>
     (await all<Body>(sql, ...values)).map(({ body }) => parseRow(body) as T);
   return {

@@ -3,12 +3,12 @@ import { AppError } from "../../shared/errors.ts";
 
 const PAUSE_MS = 200;
 
-/** Whether the server of the store cannot be reached now. */
+/** Whether the error means that the store's server cannot be reached at the moment. */
 export function isAway(error: unknown): boolean {
   return error instanceof AppError && error.code === "unreachable";
 }
 
-/** Repeats `attempt` while the server is away, for about `ms`. */
+/** Repeats `attempt` for about `ms` while the server cannot be reached. */
 export async function retryWhileAway<T>(ms: number, attempt: () => Promise<T>): Promise<T> {
   const start = performance.now();
   for (;;) {

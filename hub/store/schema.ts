@@ -1,7 +1,7 @@
 /**
- * The hub's database, as strings because the hub ships as bundled files. Released texts never
- * change: a change of the schema is a new text in `MIGRATIONS`. Runs, sites and sets are JSON,
- * because the hub reads each of them whole.
+ * The hub's database schema. It is written as strings, because the hub ships as bundled files. A
+ * released migration never changes, so a change to the schema is a new entry in `MIGRATIONS`. Runs,
+ * sites and assignment sets are stored as JSON, because the hub always reads them whole.
  */
 const SCHEMA = `
 CREATE TABLE meta (
@@ -96,7 +96,10 @@ CREATE TABLE events (
 CREATE INDEX events_of_site ON events (site);
 `;
 
-/** Why a restored hub starts nothing until a person resumes a run; NULL in normal operation. */
+/**
+ * The column says why a restored hub starts nothing until a person resumes a run. It is NULL in
+ * normal operation.
+ */
 const RESTORED = "ALTER TABLE meta ADD COLUMN restored TEXT;";
 
 /** Join files, and the machines that used them. */
@@ -113,10 +116,12 @@ CREATE TABLE join_requests (
 ) STRICT, WITHOUT ROWID;
 `;
 
-/** A JSON `FleetPause`; NULL where the fleet is not paused. */
+/** The column holds a `FleetPause` as JSON, or NULL if the fleet is not paused. */
 const PAUSED = "ALTER TABLE meta ADD COLUMN paused TEXT;";
 
-/** People who signed in, and what people changed. `hash` covers the row and the one before it. */
+/**
+ * Sessions and the audit log. An audit row's `hash` covers that row and the previous row's hash.
+ */
 const PEOPLE = `
 CREATE TABLE sessions (
   id TEXT PRIMARY KEY,
@@ -130,7 +135,7 @@ CREATE TABLE audit (
 ) STRICT;
 `;
 
-/** When sites connected (`online` 1) and went away (0). */
+/** Records when sites connected (`online` is 1) and disconnected (0). */
 const CONNECTIONS = `
 CREATE TABLE connections (
   row INTEGER PRIMARY KEY,
@@ -141,7 +146,7 @@ CREATE TABLE connections (
 ) STRICT;
 `;
 
-/** An `AlertState` in one row. */
+/** The table holds an `AlertState` in a single row. */
 const ALERTS = `
 CREATE TABLE alerts (
   only INTEGER PRIMARY KEY,
@@ -149,10 +154,13 @@ CREATE TABLE alerts (
 ) STRICT;
 `;
 
-/** Of the hub that verified the record; NULL where there is none. */
+/** The column holds the hub's proof that it verified the record, or NULL if there is none. */
 const PROOFS = "ALTER TABLE records ADD COLUMN proof TEXT;";
 
-/** Summaries of runs whose rows the hub no longer reads at its start. Events expire by age. */
+/**
+ * The table holds summaries of the runs that the hub does not load at its start. The index lets
+ * events expire by age.
+ */
 const ARCHIVE = `
 CREATE TABLE archive (
   id TEXT PRIMARY KEY,
@@ -162,7 +170,10 @@ CREATE TABLE archive (
 CREATE INDEX events_by_age ON events (site, at);
 `;
 
-/** A list of `Freeze` in one row. Hubs that would ignore it refuse this schema. */
+/**
+ * The table holds a list of `Freeze` in a single row. Older hubs, which would ignore freezes,
+ * refuse this schema.
+ */
 const FREEZES = `
 CREATE TABLE IF NOT EXISTS freezes (
   only INTEGER PRIMARY KEY,
@@ -171,12 +182,12 @@ CREATE TABLE IF NOT EXISTS freezes (
 `;
 
 /**
- * A JSON list of `PastRequest`. From this schema on, runs are stored as facts, which earlier hubs
- * cannot read: see `hub/engine/earlier-releases.ts`.
+ * The column holds a list of `PastRequest` as JSON. From this schema on, runs are stored as facts,
+ * which earlier hubs cannot read. See `hub/engine/earlier-releases.ts`.
  */
 const REQUESTS = "ALTER TABLE meta ADD COLUMN requests TEXT;";
 
-/** In order. `user_version` of a file says how many of them it has. */
+/** The migrations in order. A file's `user_version` says how many of them have been applied. */
 export const MIGRATIONS: readonly string[] = [
   SCHEMA,
   RESTORED,

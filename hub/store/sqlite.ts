@@ -13,10 +13,13 @@ import { type Store, tokenExists } from "./store.ts";
 import type { Changes, Stored, Table, Update } from "./table.ts";
 import { TABLES } from "./tables.ts";
 
-/** These tables grow with the years. `skerry-hub doctor` checks them. */
+/**
+ * These tables grow over the years, so they are not checked at each start. `skerry-hub doctor`
+ * checks them.
+ */
 const HISTORY = ["runs", "run_sites", "events", "connections", "audit"];
 
-/** The store in one SQLite file. A commit is named `store.<effect>` in the journal. */
+/** Opens the store in a single SQLite file. A commit is named `store.<effect>` in the journal. */
 export function sqliteStore(options: { file: string; journal: Journal; machine?: ProcessIdentity }): Store {
   const { machine = thisMachine } = options;
   const database = openDatabase({ ...options, migrations: MIGRATIONS, keepCopy: true, unchecked: HISTORY });

@@ -17,73 +17,82 @@ import type { StoredRun } from "../rollout/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
 
 /**
- * Port `store`: what the hub must know after a restart. Throws `storage`, and `unreachable` while a
- * server is away.
+ * Stores what the hub must know after a restart. Calls throw `storage`, or `unreachable` while a
+ * database server cannot be reached.
  */
 export interface Store {
-  /** Everything but events, people, the content of diffs and the sites of archived runs. */
+  /**
+   * Loads everything except events, people, the content of diffs and the sites of archived runs.
+   */
   load(): Promise<StoredState>;
-  /** Also an archived one. */
+  /** Loads a run, even if it is archived. */
   run(id: string): Promise<StoredRun | null>;
   /**
-   * The right to write, for `ms` from now by the clock of the store. Null where another holder has
-   * it. A holder that asks again gets a new lease, which ends its old one.
+   * Acquires the right to write, for `ms` from now on the store's clock. Returns null if another
+   * holder has the lease. A holder that asks again gets a new lease, which ends its old lease.
    */
   acquireLease(holder: string, ms: number): Promise<Writer | null>;
-  /** The owner of the token with this SHA-256. */
+  /** Returns the owner of the token with this SHA-256. */
   findPerson(hash: string): Promise<Person | null>;
-  /** By name. */
+  /** Returns the people sorted by name. */
   listPeople(): Promise<Person[]>;
-  /** Needs no lease: a command does it while a hub runs. Throws `busy` for a name that exists. */
+  /**
+   * Needs no lease, because a command calls it while a hub is running. Throws `busy` if the name
+   * already exists.
+   */
   createToken(person: Person, notice: Notice, audit?: readonly AuditEntry[]): Promise<void>;
-  /** False where no person has that name. */
+  /** Returns false if no person has that name. */
   revokeToken(name: string, notice: Notice, audit?: readonly AuditEntry[]): Promise<boolean>;
-  /** Sets `usedAt`. A token that is revoked meanwhile stays revoked. */
+  /** Sets `usedAt`. A token that was revoked in the meantime stays revoked. */
   markTokenUsed(hash: string, at: number): Promise<void>;
-  /** Newest first. `before`: a number of a row, for paging. */
+  /** Returns the newest rows first. `before` is a row number for paging. */
   audit(query: { before?: number; limit: number }): Promise<AuditRow[]>;
-  /** What a run would change at the sites that reported this hash; null where it is not stored. */
+  /**
+   * Returns what a run would change at the sites that reported this hash, or null if that diff is
+   * not stored.
+   */
   diff(run: string, hash: string): Promise<Diff | null>;
-  /** Newest first. `before` is a row number for paging. */
+  /** Returns the newest events first. `before` is a row number for paging. */
   events(query: { site?: string; before?: number; limit: number }): Promise<StoredEvent[]>;
-  /** The newest changes of the connection of a site, oldest first. */
+  /** Returns a site's most recent connects and disconnects, oldest first. */
   connections(query: { site: string; limit: number }): Promise<ConnectionChange[]>;
-  /** When `skerry-hub backup` last copied it, ms; null before the first time. */
+  /** Returns when `skerry-hub backup` last copied the store, in ms, or null if it never has. */
   newestBackupAt(): Promise<number | null>;
   close(): Promise<void>;
 }
 
-/** A lease on the store. */
+/** Writes to the store under a lease. */
 export interface Writer {
-  /** Higher than that of every lease before. */
+  /** The epoch is higher than that of every earlier lease. */
   readonly epoch: number;
   /**
-   * One transaction, durable when it resolves. Events that are stored already are skipped. Throws
-   * `fenced` once another holder has taken a lease; until then an expired lease can still write.
+   * Writes a batch in one transaction, which is durable when the promise resolves. Events that are
+   * already stored are skipped. Throws `fenced` once another holder has taken a lease. Until then,
+   * even an expired lease can write.
    */
   commit(effect: string, batch: Batch): Promise<void>;
-  /** Extends it to `ms` from now. Throws `fenced` where another holder has taken a lease. */
+  /** Extends the lease to `ms` from now. Throws `fenced` if another holder has taken a lease. */
   renew(ms: number): Promise<void>;
   release(): Promise<void>;
 }
 
 /** A user with a personal token. */
 export interface Person {
-  /** A DNS label. */
+  /** The name is a DNS label. */
   name: string;
-  /** SHA-256 of the token. The token itself is not stored. */
+  /** The SHA-256 of the token. The token itself is not stored. */
   hash: string;
   roles: readonly UserRole[];
-  /** The roles count only for bundles that match one of these patterns; left out: for all. */
+  /** Limits the roles to the bundles that match these patterns. By default, they apply to all. */
   bundles?: readonly string[];
-  /** The roles count only at these sites; left out: at all. */
+  /** Limits the roles to the sites that match this selector. By default, they apply to all. */
   sites?: LabelSelector;
-  /** In lower case. Commits with these author addresses count as theirs. */
+  /** Git commits with one of these lower-case author addresses count as this person's. */
   emails: readonly string[];
   createdAt: number;
-  /** When the token ends; left out: never. */
+  /** When the token expires. By default, it never does. */
   until?: number;
-  /** Its last use, to within an hour. */
+  /** The token's last use, accurate to an hour. */
   usedAt?: number;
 }
 
@@ -103,25 +112,25 @@ export function damagedDatabase(damage: string, where?: string): AppError {
 export interface StoredState {
   meta: Meta;
   sites: Site[];
-  /** Those that are not archived, oldest first. */
+  /** The runs that are not archived, oldest first. */
   runs: StoredRun[];
-  /** In the order in which they were archived. */
+  /** The archived runs, in the order in which they were archived. */
   archive: ArchivedRun[];
   assignments: SiteAssignment[];
   rollouts: SeenRollout[];
-  /** The last one sent to the Git server, for each rollout. */
+  /** For each rollout, the last status that was sent to the Git server. */
   statuses: CommitStatus[];
   alerts: AlertState;
-  /** Oldest first. */
+  /** The roots, oldest first. */
   roots: SignedDocument[];
   records: StoredRecord[];
   /** Which diffs are stored. */
   diffs: { run: string; hash: string }[];
-  /** By name. */
+  /** The batches, sorted by name. */
   joinBatches: JoinBatch[];
-  /** By id. */
+  /** The requests, sorted by id. */
   joinRequests: StoredJoinRequest[];
-  /** By id. */
+  /** The sessions, sorted by id. */
   sessions: Session[];
 }
 
@@ -130,7 +139,7 @@ export interface Batch {
   sites?: readonly Site[];
   events?: readonly { site: string; at: number; event: SiteEvent }[];
   connections?: readonly (ConnectionChange & { site: string })[];
-  /** With those sites that changed. The plan of a run is written once. */
+  /** Each run includes only the sites that changed. A run's plan is written only once. */
   runs?: readonly StoredRun[];
   /** Summaries of stored runs. `load` then returns them in place of the runs. */
   archive?: readonly ArchivedRun[];
@@ -145,34 +154,34 @@ export interface Batch {
   diffs?: readonly StoredDiff[];
   /** Runs whose diffs are deleted. */
   obsoleteDiffs?: readonly string[];
-  /** What people changed. The store adds it to the chain of the audit log. */
+  /** The changes that people made. The store appends them to the audit log's hash chain. */
   audit?: readonly AuditEntry[] | undefined;
   sessions?: readonly Session[];
-  /** Ids. */
+  /** The ids of the sessions to delete. */
   endedSessions?: readonly string[];
   joinBatches?: readonly JoinBatch[];
   joinRequests?: readonly StoredJoinRequest[];
-  /** Deleted with their requests. */
+  /** These batches are deleted together with their requests. */
   obsoleteJoinBatches?: readonly string[];
   obsoleteJoinRequests?: readonly string[];
 }
 
 export interface ConnectionChange {
-  /** By the clock of the hub, ms. */
+  /** The time on the hub's clock, in ms since 1970. */
   at: number;
   isOnline: boolean;
 }
 
 export interface StoredDiff {
   run: string;
-  /** As reports name it. */
+  /** The hash by which reports refer to the diff. */
   hash: string;
   diff: Diff;
 }
 
 export interface StoredRecord {
   site: string;
-  /** Number of the root under which it was accepted. */
+  /** The number of the root under which the record was accepted. */
   root: number;
   document: SignedDocument;
   /** See `hub/repository/record-proof.ts`. */
@@ -180,38 +189,44 @@ export interface StoredRecord {
 }
 
 export interface Meta {
-  /** Rises when the hub was restored from a copy, and fences the hub that ran before. */
+  /** Increases when the hub is restored from a copy, which fences off the hub that ran before. */
   term: number;
-  /** Why nothing starts after a restore until a person resumes a run. Null in normal operation. */
+  /**
+   * Why nothing starts after a restore until a person resumes a run. It is null in normal
+   * operation.
+   */
   restored: string | null;
-  /** Left out where the fleet is not paused. */
+  /** Absent if the fleet is not paused. */
   paused?: FleetPause;
-  /** By their start; also those that have ended since the last one was set. Left out for none. */
+  /**
+   * The freezes, sorted by start. They include those that have ended since the last freeze was set.
+   * The field is absent if there are none.
+   */
   freezes?: readonly Freeze[];
   /** The last `fleet pause` or `fleet resume` of each person. */
   requests?: readonly PastRequest[];
 }
 
-/** A pause of the fleet between two times of the hub's clock, ms. */
+/** A pause of the fleet between two times on the hub's clock, in ms since 1970. */
 export interface Freeze {
   who: string;
   reason: string;
   from: number;
-  /** Null: until a person resumes. */
+  /** If this is null, the freeze lasts until a person resumes the fleet. */
   until: number | null;
 }
 
 /** People paused all rollouts. New runs are paused too, until a person resumes the fleet. */
 export interface FleetPause {
-  /** When the first of them did. */
+  /** When the first person paused the fleet. */
   at: number;
-  /** The freezes that have begun come first. */
+  /** Who paused the fleet. Freezes that have begun come first. */
   by: readonly PauseEntry[];
 }
 
 /** An event of a site, or of the hub itself. */
 export interface HubEvent extends SiteEvent {
-  /** The person who did it, in events of the hub. */
+  /** For an event of the hub, the person who caused it. */
   who?: string;
 }
 
@@ -219,7 +234,7 @@ export interface StoredEvent {
   row: number;
   /** Empty for events of the hub itself. */
   site: string;
-  /** When the hub stored it, ms. */
+  /** When the hub stored the event, in ms since 1970. */
   at: number;
   event: HubEvent;
 }
@@ -234,9 +249,9 @@ export interface SiteAssignment {
   site: string;
   set: AssignmentSet;
   frame: Uint8Array;
-  /** By bundle. */
+  /** What the site is assigned, by bundle. */
   assigned: Readonly<Record<string, Assigned>>;
-  /** The broker has the frame as a retained message. */
+  /** Whether the broker has the frame as a retained message. */
   published: boolean;
 }
 
@@ -245,6 +260,6 @@ export interface CommitStatus {
   rollout: string;
   commit: string;
   state: "pending" | "success" | "failure" | "error";
-  /** One line, without details that change all the time. */
+  /** A one-line description, without details that change all the time. */
   words: string;
 }

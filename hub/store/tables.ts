@@ -4,8 +4,8 @@ import { chainRows } from "../common/audit/chain.ts";
 import type { Changes, Table, Value } from "./table.ts";
 
 /**
- * All tables that a commit changes. A new one needs a migration in `schema.ts`, an entry here, and
- * a field of `Batch`. What the hub reads at its start is in `queries.ts`.
+ * All tables that a commit changes. A new table needs a migration in `schema.ts`, an entry here,
+ * and a field in `Batch`. `queries.ts` has what the hub reads at its start.
  */
 export const TABLES = {
   meta: table({
@@ -59,7 +59,7 @@ export const TABLES = {
   runs: table({
     columns: { id: "text", started_at: "integer", body: "text", plan: "text" },
     key: ["id"],
-    // The plan of a large run has megabytes and never changes, so it is written once.
+    // The plan of a large run takes megabytes and never changes, so it is written only once.
     fixed: ["plan"],
     byArrival: true,
     changes: ({ runs }, stored) => ({
@@ -142,7 +142,7 @@ export const TABLES = {
   connections: table({
     columns: { site: "text", at: "integer", online: "integer" },
     key: ["site", "at"],
-    // The page of a site shows 30 days.
+    // The web UI shows 30 days of a site's connections.
     log: { days: 45, newest: 20 },
     changes: ({ connections }) => ({
       rows: connections?.map(({ site, at, isOnline }) => ({ site, at, online: isOnline ? 1 : 0 })),
@@ -182,12 +182,12 @@ export const TABLES = {
   }),
 } satisfies Readonly<Record<string, Table>>;
 
-/** Has TypeScript check that each row has all columns. */
+/** Makes TypeScript check that each row has all columns. */
 function table<Column extends string>(description: Table<Column>): Table<Column> {
   return description;
 }
 
-/** A table with JSON documents by one key. */
+/** Describes a table of JSON documents with a single key column. */
 function documents<Key extends string>(
   key: Key,
   changes: (...input: Parameters<Table["changes"]>) => Changes<Key | "body">,

@@ -10,8 +10,8 @@ const TYPES = { text: "text", integer: "bigint", bytes: "bytea" } as const;
 type Row = Readonly<Record<string, Value>>;
 
 /**
- * Inside a transaction that has locked the lease, so that no other one writes. All statements are
- * sent at once: each answer that the hub waits for costs the time of the network.
+ * Must be called inside a transaction that has locked the lease, so that no other transaction
+ * writes. All statements are sent at once, because each awaited answer costs a network round trip.
  */
 export async function writeUpdate(query: PostgresQuery, update: Update): Promise<void> {
   const stored = await readStored(query, update);
@@ -51,7 +51,10 @@ export async function writeChanges(
   await Promise.all(sent);
 }
 
-/** One statement can write a row only once. In SQLite the last one counts, in a log the first. */
+/**
+ * PostgreSQL lets one statement write a row only once. Duplicates are resolved as in SQLite: the
+ * last row wins, or the first row in a log.
+ */
 function uniqueRows(rows: readonly Row[], { key, log }: Table): Row[] {
   const unique = new Map<string, Row>();
   for (const row of rows) {
@@ -65,7 +68,7 @@ function upsertRows(name: string, table: Table): string {
   return insertRows(name, table, `SELECT * FROM ${newRows(table)}`);
 }
 
-/** Without `ON CONFLICT`, which would leave gaps in the numbers. */
+/** Avoids `ON CONFLICT`, which would leave gaps in the row numbers. */
 function appendRows(name: string, table: Table): string {
   const columns = quoted(Object.keys(table.columns));
   const isSame = table.key.map((column) => `${name}."${column}" = new."${column}"`).join(" AND ");
@@ -74,7 +77,7 @@ function appendRows(name: string, table: Table): string {
     FROM ${newRows(table, "position")} WHERE NOT EXISTS (SELECT FROM ${name} WHERE ${isSame})`;
 }
 
-/** A column of values for each column of the table. */
+/** Builds the SQL that turns one array of values per column into rows. */
 function newRows({ columns }: Table, position?: string): string {
   const arrays = Object.values(columns).map((type) => `?::${TYPES[type]}[]`);
   const names = quoted(Object.keys(columns));

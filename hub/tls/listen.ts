@@ -7,11 +7,11 @@ import { LISTEN_BACKLOG } from "../config.ts";
 export interface ListenAddress {
   host: string;
   port: number;
-  /** Of the configuration, for messages. */
+  /** The configuration key of this address, for messages. */
   key: string;
 }
 
-/** Returns the port. Throws `config`, or `inUse` where another process has the port. */
+/** Returns the port. Throws `config`, or the code in `inUse` if another process has the port. */
 export async function listen(
   server: Server,
   { host, port, key }: ListenAddress,

@@ -16,7 +16,10 @@ for (const [network, bits] of [
 ] as const)
   PRIVATE.addSubnet(network, bits, "ipv6");
 
-/** Whether only this machine or its private network reaches a server that listens on this host. */
+/**
+ * Whether a server that listens on this host can be reached only from this machine or its private
+ * network.
+ */
 export function isPrivateHost(host: string): boolean {
   if (isIP(host) === 0) return host === "localhost";
   return PRIVATE.check(host, isIP(host) === 6 ? "ipv6" : "ipv4");

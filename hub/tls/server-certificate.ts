@@ -12,7 +12,10 @@ interface CertificateFiles {
 }
 
 export interface CertificateOptions {
-  /** Left out: the hub makes a certificate at its first start, and keeps it. */
+  /**
+   * Without these files, the hub creates a self-signed certificate at its first start, and keeps
+   * it.
+   */
   files?: CertificateFiles;
   dataDir: string;
   /** Host names and addresses by which the hub is reached. */
@@ -21,11 +24,11 @@ export interface CertificateOptions {
   log: Log;
 }
 
-/** The certificate that the hub made, in its data folder. */
+/** The file in the hub's data folder that holds its self-signed certificate and key. */
 export const OWN_CERTIFICATE = "tls.pem";
 const READ_AGAIN_MS = 60_000;
 
-/** What the hub shows of itself with TLS. */
+/** The hub's TLS certificate. Its files are read again regularly, to pick up a renewal. */
 export class ServerCertificate {
   current: KeyAndCertificate;
   readonly #options: CertificateOptions;
@@ -33,7 +36,7 @@ export class ServerCertificate {
   readonly #servers: Pick<Server, "setSecureContext">[] = [];
   #stopTimer = (): void => {};
 
-  /** Throws `config` where the files are no key and certificate that belong together. */
+  /** Throws `config` unless the files hold a matching key and certificate. */
   constructor(options: CertificateOptions) {
     this.#options = options;
     this.#files = options.files ?? ownFiles(options);
@@ -41,7 +44,7 @@ export class ServerCertificate {
     this.#readLater();
   }
 
-  /** A renewed certificate counts for new connections to this server. */
+  /** Makes this server use a renewed certificate for new connections. */
   keepCurrent(server: Pick<Server, "setSecureContext">): void {
     this.#servers.push(server);
   }
@@ -71,9 +74,7 @@ export class ServerCertificate {
   }
 }
 
-/**
- * One file for both, so that there are never a key and a certificate that do not belong together.
- */
+/** The key and the certificate share one file, so that they can never get out of step. */
 function ownFiles({ dataDir, hosts, clock, log }: CertificateOptions): CertificateFiles {
   const file = join(dataDir, OWN_CERTIFICATE);
   if (!existsSync(file)) {
