@@ -37,11 +37,11 @@ const ALIASES: Readonly<Record<string, string>> = {
 /** Returns an error message if the text is not a valid schedule. */
 export function parseCron(text: string): Cron | string {
   const line = text.trim().toLowerCase();
-  const words = (ALIASES[line] ?? line).split(/\s+/);
-  if (words.length !== 5) return `must have five fields, not ${words.length}`;
+  const fieldTexts = (ALIASES[line] ?? line).split(/\s+/);
+  if (fieldTexts.length !== 5) return `must have five fields, not ${fieldTexts.length}`;
   const sets: number[][] = [];
   for (const [index, field] of FIELDS.entries()) {
-    const values = parseField(words[index] ?? "", field);
+    const values = parseField(fieldTexts[index] ?? "", field);
     if (values === null) return describeField(field);
     sets.push(values);
   }
@@ -50,7 +50,7 @@ export function parseCron(text: string): Cron | string {
   const onWeekday = new Set(weekdays.map((day) => day % 7));
   // As in Vixie cron, if both the day of the month and the day of the week are restricted, a date
   // has to match only one of them.
-  const either = !words[2]?.startsWith("*") && !words[4]?.startsWith("*");
+  const either = !fieldTexts[2]?.startsWith("*") && !fieldTexts[4]?.startsWith("*");
   return {
     minutes,
     hours,

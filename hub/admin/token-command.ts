@@ -58,13 +58,13 @@ export function tokenCommand(program: Command, open: OpenStore): Command {
         createdAt: now,
         ...(options.for !== undefined && { until: now + parseDuration(options.for) }),
       };
-      const words = `token created for ${person.name}, ${[person.roles.join(" and "), ...describeLimits(limits)].join(", ")}`;
+      const message = `token created for ${person.name}, ${[person.roles.join(" and "), ...describeLimits(limits)].join(", ")}`;
       const end = person.until === undefined ? {} : { until: formatTimestamp(person.until) };
       const after = { roles: person.roles, limits: describeLimits(limits), ...end };
       const entry = commandEntry(now, { action: "create-token", target: `token ${person.name}`, before: null, after });
-      await withStore(open(options.config), (store) => store.createToken(person, notice(now, "run", words), [entry]));
+      await withStore(open(options.config), (store) => store.createToken(person, notice(now, "run", message), [entry]));
       process.stdout.write(`${token}\n`);
-      process.stderr.write(`${words}; it is not shown again, because only its hash is stored\n`);
+      process.stderr.write(`${message}; it is not shown again, because only its hash is stored\n`);
     });
   command
     .command("ls")
@@ -89,14 +89,14 @@ export function tokenCommand(program: Command, open: OpenStore): Command {
     .argument("<name>")
     .requiredOption(...config)
     .action(async (name: string, options: { config: string }) => {
-      const words = `token of ${name} revoked`;
+      const message = `token of ${name} revoked`;
       const now = Date.now();
       const entry = commandEntry(now, { action: "revoke-token", target: `token ${name}`, before: null, after: null });
       const hadToken = await withStore(open(options.config), (store) =>
-        store.revokeToken(name, notice(now, "run", words), [entry]),
+        store.revokeToken(name, notice(now, "run", message), [entry]),
       );
       if (!hadToken) throw new AppError("not-found", `${name} has no token`);
-      process.stdout.write(`${words}\n`);
+      process.stdout.write(`${message}\n`);
     });
   return command;
 }

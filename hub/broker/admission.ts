@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 
 /** While more than this many messages are waiting to be stored, new connections wait too. */
 const BUSY_MESSAGES = 100;
-const PER_TURN = 10;
+const ADMITTED_PER_BATCH = 10;
 /** Sites give up 30 s after they began to connect, and they need a few seconds after this wait. */
 const MAX_WAIT_MS = 25_000;
 
@@ -69,7 +69,7 @@ export class Admission {
     let begun = 0;
     for (const [stream, { since, begin }] of queue) {
       if (this.messages > BUSY_MESSAGES) return;
-      if (begun === PER_TURN) {
+      if (begun === ADMITTED_PER_BATCH) {
         this.isScheduled = true;
         // This yields to the event loop, so that data from admitted connections is handled in
         // between.

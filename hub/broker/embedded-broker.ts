@@ -62,7 +62,7 @@ const ID_REJECTED = 2;
 /** The CONNACK code "not authorized". */
 const NOT_AUTHORIZED = 5;
 /** After this many messages, publishing yields to the event loop. */
-const PUBLISHED_PER_TURN = 500;
+const PUBLISHED_PER_BATCH = 500;
 /**
  * An agent requests one file at a time, but its next request may arrive before the callback for the
  * last file has run.
@@ -115,7 +115,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
   const deliveries = new Deliveries();
   const subscriptions = new SiteSubscriptions(fleet, deliveries);
   const runInOrder = keyedQueue();
-  const nextEventLoopTurn = eventLoopTurns();
+  const yieldToEventLoop = sharedYield();
   const admission = new Admission();
   let published = 0;
   let connections = 0;
@@ -128,9 +128,9 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
   }
 
   /** Returns the error with which aedes closes the connection. */
-  function reportViolation(session: Session, code: RefusalCode, words: string): Error {
+  function reportViolation(session: Session, code: RefusalCode, violation: string): Error {
     const sender = session.client === session.socket.remote ? "a client" : `site ${JSON.stringify(session.client)}`;
-    const error = new AppError(code, `${sender} ${words}`, { where: session.socket.remote });
+    const error = new AppError(code, `${sender} ${violation}`, { where: session.socket.remote });
     session.failed = true;
     if (!closing) events.onViolation({ client: session.client, words: formatError(error) });
     return error;
@@ -150,7 +150,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
       try {
         // This lets the hub get all messages of one event loop iteration together, and store them
         // in one transaction.
-        await nextEventLoopTurn();
+        await yieldToEventLoop();
         // The will of a failed connection is still delivered, unless the hub itself is shutting
         // down.
         if (closing || (session.failed && !isWill)) throw new AppError("unreachable", "the connection has ended");
@@ -234,11 +234,11 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     authorizePublish(client, packet, done) {
       const session = sessionOf(client);
       // A site can be retired while it is connected.
-      const words = options.isKnownSite(session.client)
+      const violation = options.isKnownSite(session.client)
         ? publishViolation(fleet, session.client, packet)
         : UNKNOWN_SITE;
-      if (words !== undefined) {
-        done(reportViolation(session, "sender", words));
+      if (violation !== undefined) {
+        done(reportViolation(session, "sender", violation));
         return;
       }
       const { question } = session;
@@ -261,9 +261,9 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     },
     authorizeSubscribe(client, subscription, done) {
       const session = sessionOf(client);
-      const words = subscribeViolation(fleet, session.client, subscription.topic);
-      if (words === undefined) done(null, subscription);
-      else done(reportViolation(session, "sender", words));
+      const violation = subscribeViolation(fleet, session.client, subscription.topic);
+      if (violation === undefined) done(null, subscription);
+      else done(reportViolation(session, "sender", violation));
     },
   });
   await broker.listen();
@@ -295,7 +295,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
   }
 
   function begin(stream: Duplex, remote: string, hasTls: boolean): void {
-    const socket = new GuardedSocket(stream, remote, (words) => reportViolation(session, "too-large", words));
+    const socket = new GuardedSocket(stream, remote, (violation) => reportViolation(session, "too-large", violation));
     const session: Session = {
       socket,
       client: remote,
@@ -340,7 +340,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
       const payload = Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength);
       const received = subscriptions.publish(topic, payload, { retain });
       published += 1;
-      if (published % PUBLISHED_PER_TURN === 0) await nextEventLoopTurn();
+      if (published % PUBLISHED_PER_BATCH === 0) await yieldToEventLoop();
       await received;
     },
     async close() {
@@ -361,7 +361,7 @@ function messageOf({ topic, payload }: PublishPacket): { topic: string; frame: U
 /**
  * Returns a function whose callers all continue together, in the next iteration of the event loop.
  */
-function eventLoopTurns(): () => Promise<void> {
+function sharedYield(): () => Promise<void> {
   let next: Promise<void> | null = null;
   return () => {
     next ??= new Promise((resolve) => {

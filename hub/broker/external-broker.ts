@@ -42,8 +42,8 @@ const STABLE_MS = 10_000;
  * while this many messages are waiting.
  */
 const BUSY_MESSAGES = 100;
-const ASKED_PER_TURN = 50;
-const TURN_MS = 50;
+const ASKED_PER_BATCH = 50;
+const ASK_INTERVAL_MS = 50;
 /**
  * A broker node that is killed loses the messages that it has acknowledged but not yet delivered.
  */
@@ -155,12 +155,12 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
   }
 
   function askForHello(): void {
-    const asked = waitingMessages > BUSY_MESSAGES ? [] : [...unheard].slice(0, ASKED_PER_TURN);
+    const asked = waitingMessages > BUSY_MESSAGES ? [] : [...unheard].slice(0, ASKED_PER_BATCH);
     for (const site of asked) {
       unheard.delete(site);
       connection.publish(topicOf(fleet, site, "down/hello"), EMPTY).catch(() => unheard.add(site));
     }
-    cancelQuestions = unheard.size === 0 ? () => {} : clock.after(TURN_MS, askForHello);
+    cancelQuestions = unheard.size === 0 ? () => {} : clock.after(ASK_INTERVAL_MS, askForHello);
   }
 
   open();

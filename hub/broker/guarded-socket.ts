@@ -15,7 +15,7 @@ export class GuardedSocket extends Duplex {
   #isFull = false;
 
   /** `remote` is the client's address, which is used in messages. */
-  constructor(socket: Duplex, remote: string, onViolation: (words: string) => void) {
+  constructor(socket: Duplex, remote: string, onViolation: (violation: string) => void) {
     super({ allowHalfOpen: false });
     this.#socket = socket;
     this.remote = remote;

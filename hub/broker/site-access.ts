@@ -18,10 +18,10 @@ export function siteAccess(
   { fleet, isKnownSite, mustWait, proofs }: SiteAccessOptions,
   events: Pick<BusEvents, "onViolation">,
 ): SiteAccess {
-  const report = (site: string, words: string) =>
+  const report = (site: string, problem: string) =>
     events.onViolation({
       client: site,
-      words: formatError(new AppError("sender", `site ${JSON.stringify(site.slice(0, 80))} ${words}`)),
+      words: formatError(new AppError("sender", `site ${JSON.stringify(site.slice(0, 80))} ${problem}`)),
     });
 
   function connectProblem({ id, user, password }: Parameters<SiteAccess["mayConnect"]>[0]): string | null {

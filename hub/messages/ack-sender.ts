@@ -20,7 +20,7 @@ export interface AckOptions {
 const REST = 10;
 const MAX_REST_MS = 2_000;
 /** After this many acknowledgements, the sender yields to other work. */
-const SENT_PER_TURN = 50;
+const SENT_PER_BATCH = 50;
 
 /**
  * Acknowledges stored messages. An acknowledgement covers all earlier messages, so a busy hub sends
@@ -63,18 +63,18 @@ export class AckSender {
   private sendWaiting(): void {
     const acks = [...this.waiting];
     this.waiting.clear();
-    this.sendInTurns(acks, 0);
+    this.sendInBatches(acks, 0);
   }
 
-  /** `spentMs` is the time that the earlier chunks of this round took. */
-  private sendInTurns(acks: [string, Ack][], spentMs: number): void {
+  /** `spentMs` is the time that the earlier batches of this round took. */
+  private sendInBatches(acks: [string, Ack][], spentMs: number): void {
     const { clock } = this.options;
     const startedAt = clock.monotonic();
-    for (const [site, ack] of acks.splice(0, SENT_PER_TURN)) this.sendNow(site, ack);
+    for (const [site, ack] of acks.splice(0, SENT_PER_BATCH)) this.sendNow(site, ack);
     const now = clock.monotonic();
     const totalMs = spentMs + now - startedAt;
     if (acks.length > 0) {
-      this.cancelTimer = clock.after(0, () => this.sendInTurns(acks, totalMs));
+      this.cancelTimer = clock.after(0, () => this.sendInBatches(acks, totalMs));
       return;
     }
     this.cancelTimer = null;

@@ -17,22 +17,22 @@ import { roleSigners, type TrustedRoot } from "../../shared/verify/root.ts";
 
 /** Throws a refusal unless the hello proves the assignment set that it names. */
 export function requireAssignmentProof({ assignment = [0, 0], shown }: Hello, site: string, root: TrustedRoot): void {
-  const claim = `the site names assignment ${assignment.join(".")}, which is not stored here`;
-  const set = verifyAssignment(proofBytes(shown?.assign, claim), { site, root, last: null })?.set;
+  const problem = `the site names assignment ${assignment.join(".")}, which is not stored here`;
+  const set = verifyAssignment(proofBytes(shown?.assign, problem), { site, root, last: null })?.set;
   if (set?.term === assignment[0] && set.number === assignment[1]) return;
-  throw new AppError("assignment", `${claim}, and proves only ${set?.term}.${set?.number}`);
+  throw new AppError("assignment", `${problem}, and proves only ${set?.term}.${set?.number}`);
 }
 
 /**
  * Returns the last acknowledgement that the site received. Throws a refusal unless a hub signed it.
  */
 export function openAckProof({ report, event, shown }: Hello, site: string, root: TrustedRoot): Ack {
-  const claim = `the site names report ${report} and event ${event} as acknowledged, which are not stored here`;
+  const problem = `the site names report ${report} and event ${event} as acknowledged, which are not stored here`;
   const topic = topicOf(root.document.fleet, site, "down/ack");
   const { json } = openFrame({
     topic,
     namespace: FRAME_NAMESPACE["down/ack"],
-    bytes: proofBytes(shown?.ack, claim),
+    bytes: proofBytes(shown?.ack, problem),
     maxBytes: PACKET_MAX_BYTES,
     maxInflated: BODY_MAX_BYTES,
     keys: roleSigners(root, "assign").keys,
@@ -40,7 +40,7 @@ export function openAckProof({ report, event, shown }: Hello, site: string, root
   return validate(ack, json, topic);
 }
 
-function proofBytes(frame: string | undefined, claim: string): Uint8Array {
-  if (frame === undefined) throw new AppError("assignment", `${claim}, and does not prove it`);
+function proofBytes(frame: string | undefined, problem: string): Uint8Array {
+  if (frame === undefined) throw new AppError("assignment", `${problem}, and does not prove it`);
   return Buffer.from(frame, "base64");
 }

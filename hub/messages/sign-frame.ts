@@ -5,7 +5,7 @@ import { FRAME_NAMESPACE, type TopicKind, topicOf } from "../../shared/messages/
 import type { ChangedSet } from "../assignments/assignment-sets.ts";
 import type { SiteAssignment } from "../store/store.ts";
 
-const SIGNED_PER_TURN = 250;
+const SIGNED_PER_BATCH = 250;
 
 export interface Signer {
   fleet: string;
@@ -24,7 +24,7 @@ export async function signAssignments(signer: Signer, sets: readonly ChangedSet[
   for (const { site, set, assigned } of sets) {
     const { frame } = signFrame(signer, site, "down/assign", set);
     signed.push({ site, set, assigned, frame: copyFromPool(frame), published: false });
-    if (signed.length % SIGNED_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
+    if (signed.length % SIGNED_PER_BATCH === 0) await new Promise((resolve) => setImmediate(resolve));
   }
   return signed;
 }

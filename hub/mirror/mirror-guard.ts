@@ -28,7 +28,7 @@ interface GuardOptions {
   clock: Clock;
   log: Log;
   /** Stores an event of the hub. */
-  report(words: string): Promise<void>;
+  report(message: string): Promise<void>;
 }
 
 /**
@@ -99,11 +99,11 @@ export class MirrorGuard {
     try {
       damaged = await findDamage(folder, part);
       if (damaged.length === 0) return false;
-      const words = `${part} is damaged in the hub's mirror; ${next}. Check the disk of the hub`;
-      log.warn({ files: damaged.length }, words);
+      const message = `${part} is damaged in the hub's mirror; ${next}. Check the disk of the hub`;
+      log.warn({ files: damaged.length }, message);
       await this.unlist(part);
       for (const path of damaged) await this.mirror.remove(path);
-      await report(words);
+      await report(message);
     } catch (error) {
       log.warn({ part }, `the check of the hub's mirror failed: ${formatError(error)}`);
     }

@@ -12,14 +12,14 @@ export function providerError(error: unknown, issuer: string): AppError {
     return new AppError("unreachable", message, { where: issuer, cause: error, fix: known.fix ?? "try again later" });
   }
   if (error instanceof AuthorizationResponseError) {
-    const words = error.error_description ?? error.error;
+    const description = error.error_description ?? error.error;
     if (error.error === "invalid_scope") {
-      return new AppError("config", `the identity provider refuses a scope of the hub: ${words.slice(0, 200)}`, {
+      return new AppError("config", `the identity provider refuses a scope of the hub: ${description.slice(0, 200)}`, {
         cause: error,
         fix: "ask an administrator to list the allowed ones in `login.provider.scopes`, such as [profile, email]",
       });
     }
-    return new AppError("sender", `the identity provider refuses: ${words.slice(0, 200)}`, {
+    return new AppError("sender", `the identity provider refuses: ${description.slice(0, 200)}`, {
       cause: error,
       fix: AGAIN,
     });
@@ -29,9 +29,9 @@ export function providerError(error: unknown, issuer: string): AppError {
       const message = "the identity provider does not accept this sign-in any more: it was used before, or is too old";
       return new AppError("sender", message, { cause: error, fix: AGAIN });
     }
-    const words = `${error.error} ${error.error_description ?? ""}`.trim().slice(0, 200);
+    const description = `${error.error} ${error.error_description ?? ""}`.trim().slice(0, 200);
     const fix = "check `login.provider` in the hub's configuration: the client, its secret, and `scopes`";
-    return new AppError("config", `the identity provider refuses the hub: ${words}`, {
+    return new AppError("config", `the identity provider refuses the hub: ${description}`, {
       where: issuer,
       cause: error,
       fix,

@@ -233,8 +233,8 @@ export class Sessions {
     const people = await this.options.store.listPeople();
     const owner = people.find(({ emails }) => emails.some((address) => user.emails.includes(address)));
     const { aliases = user.emails } = user;
-    const claimed = people.filter(({ emails }) => emails.some((address) => aliases.includes(address)));
-    const more = claimed.flatMap(({ name, emails }) => [name, ...emails]);
+    const possibleOwners = people.filter(({ emails }) => emails.some((address) => aliases.includes(address)));
+    const more = possibleOwners.flatMap(({ name, emails }) => [name, ...emails]);
     return { ...user, name: owner?.name ?? user.name, aliases: [...new Set([...aliases, ...more])] };
   }
 }

@@ -90,7 +90,8 @@ export async function runHub(
     );
     const repository = new RepositoryReader({ source, journal, digest: config.root.digest, roots, records });
     const mirror = new RepositoryMirror({ folder: mirrorFolder, source, log });
-    const report = (words: string) => leaderLease.commit("mirror", { notices: [notice(clock.now(), "source", words)] });
+    const report = (message: string) =>
+      leaderLease.commit("mirror", { notices: [notice(clock.now(), "source", message)] });
     const guard = new MirrorGuard({ folder: mirrorFolder, clock, log, report });
     // Cleanups run in reverse order. The source closes first, which aborts a download that the
     // mirror would wait for.

@@ -20,10 +20,10 @@ export interface PollerOptions {
   /** The versions of `state` may not be in the mirror yet. */
   onRead(state: RepositoryState): Promise<void>;
   /**
-   * `state` is null if nothing changed. The second argument is a message that the repository has
-   * become unreachable or reachable again, and is otherwise null.
+   * `state` is null if nothing changed. `message` says that the repository has become unreachable
+   * or reachable again, and is otherwise null.
    */
-  onPoll(state: RepositoryState | null, words: string | null): Promise<void>;
+  onPoll(state: RepositoryState | null, message: string | null): Promise<void>;
 }
 
 /** A push may change several branches, each with its own webhook. */
@@ -85,9 +85,9 @@ export class RepositoryPoller {
     if (this.stopped) return;
     const hasChanged = (failure !== null) !== this.hasFailed;
     this.hasFailed = failure !== null;
-    const words =
+    const message =
       failure === null ? "the fleet repository is reachable again" : `reading the fleet repository failed: ${failure}`;
-    if (hasChanged) log[this.hasFailed ? "warn" : "info"]({}, words);
-    await onPoll(state, hasChanged ? words : null);
+    if (hasChanged) log[this.hasFailed ? "warn" : "info"]({}, message);
+    await onPoll(state, hasChanged ? message : null);
   }
 }

@@ -7,8 +7,8 @@ export class ServerRefusal extends AppError {
   readonly retryAfterMs: number;
 
   constructor(status: number, text: string, details: ErrorDetails & { retryAfterMs: number }) {
-    const words = text.trim().slice(0, 200);
-    super("unreachable", `the server answers ${status}${words === "" ? "" : `: ${words}`}`, details);
+    const explanation = text.trim().slice(0, 200);
+    super("unreachable", `the server answers ${status}${explanation === "" ? "" : `: ${explanation}`}`, details);
     this.status = status;
     this.retryAfterMs = details.retryAfterMs;
   }

@@ -3,7 +3,7 @@ import type { ErrorCode } from "../../shared/errors.ts";
 import type { EventKind } from "../../shared/messages/event.ts";
 import type { Notice } from "./store.ts";
 
-const MAX_WORDS = 300;
+const MAX_MESSAGE_LENGTH = 300;
 
 /**
  * Creates an event of the hub itself. The store assigns its number. `who` is the person who caused
@@ -12,10 +12,10 @@ const MAX_WORDS = 300;
 export function notice(
   at: number,
   kind: EventKind,
-  words: string,
+  message: string,
   { code = null, who }: { code?: ErrorCode | null; who?: string | undefined } = {},
 ): Notice {
-  const truncated = words.length > MAX_WORDS ? `${words.slice(0, MAX_WORDS - 1)}…` : words;
+  const truncated = message.length > MAX_MESSAGE_LENGTH ? `${message.slice(0, MAX_MESSAGE_LENGTH - 1)}…` : message;
   return {
     at,
     event: {

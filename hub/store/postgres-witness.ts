@@ -103,11 +103,11 @@ export class PostgresWitness {
     const found = await this.read(query);
     if (found !== null) return found;
     const term = this.#seen.term + 1;
-    const words = `${LOST}; runs are paused, term ${term}`;
+    const message = `${LOST}; runs are paused, term ${term}`;
     await query("UPDATE meta SET term = ?, restored = ?", term, LOST);
     await query("UPDATE lease SET epoch = ?, until = 0", Math.max(epoch, this.#seen.epoch) + 1);
-    await writeUpdate(query, { notices: [notice(now, "refused", words)] });
-    this.#log.error({ term }, words);
+    await writeUpdate(query, { notices: [notice(now, "refused", message)] });
+    this.#log.error({ term }, message);
     return this.read(query);
   }
 }

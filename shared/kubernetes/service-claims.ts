@@ -9,11 +9,11 @@ export function serviceClaimsOf(object: KubeObject): string[] {
   const spec = objectAt(object, "spec");
   const ports = [...objectsAt(spec, "ports").map(({ nodePort }) => nodePort), spec["healthCheckNodePort"]];
   const addresses = [spec["clusterIP"], spec["clusterIPs"]].flat();
-  const claims = [
+  const reserved = [
     ...ports.flatMap((port) => (typeof port === "number" && port > 0 ? [`node port ${port}`] : [])),
     ...addresses.flatMap((ip) => (typeof ip === "string" && ip !== "" && ip !== "None" ? [`address ${ip}`] : [])),
   ];
-  return [...new Set(claims)];
+  return [...new Set(reserved)];
 }
 
 /** Finds the bundle's other Services that occupy a node port or address that `wanted` asks for. */
@@ -22,11 +22,11 @@ export function servicesInTheWay(
   bundle: string,
   live: LiveView,
 ): { name: string; claim: string }[] {
-  const claims = serviceClaimsOf(wanted);
-  if (claims.length === 0) return [];
+  const reserved = serviceClaimsOf(wanted);
+  if (reserved.length === 0) return [];
   const own = formatRef(refOf(wanted));
   return [...live.objects].flatMap(([name, observed]) => {
-    const claim = observed.serviceClaims?.find((each) => claims.includes(each));
+    const claim = observed.serviceClaims?.find((each) => reserved.includes(each));
     return claim === undefined || name === own || observed.bundle !== bundle ? [] : [{ name, claim }];
   });
 }

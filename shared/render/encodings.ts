@@ -34,10 +34,10 @@ const ENCODINGS = {
 
 /** A guard never changes a value. It refuses the values that a Helm chart would have changed. */
 const GUARDS = {
-  simple: { refuses: /[^\w./+-]/, words: "has other characters than letters, digits and . _ - + /" },
-  trimmed: { refuses: /^[\s\u0085]|[\s\u0085]$/, words: "begins or ends with white space" },
-  oneLine: { refuses: /\n/, words: "has several lines" },
-} satisfies Record<string, { refuses: RegExp; words: string }>;
+  simple: { refuses: /[^\w./+-]/, problem: "has other characters than letters, digits and . _ - + /" },
+  trimmed: { refuses: /^[\s\u0085]|[\s\u0085]$/, problem: "begins or ends with white space" },
+  oneLine: { refuses: /\n/, problem: "has several lines" },
+} satisfies Record<string, { refuses: RegExp; problem: string }>;
 
 export type Guard = keyof typeof GUARDS;
 export type Encoding = keyof typeof ENCODINGS | Guard;
@@ -98,7 +98,7 @@ export function guardProblem(value: string, { name, encodings }: Reference): str
 }
 
 export function guardWords(guard: Guard): string {
-  return GUARDS[guard].words;
+  return GUARDS[guard].problem;
 }
 
 /**

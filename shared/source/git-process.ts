@@ -62,7 +62,7 @@ export class GitProcess {
    * also deletes the caches of all other branches.
    */
   heads(prefixes: readonly string[]): Promise<Map<string, string>> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const heads = await this.#poll(prefixes);
       const { dir } = this.#options.remote;
       const kept = new Set([...heads.keys()].map(branchFolder));
@@ -76,7 +76,7 @@ export class GitProcess {
 
   /** Rethrows the child's error, or throws `too-large` if the child exceeds its memory limit. */
   call<C extends keyof GitCalls>(method: C, params: GitCalls[C]["params"]): Promise<GitCalls[C]["result"]> {
-    const result = this.#inTurn(() => this.#run({ method, ...params } as unknown as GitCall));
+    const result = this.#enqueue(() => this.#run({ method, ...params } as unknown as GitCall));
     return result as Promise<GitCalls[C]["result"]>;
   }
 
@@ -89,7 +89,7 @@ export class GitProcess {
   }
 
   /** Runs one call at a time, and adds the server's address to errors. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     return this.#calls.run(async () => {
       if (this.#closed) throw closedError();
       try {

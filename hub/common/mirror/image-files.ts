@@ -49,7 +49,7 @@ export async function receivePart(mirror: string, { path, size, sha256, offset, 
   if (received < size || size === 0) {
     if (offset + bytes.length > size) throw new AppError("too-large", `the file has more than ${size} bytes`);
     for (const each of [upload, file]) mkdirSync(dirname(each), { recursive: true });
-    requireRoom(mirror, size - received);
+    requireDiskSpace(mirror, size - received);
     appendFileSync(upload, bytes);
     if (received + bytes.length < size) return received + bytes.length;
   }
@@ -67,7 +67,7 @@ export async function receivePart(mirror: string, { path, size, sha256, offset, 
   return size;
 }
 
-function requireRoom(mirror: string, bytes: number): void {
+function requireDiskSpace(mirror: string, bytes: number): void {
   const lacking = bytes + RESERVED_BYTES - (freeDiskSpace(mirror) ?? Number.POSITIVE_INFINITY);
   if (lacking <= 0) return;
   throw new AppError("storage", `the hub needs ${Math.ceil(lacking / 1e6)} MB more disk space for this image`, {
