@@ -44,7 +44,10 @@ const BEGIN = `BEGIN;
   SET LOCAL idle_in_transaction_session_timeout = '5s';
   SET LOCAL lock_timeout = '10s'`;
 
-/** Connects on first use. All errors are `unreachable` or `storage`. */
+/**
+ * Connects on first use. Throws `config` for an invalid address. Queries fail with `unreachable` or
+ * `storage`.
+ */
 export async function connectPostgres(access: PostgresAccess, journal: Journal): Promise<Postgres> {
   // The driver is loaded only when it is needed, so that it costs a hub on SQLite no memory.
   const { default: pg } = await import("pg");
