@@ -115,7 +115,8 @@ export class SiteEvaluator {
   }
 
   /**
-   * True if the site has joined a run or has failed in one, which its desired version depends on.
+   * True if the site has joined a run, or if a failure of it has begun, changed or ended. The
+   * desired version depends on these facts, so the caller evaluates the site once more.
    */
   #evaluateSite(id: string, facts: BundleFacts, tracked: readonly Tracked[], takePlace: TakePlace): boolean {
     const member = this.#fleet.get(id);
@@ -138,7 +139,7 @@ export class SiteEvaluator {
       if (desired) counts.deadlines.add(index, nextSiteCheck(after, member, desired, context));
       if (after === before) continue;
       changes.push([id, after]);
-      hasNewFact ||= after.outcome !== before.outcome && FAILURES.has(after.outcome);
+      hasNewFact ||= after.outcome !== before.outcome && (FAILURES.has(after.outcome) || FAILURES.has(before.outcome));
     }
     return hasNewFact;
   }

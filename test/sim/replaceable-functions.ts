@@ -29,7 +29,7 @@ export const REPLACEABLE: Functions = {
   "hub/rollout/sites/readiness.ts": ["readiness", "isReady"],
   "hub/rollout/step.ts": ["step"],
   "hub/rollout/verb-rules.ts": ["refusalReason"],
-  "hub/rollout/approvals.ts": ["approvalsFor"],
+  "hub/rollout/approvals.ts": ["missingApproval"],
   "hub/rollout/sites/site-next-check.ts": ["nextSiteCheck"],
   "hub/rollout/windows.ts": ["windowsAt"],
   "hub/views/hub-problems.ts": ["hubProblems"],

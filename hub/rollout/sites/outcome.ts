@@ -255,6 +255,7 @@ function deadlineOf(
   // A healthy site owed no reports before its wave opened, or while the hub was down.
   const wasWatched = takePlace !== null && phase.kind === "rolling" && phase.wave === before.wave;
   const isOnlySilent = before.outcome === "succeeded" && item !== undefined && isHealthy(item);
-  const startsNow = isNotified || (isOnlySilent && !wasWatched);
+  // A machine that has waited for its version, such as an empty one during a hold, was not late.
+  const startsNow = isNotified || before.assignedAt === null || (isOnlySilent && !wasWatched);
   return (startsNow ? now : (member.site.report?.at ?? now)) + timeouts.deadline;
 }

@@ -23,6 +23,14 @@ function ask(verb: "retry" | "redeploy", { hub }: Scenario) {
   return answer;
 }
 
+it("a site that has failed, and whose record then drops the bundle, is no longer assigned the failed version", () => {
+  const scenario = played(`${ROLLING}; report s-1 reverted v1 failed=unhealthy; step`);
+  expect(scenario.hub.itemOf("s-1")?.version).toBe("1.2.0");
+  scenario.hub.changeSite("s-1", { bundles: ["web"] });
+  scenario.run("step");
+  expect(scenario.hub.itemOf("s-1")?.version).not.toBe("1.2.0");
+});
+
 describe("a new machine that replaces the old one of a site", () => {
   function mayInstall(scenario: Scenario): boolean {
     scenario.run("lose-disk s-1 record=2\nstep");
@@ -38,6 +46,16 @@ describe("a new machine that replaces the old one of a site", () => {
     const scenario = withNewRecord(COMPLETED);
     scenario.hub.changeSite("s-1", {}, { hold: { who: "ada", reason: "sale", at: 0 } });
     expect(mayInstall(scenario)).toBe(false);
+  });
+
+  it("has the whole deadline for its installation when a long hold ends during a pause", () => {
+    const scenario = played(`join s-2 runs=v1; ${COMPLETED}; pause ada wait; step`);
+    scenario.hub.changeSite("s-1", {}, { hold: { who: "ada", reason: "sale", at: 0 } });
+    scenario.run("lose-disk s-1\nstep\nlose-disk s-1\nstep +2h");
+    const { hold: _, ...released } = scenario.hub.member("s-1").site;
+    scenario.hub.fleet.set("s-1", { ...scenario.hub.member("s-1"), site: released });
+    scenario.run("step");
+    expect(scenario.hub.runs.get("pos-1")?.sites.get("s-1")?.outcome).toBe("applying");
   });
 
   it.each<[string, string, Partial<FleetMember>]>([

@@ -25,11 +25,11 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "a wave opens with one approval too few",
     breaks: ["approved"],
     functions: {
-      "hub/rollout/approvals.ts approvalsFor":
-        (real: typeof approvalOf.approvalsFor): typeof approvalOf.approvalsFor =>
+      "hub/rollout/approvals.ts missingApproval":
+        (real: typeof approvalOf.missingApproval): typeof approvalOf.missingApproval =>
         (run, opens) => {
-          const { needed, given } = real(run, opens);
-          return { needed: needed === 0 ? 0 : needed - 1, given };
+          const missing = real(run, opens);
+          return missing !== null && missing.given.length + 1 < missing.needed ? missing : null;
         },
     },
   },
@@ -117,7 +117,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "reports with other values count",
-    breaks: ["evidence", "gate"],
+    breaks: ["evidence", "gate", "stopped"],
     functions: {
       "shared/messages/report.ts isReportOf":
         (real: typeof reportOf.isReportOf): typeof reportOf.isReportOf =>

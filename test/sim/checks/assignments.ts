@@ -59,7 +59,11 @@ export function checkAssigned(
   const isTarget = !isBack && digest === run.target.digest && values === run.target.values;
   if (known === undefined || (!isTarget && !isBack))
     checker.fail("authorised", `${site} is assigned ${what} by ${id}, whose version is ${run.target.version}`, about);
-  checkTakenOver(checker, site, was, run);
+  // A site that still runs a reverted version goes back whenever no run admits it.
+  const item = checker.heard.get(site)?.report?.body.items.find((reported) => reported.bundle === bundle);
+  const runsIt = item?.digest === shortenDigest(run.target.digest) && item.values === run.target.values;
+  const isWithdrawn = checker.runs.get(was?.run ?? "")?.phase.kind === "paused";
+  if (!(isBack && runsIt && isWithdrawn)) checkTakenOver(checker, site, was, run);
   if (checker.heard.get(site)?.report?.body.held !== undefined)
     checker.fail("held", `${site} is assigned ${what} by ${id} while it is held`, about);
   if (isTarget) checkReady(checker, run, site);

@@ -210,7 +210,9 @@ export class InvariantChecker implements Facts {
     }
   }
 
-  private checkReturned(site: string, { run, introduced }: Assigned): void {
+  private checkReturned(site: string, { run, introduced, ended }: Assigned): void {
+    // An ended assignment starts nothing. An abort must reach its sites without waiting for others.
+    if (ended !== undefined) return;
     const missing = [...this.missing].find((id) => !this.barred.has(id));
     const idle = this.given.get(run)?.get(site)?.idle === true;
     if (idle || missing === undefined || this.now() - this.startedAt >= 60_000) return;
@@ -233,6 +235,8 @@ export class InvariantChecker implements Facts {
   }
 
   private stepped(before: ObservedRun | undefined, run: ObservedRun): void {
+    // A rollback has the pace of its run, and does not wait for the sites that have just gone forward.
+    if (run.revert !== undefined && before?.revert === undefined) this.starts.delete(run.id);
     const { phase } = run;
     if (hasStarted(run) && !this.begun.has(run.id)) this.begun.set(run.id, this.now());
     checkStart(this, before, run, "since" in phase ? phase.since : this.now());

@@ -50,9 +50,10 @@ function readiness(report: Report | undefined, { target }: ObservedRun): "ready"
   const digest = shortenDigest(target.digest);
   const item = report?.items.find((reported) => reported.bundle === bundle);
   if (item?.digest === digest && item.values === values && item.state === "committed") return "ready";
-  if (item?.marks !== undefined && compareVersionOrder(item.marks[0], pair) > 0) return "ahead";
   const entry = report?.prepared?.find((prepared) => prepared.bundle === bundle);
   if (entry?.digest === digest && entry.values === values) return entry.code === undefined ? "ready" : "not ready";
+  // A site with a higher version is ahead unless it has prepared this one: a file can go down.
+  if (item?.marks !== undefined && compareVersionOrder(item.marks[0], pair) > 0) return "ahead";
   return report?.refused?.some((refusal) => refusal.bundle === bundle && refusal.digest === digest) === true
     ? "not ready"
     : "silent";
