@@ -1,8 +1,10 @@
+import type { V1Lease } from "@kubernetes/client-node";
 import { formatError } from "../../shared/errors.ts";
 import { CLAIM_LEASE } from "../../shared/kubernetes/agent-failover.ts";
-import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
+import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import {
   type LeaseRecord,
@@ -157,14 +159,14 @@ export async function writeFailoverLease(
 ): Promise<string | null> {
   const { apiVersion, kind, namespace, name } = CLAIM_LEASE;
   // Others notice a renewal only by the new version, so each write must change something.
-  const renewal =
+  const renewal: Metadata =
     readVersion === null ? {} : { resourceVersion: readVersion, annotations: { "skerry.dev/renews": readVersion } };
-  const lease: KubeObject = {
+  const lease = {
     apiVersion,
     kind,
     metadata: { name, namespace, ...renewal },
     spec: { holderIdentity: holder },
-  };
+  } satisfies AsJson<V1Lease>;
   try {
     // Two agents that create the Lease at once have different managers, and the second is refused.
     const manager = readVersion === null ? `${FIELD_MANAGER}-${holder.slice(-16)}` : FIELD_MANAGER;

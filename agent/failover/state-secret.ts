@@ -1,10 +1,12 @@
 import { gunzipSync, gzipSync } from "node:zlib";
+import type { V1Secret } from "@kubernetes/client-node";
 import * as z from "zod/mini";
 import { sha256 } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { storedImage } from "../images/image-store.ts";
+import type { AsJson, Metadata } from "../kube/api-types.ts";
 
 /** Agents of other versions read it, too, so unknown keys are ignored. */
 const siteState = z.object({
@@ -50,8 +52,12 @@ export function stateSecret(
       ...(listed !== null && { [CONTENT]: listed.toString("base64") }),
       ...(count > 0 && { [LEFT_OUT]: Buffer.from(leftOut.join()).toString("base64") }),
     };
-    const metadata = { name, namespace, ...(readVersion !== null && { resourceVersion: readVersion }) };
-    return { secret: { apiVersion, kind, metadata, type: "Opaque", data }, leftOut };
+    const metadata = {
+      name,
+      namespace,
+      ...(readVersion !== null && ({ resourceVersion: readVersion } satisfies Metadata)),
+    } satisfies Metadata;
+    return { secret: { apiVersion, kind, metadata, type: "Opaque", data } satisfies AsJson<V1Secret>, leftOut };
   }
   throw new AppError("storage", `the state of the site does not fit into the Secret ${name}`);
 }

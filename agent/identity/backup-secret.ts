@@ -1,4 +1,5 @@
 import { gunzipSync, gzipSync } from "node:zlib";
+import type { V1Secret } from "@kubernetes/client-node";
 import * as z from "zod/mini";
 import { parseAgeIdentity } from "../../shared/crypto/age-key.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
@@ -8,6 +9,7 @@ import { validate } from "../../shared/documents/validate.ts";
 import { formatError } from "../../shared/errors.ts";
 import { isJsonObject, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { trustMessage } from "../../shared/messages/relayed-documents.ts";
+import type { AsJson, Metadata } from "../kube/api-types.ts";
 import type { BackupReading, SiteBackup } from "./site-backup.ts";
 
 export const SECRET = { apiVersion: "v1", kind: "Secret", namespace: "skerry-system", name: "skerry-site" };
@@ -50,7 +52,7 @@ export function toSecret(
       name,
       namespace,
       labels: { [BACKUP_LABEL]: BACKUP_LABEL_VALUE },
-      ...(version === null ? {} : { resourceVersion: version }),
+      ...(version === null ? {} : ({ resourceVersion: version } satisfies Metadata)),
     },
     type: "Opaque",
     data: {
@@ -60,7 +62,7 @@ export function toSecret(
       // Keys and marks must always fit.
       ...(packed && packed.length < MAX_BYTES / 2 && { [ROOTS]: packed.toString("base64") }),
     },
-  };
+  } satisfies AsJson<V1Secret>;
 }
 
 /** The site that the backup is of; null where there is none, or where it cannot be read. */

@@ -1,4 +1,6 @@
+import type { V1Namespace } from "@kubernetes/client-node";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson } from "../kube/api-types.ts";
 import { type Kube, KubeError, type Selection } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { type Owner, parseSecret, SECRET, toSecret } from "./backup-secret.ts";
@@ -31,7 +33,11 @@ export function kubeBackup(
       try {
         const written = await apply(secret).catch(async (error: unknown) => {
           if (!(error instanceof KubeError) || error.errorClass !== "missing-namespace") throw error;
-          await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: SECRET.namespace } });
+          await apply({
+            apiVersion: "v1",
+            kind: "Namespace",
+            metadata: { name: SECRET.namespace },
+          } satisfies AsJson<V1Namespace>);
           return apply(secret);
         });
         live.recordApplied(written);

@@ -1,5 +1,7 @@
+import type { V1ConfigMap, V1OwnerReference, V1Pod, V1Volume } from "@kubernetes/client-node";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson, Container, Metadata, PodSpec } from "../kube/api-types.ts";
 import { condition } from "../observe/conditions.ts";
 import { holderPrograms } from "./holder-programs.ts";
 import type { RegistryLogin, WorkloadImages } from "./needed-images.ts";
@@ -77,7 +79,7 @@ export function withTwins(holder: Holder, twins: ReadonlyMap<string, string>): H
 /** It passes Pod Security `restricted`. */
 export function holderPod(holder: Holder): KubeObject {
   const { name, bundle, namespace, node, images, login, agentImage, form, twins } = holder;
-  const container = (own: JsonObject): JsonObject => ({
+  const container = (own: Pick<Container, "name" | "image" | "command">): Container => ({
     ...own,
     imagePullPolicy: "IfNotPresent",
     workingDir: "/",
@@ -93,7 +95,9 @@ export function holderPod(holder: Holder): KubeObject {
   const copy = ["/usr/bin/busybox", "cp", "-f", "/usr/bin/busybox", "/.skerry/sleep"];
   const ofAgent = (command: string[]) => [container({ name: "image-0", image: agentImage, command })];
   // In memory, so that it starts on a full disk, too.
-  const volume = form === "busybox" ? { emptyDir: { medium: "Memory" } } : { configMap: { name, defaultMode: 0o555 } };
+  const volume: Omit<AsJson<V1Volume>, "name"> = form === "busybox"
+    ? { emptyDir: { medium: "Memory" } }
+    : { configMap: { name, defaultMode: 0o555 } };
   const secrets = [...login.secrets, ...login.bundled.map((_, index) => `${name}-${index}`)];
   return {
     apiVersion: "v1",
@@ -118,7 +122,8 @@ export function holderPod(holder: Holder): KubeObject {
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       terminationGracePeriodSeconds: 1,
-      ...(secrets.length > 0 && { imagePullSecrets: secrets.map((secret) => ({ name: secret })) }),
+      ...(secrets.length > 0 &&
+        ({ imagePullSecrets: secrets.map((secret) => ({ name: secret })) } satisfies Partial<PodSpec>)),
       securityContext: {
         runAsNonRoot: true,
         runAsUser: 65532,
@@ -138,7 +143,7 @@ export function holderPod(holder: Holder): KubeObject {
         ...(form === "agent-last" ? ofAgent(sleep) : []),
       ],
     },
-  };
+  } satisfies AsJson<V1Pod>;
 }
 
 /**
@@ -146,15 +151,23 @@ export function holderPod(holder: Holder): KubeObject {
  * this UID.
  */
 export function holderParts({ name, namespace, node, login, form }: Holder, uid: string): KubeObject[] {
-  const ownerReferences = [{ apiVersion: "v1", kind: "Pod", name, uid }];
+  const ownerReferences = [{ apiVersion: "v1", kind: "Pod", name, uid }] satisfies AsJson<V1OwnerReference>[];
   const secrets = login.bundled.map(({ object, opened }, index) => ({
     ...(opened?.reveal() ?? object),
-    metadata: { name: `${name}-${index}`, namespace, ownerReferences },
+    metadata: { name: `${name}-${index}`, namespace, ownerReferences } satisfies Metadata,
   }));
   if (form === "busybox") return secrets;
-  const metadata = { name, namespace, ownerReferences };
+  const metadata = { name, namespace, ownerReferences } satisfies Metadata;
   // The Pod starts once it has the ConfigMap, so the secrets come first.
-  return [...secrets, { apiVersion: "v1", kind: "ConfigMap", metadata, binaryData: holderPrograms(node.platform) }];
+  return [
+    ...secrets,
+    {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata,
+      binaryData: holderPrograms(node.platform),
+    } satisfies AsJson<V1ConfigMap>,
+  ];
 }
 
 /** Why the kubelet could not pull an image. */

@@ -1,7 +1,9 @@
+import type { V1ConfigMap } from "@kubernetes/client-node";
 import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts";
 import { FIELD_MANAGER, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { imagesOf } from "../../shared/render/images.ts";
+import type { AsJson } from "../kube/api-types.ts";
 import { type Kube, KubeError, type KubeErrorClass } from "../kube/kube.ts";
 import {
   HOLDER_LABEL,
@@ -163,7 +165,11 @@ export class ImageKeeper {
 
   /** A dry run, because an admission policy can refuse it as well as RBAC. */
   private async tryConfigMap(namespace: string): Promise<void> {
-    const configMap = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "skerry-images", namespace } };
+    const configMap = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "skerry-images", namespace },
+    } satisfies AsJson<V1ConfigMap>;
     await this.deps.kube
       .apply(configMap, { ...APPLY, dryRun: true })
       .then(() => this.withConfigMaps.add(namespace), unprotected);

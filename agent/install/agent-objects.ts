@@ -1,3 +1,15 @@
+import type {
+  V1ConfigMap,
+  V1DeploymentSpec,
+  V1PersistentVolumeClaim,
+  V1PersistentVolumeClaimSpec,
+  V1Pod,
+  V1Secret,
+  V1Service,
+  V1ServiceAccount,
+  V1ServicePort,
+  V1Toleration,
+} from "@kubernetes/client-node";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { AGENT_NAMESPACE, type AgentRights } from "../../shared/documents/root.ts";
@@ -7,7 +19,8 @@ import {
   DNS_VARIABLE,
   PRESSURE_TOLERATIONS,
 } from "../../shared/kubernetes/agent-deployment.ts";
-import { type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson, Metadata, PodSpec } from "../kube/api-types.ts";
 
 export const AGENT_NAME = "skerry-agent";
 const JOIN_SECRET = "skerry-join";
@@ -30,64 +43,88 @@ export function filesHash(files: AgentFiles): string {
 }
 
 export function fileObjects({ config, joinFile, proxy }: AgentFiles): KubeObject[] {
-  const configMap = (name: string, data: Readonly<Record<string, string>>): KubeObject => ({
-    apiVersion: "v1",
-    kind: "ConfigMap",
-    metadata: metadataOf(name),
-    data: { ...data },
-  });
+  const configMap = (name: string, data: Readonly<Record<string, string>>): KubeObject =>
+    ({
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: metadataOf(name),
+      data: { ...data },
+    }) satisfies AsJson<V1ConfigMap>;
   const objects = [configMap(AGENT_NAME, config), configMap("skerry-proxy", proxy)];
   if (joinFile === null) return objects;
   // `stringData` would not be the same object after a second apply.
   const data = { "join.yaml": Buffer.from(joinFile).toString("base64") };
-  return [...objects, { apiVersion: "v1", kind: "Secret", metadata: metadataOf(JOIN_SECRET), data }];
+  return [
+    ...objects,
+    { apiVersion: "v1", kind: "Secret", metadata: metadataOf(JOIN_SECRET), data } satisfies AsJson<V1Secret>,
+  ];
 }
 
 /** `volume`: the name of one that already has the data. */
 export function claimObject(volume: string | null): KubeObject {
-  const storage = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "2Gi" } } };
-  const onNode = volume === null ? {} : { volumeName: volume, storageClassName: "" };
+  const storage: AsJson<V1PersistentVolumeClaimSpec> = {
+    accessModes: ["ReadWriteOnce"],
+    resources: { requests: { storage: "2Gi" } },
+  };
+  const onNode: typeof storage = volume === null ? {} : { volumeName: volume, storageClassName: "" };
   const metadata = metadataOf(AGENT_NAME);
-  return { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: { ...storage, ...onNode } };
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata,
+    spec: { ...storage, ...onNode },
+  } satisfies AsJson<V1PersistentVolumeClaim>;
 }
 
 /** `rights`: what a person at the site has chosen, in place of what the root says. */
 export function accountObject(rights?: AgentRights): KubeObject {
-  const chosen = rights === undefined ? {} : { annotations: { [RIGHTS_ANNOTATION]: rights } };
-  return { apiVersion: "v1", kind: "ServiceAccount", metadata: { ...metadataOf(AGENT_NAME), ...chosen } };
+  const chosen: Metadata = rights === undefined ? {} : { annotations: { [RIGHTS_ANNOTATION]: rights } };
+  return {
+    apiVersion: "v1",
+    kind: "ServiceAccount",
+    metadata: { ...metadataOf(AGENT_NAME), ...chosen },
+  } satisfies AsJson<V1ServiceAccount>;
 }
 
 export function serviceObject(): KubeObject {
-  const ports = [{ name: "page", port: 9464, targetPort: "page" }];
+  const ports = [{ name: "page", port: 9464, targetPort: "page" }] satisfies AsJson<V1ServicePort>[];
   return {
     apiVersion: "v1",
     kind: "Service",
     metadata: metadataOf(AGENT_NAME),
     spec: { selector: { app: AGENT_NAME }, ports },
-  };
+  } satisfies AsJson<V1Service>;
 }
 
 export function dnsObject(address: string): KubeObject {
-  return { apiVersion: "v1", kind: "ConfigMap", metadata: metadataOf("skerry-dns"), data: { [DNS_VARIABLE]: address } };
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: metadataOf("skerry-dns"),
+    data: { [DNS_VARIABLE]: address },
+  } satisfies AsJson<V1ConfigMap>;
 }
 
 /** `podSpec`: more fields for its Pod. */
-export function deploymentObject(image: string, files: string | null, podSpec: JsonObject): KubeObject {
+export function deploymentObject(image: string, files: string | null, podSpec: Partial<PodSpec>): KubeObject {
   const deployment = agentDeployment({ name: AGENT_NAME, image });
-  const spec = objectAt(deployment, "spec");
-  const template = objectAt(spec, "template");
+  const spec = objectAt(deployment, "spec") as AsJson<V1DeploymentSpec>;
+  const { template } = spec;
   const metadata = {
-    ...objectAt(template, "metadata"),
-    ...(files !== null && { annotations: { [FILES_ANNOTATION]: files } }),
+    ...template.metadata,
+    ...(files !== null && ({ annotations: { [FILES_ANNOTATION]: files } } satisfies Metadata)),
   };
   return {
     ...deployment,
-    spec: { ...spec, template: { metadata, spec: { ...objectAt(template, "spec"), ...podSpec } } },
+    spec: {
+      ...spec,
+      template: { metadata, spec: { ...(template.spec as PodSpec), ...podSpec } },
+    } satisfies AsJson<V1DeploymentSpec>,
   };
 }
 
 /** Downloads an image, and starts only if the image has an agent. */
-export function checkPodObject(image: string, podSpec: JsonObject): KubeObject {
+export function checkPodObject(image: string, podSpec: Partial<PodSpec>): KubeObject {
   return {
     apiVersion: "v1",
     kind: "Pod",
@@ -98,11 +135,11 @@ export function checkPodObject(image: string, podSpec: JsonObject): KubeObject {
       serviceAccountName: AGENT_NAME,
       automountServiceAccountToken: false,
       priorityClassName: "system-cluster-critical",
-      tolerations: PRESSURE_TOLERATIONS,
+      tolerations: PRESSURE_TOLERATIONS as AsJson<V1Toleration>[],
       restartPolicy: "Never",
       containers: [{ name: "check", image, command: ["skerry-agent", "--version"], ...AGENT_CONTAINER }],
     },
-  };
+  } satisfies AsJson<V1Pod>;
 }
 
 function metadataOf(name: string): { name: string; namespace: string } {

@@ -1,3 +1,17 @@
+import type {
+  RbacV1Subject,
+  V1Affinity,
+  V1ConfigMap,
+  V1DaemonSet,
+  V1NodeSelector,
+  V1PersistentVolume,
+  V1Pod,
+  V1PolicyRule,
+  V1Probe,
+  V1Role,
+  V1RoleBinding,
+  V1Toleration,
+} from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { AGENT_CONTAINER, PRESSURE_TOLERATIONS, SELINUX_LEVEL } from "../../shared/kubernetes/agent-deployment.ts";
 import {
@@ -9,13 +23,8 @@ import {
   NO_AGENT_LABEL,
   STATE_SECRET,
 } from "../../shared/kubernetes/agent-failover.ts";
-import {
-  type JsonObject,
-  type KubeObject,
-  type ObjectRef,
-  objectAt,
-  objectsAt,
-} from "../../shared/kubernetes/kube-object.ts";
+import { type JsonObject, type KubeObject, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson, Container, Metadata, PodSpec } from "../kube/api-types.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 
 const namespace = AGENT_NAMESPACE;
@@ -23,7 +32,7 @@ const RBAC = "rbac.authorization.k8s.io";
 const DATA_DIR = "/var/lib/skerry";
 const ALLOWED_NODES = {
   nodeSelectorTerms: [{ matchExpressions: [{ key: NO_AGENT_LABEL, operator: "DoesNotExist" }] }],
-};
+} satisfies AsJson<V1NodeSelector>;
 
 export const SHARED_VOLUME: ObjectRef = {
   apiVersion: "v1",
@@ -36,19 +45,31 @@ export const COPY_DAEMON_SET: ObjectRef = { apiVersion: "apps/v1", kind: "Daemon
 
 /** The rights come first: from its next start on, the agent does not act without them. */
 export function failoverObjects(folder: string): KubeObject[] {
-  const [apiVersion, metadata] = [`${RBAC}/v1`, { name: FAILOVER, namespace }];
+  const apiVersion = `${RBAC}/v1`;
+  const metadata = { name: FAILOVER, namespace } satisfies Metadata;
   const write = ["get", "create", "patch"];
   const rules = [
     { apiGroups: ["coordination.k8s.io"], resources: ["leases"], resourceNames: [CLAIM_LEASE.name], verbs: write },
     { apiGroups: [""], resources: ["secrets"], resourceNames: [STATE_SECRET.name], verbs: [...write, "list", "watch"] },
     // The addresses of the copies.
     { apiGroups: [""], resources: ["pods"], verbs: ["list"] },
-  ];
-  const subjects = [{ kind: "ServiceAccount", name: AGENT_NAME, namespace }];
+  ] satisfies AsJson<V1PolicyRule>[];
+  const subjects = [{ kind: "ServiceAccount", name: AGENT_NAME, namespace }] satisfies AsJson<RbacV1Subject>[];
   return [
-    { apiVersion, kind: "Role", metadata, rules },
-    { apiVersion, kind: "RoleBinding", metadata, roleRef: { apiGroup: RBAC, kind: "Role", name: FAILOVER }, subjects },
-    { apiVersion: "v1", kind: "ConfigMap", metadata, data: { [FAILOVER_VARIABLE]: folder } },
+    { apiVersion, kind: "Role", metadata, rules } satisfies AsJson<V1Role>,
+    {
+      apiVersion,
+      kind: "RoleBinding",
+      metadata,
+      roleRef: { apiGroup: RBAC, kind: "Role", name: FAILOVER },
+      subjects,
+    } satisfies AsJson<V1RoleBinding>,
+    {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata,
+      data: { [FAILOVER_VARIABLE]: folder },
+    } satisfies AsJson<V1ConfigMap>,
   ];
 }
 
@@ -66,7 +87,7 @@ export function sharedVolume(folder: string): KubeObject {
       hostPath: { path: folder, type: "DirectoryOrCreate" },
       nodeAffinity: { required: ALLOWED_NODES },
     },
-  };
+  } satisfies AsJson<V1PersistentVolume>;
 }
 
 /** Null for a volume that is no folder of a node. */
@@ -83,14 +104,20 @@ export function podSpecOf(workload: KubeObject): JsonObject {
 /** It has the image of the agent, which is thereby on each node before it is needed. */
 export function copyDaemonSet(folder: string, agent: KubeObject): KubeObject {
   const labels = { app: COPY_NAME };
-  const readinessProbe = { httpGet: { path: "/readyz", port: COPY_PORT }, periodSeconds: 5, timeoutSeconds: 10 };
+  const readinessProbe = {
+    httpGet: { path: "/readyz", port: COPY_PORT },
+    periodSeconds: 5,
+    timeoutSeconds: 10,
+  } satisfies AsJson<V1Probe>;
   const spec = podWithFolder(folder, podSpecOf(agent), {
     args: ["copy", DATA_DIR],
     env: [{ name: "SKERRY_NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
     readinessProbe,
     resources: { requests: { cpu: "5m", memory: "64Mi" }, limits: { memory: "256Mi" } },
   });
-  const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: ALLOWED_NODES } };
+  const affinity = {
+    nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: ALLOWED_NODES },
+  } satisfies AsJson<V1Affinity>;
   return {
     apiVersion: "apps/v1",
     kind: "DaemonSet",
@@ -101,7 +128,7 @@ export function copyDaemonSet(folder: string, agent: KubeObject): KubeObject {
       updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: "100%" } },
       template: { metadata: { labels }, spec: { ...spec, affinity } },
     },
-  };
+  } satisfies AsJson<V1DaemonSet>;
 }
 
 /** Empties the folder on one node. `like`: the spec of a Pod with the image of the agent. */
@@ -116,18 +143,18 @@ export function erasePod(folder: string, like: JsonObject, node: string, number:
       nodeName: node,
       restartPolicy: "Never",
     },
-  };
+  } satisfies AsJson<V1Pod>;
 }
 
-function podWithFolder(folder: string, like: JsonObject, container: JsonObject): JsonObject {
-  const image = objectsAt(like, "containers")[0]?.["image"] ?? "";
-  const { imagePullSecrets } = like;
+function podWithFolder(folder: string, like: JsonObject, container: Partial<Container>): PodSpec {
+  const { containers, imagePullSecrets } = like as Partial<PodSpec>;
+  const image = containers?.[0]?.image ?? "";
   return {
     serviceAccountName: AGENT_NAME,
     priorityClassName: "system-cluster-critical",
-    tolerations: PRESSURE_TOLERATIONS,
+    tolerations: PRESSURE_TOLERATIONS as AsJson<V1Toleration>[],
     securityContext: { seLinuxOptions: { level: SELINUX_LEVEL } },
-    ...(imagePullSecrets !== undefined && { imagePullSecrets }),
+    ...(imagePullSecrets !== undefined && ({ imagePullSecrets } satisfies Partial<PodSpec>)),
     containers: [
       { name: "copy", image, ...AGENT_CONTAINER, ...container, volumeMounts: [{ name: "data", mountPath: DATA_DIR }] },
     ],

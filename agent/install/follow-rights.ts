@@ -1,5 +1,7 @@
+import type { V1ClusterRole, V1ClusterRoleBinding, V1PolicyRule } from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { removeObject } from "./apply-install.ts";
@@ -18,16 +20,16 @@ export function followRights(): KubeObject[] {
     { apiGroups: [RBAC], resources: ["roles", "clusterroles"], verbs: [...MANAGE, "escalate", "bind"] },
     { apiGroups: [RBAC], resources: ["rolebindings", "clusterrolebindings"], verbs: MANAGE },
     { apiGroups: [""], resources: ["namespaces"], verbs: ["get", "create", "patch"] },
-  ];
+  ] satisfies AsJson<V1PolicyRule>[];
   return [
-    { apiVersion, kind: "ClusterRole", metadata: { name: NAME }, rules },
+    { apiVersion, kind: "ClusterRole", metadata: { name: NAME }, rules } satisfies AsJson<V1ClusterRole>,
     {
       apiVersion,
       kind: "ClusterRoleBinding",
       metadata: { name: NAME },
       roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: NAME },
       subjects: [{ kind: "ServiceAccount", name: AGENT_NAME, namespace: AGENT_NAMESPACE }],
-    },
+    } satisfies AsJson<V1ClusterRoleBinding>,
   ];
 }
 

@@ -1,9 +1,11 @@
+import type { V1Secret } from "@kubernetes/client-node";
 import { webAddressOf } from "../../shared/documents/root.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { fromRelay } from "../../shared/messages/relayed-documents.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
 import { HUB_ANNOTATION, ownerOf, parseSecret, SECRET } from "../identity/backup-secret.ts";
 import type { BackupReading } from "../identity/site-backup.ts";
+import type { AsJson } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 
 /** What tells the agent of a site where its hub is now; none where its root names this address. */
@@ -13,7 +15,13 @@ export async function hubAddressObjects(kube: Pick<Kube, "get">, hub: string): P
   if (owner === null) return [];
   if (knownHubs(parseSecret(secret, owner)).includes(hub)) return [];
   const { apiVersion, kind, namespace, name } = SECRET;
-  return [{ apiVersion, kind, metadata: { name, namespace, annotations: { [HUB_ANNOTATION]: hub } } }];
+  return [
+    {
+      apiVersion,
+      kind,
+      metadata: { name, namespace, annotations: { [HUB_ANNOTATION]: hub } },
+    } satisfies AsJson<V1Secret>,
+  ];
 }
 
 /** Older agents store no roots, and a damaged one must not stop a repair. */

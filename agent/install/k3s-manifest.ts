@@ -1,6 +1,18 @@
+import type {
+  V1ClusterRoleBinding,
+  V1EnvVar,
+  V1Job,
+  V1Namespace,
+  V1Secret,
+  V1ServiceAccount,
+  V1Toleration,
+  V1Volume,
+  V1VolumeMount,
+} from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { AGENT_CONTAINER } from "../../shared/kubernetes/agent-deployment.ts";
 import type { KubeObject, ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson, Container, Metadata, PodSpec } from "../kube/api-types.ts";
 
 const NAME = "skerry-install";
 /** Bundles may start Pods in the namespace of the agent, so they could use an account there. */
@@ -14,7 +26,7 @@ const DEAD_NODE = {
   operator: "Exists",
   effect: "NoExecute",
   tolerationSeconds: 0,
-};
+} satisfies AsJson<V1Toleration>;
 
 /** Set where the installer runs in the Job. */
 export const JOB_VARIABLE = "SKERRY_INSTALL_JOB";
@@ -50,7 +62,7 @@ export function k3sManifest({
   /** Folders of the node in which the installer writes. */
   hostFolders?: readonly string[];
 }): KubeObject[] {
-  const metadata = { name: NAME, namespace: NAMESPACE };
+  const metadata = { name: NAME, namespace: NAMESPACE } satisfies Metadata;
   const rbac = "rbac.authorization.k8s.io";
   const container = {
     name: "install",
@@ -61,13 +73,15 @@ export function k3sManifest({
       { name: JOB_VARIABLE, value: "1" },
       { name: "SKERRY_NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } },
       // The address of a proxy can contain a password.
-      ...Object.keys(proxy).map((name) => ({ name, valueFrom: { secretKeyRef: { name: NAME, key: name } } })),
+      ...Object.keys(proxy).map(
+        (name): AsJson<V1EnvVar> => ({ name, valueFrom: { secretKeyRef: { name: NAME, key: name } } }),
+      ),
     ],
     volumeMounts: [
       { name: "join", mountPath: JOIN_FOLDER, readOnly: true },
-      ...hostFolders.map((mountPath, index) => ({ name: `node-${index}`, mountPath })),
+      ...hostFolders.map((mountPath, index): AsJson<V1VolumeMount> => ({ name: `node-${index}`, mountPath })),
     ],
-  };
+  } satisfies Container;
   const secrets = Object.entries({ "join.yaml": joinFile, ...proxy });
   const data = Object.fromEntries(secrets.map(([key, text]) => [key, Buffer.from(text).toString("base64")]));
   return [
@@ -75,16 +89,16 @@ export function k3sManifest({
       apiVersion: "v1",
       kind: "Namespace",
       metadata: { name: AGENT_NAMESPACE, labels: { "pod-security.kubernetes.io/enforce": "privileged" } },
-    },
-    { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    } satisfies AsJson<V1Namespace>,
+    { apiVersion: "v1", kind: "ServiceAccount", metadata } satisfies AsJson<V1ServiceAccount>,
     {
       apiVersion: `${rbac}/v1`,
       kind: "ClusterRoleBinding",
       metadata: { name: NAME },
       roleRef: { apiGroup: rbac, kind: "ClusterRole", name: "cluster-admin" },
       subjects: [{ kind: "ServiceAccount", ...metadata }],
-    },
-    { apiVersion: "v1", kind: "Secret", metadata, data },
+    } satisfies AsJson<V1ClusterRoleBinding>,
+    { apiVersion: "v1", kind: "Secret", metadata, data } satisfies AsJson<V1Secret>,
     {
       apiVersion: "batch/v1",
       kind: "Job",
@@ -100,16 +114,19 @@ export function k3sManifest({
             containers: [container],
             volumes: [
               { name: "join", secret: { secretName: NAME } },
-              ...hostFolders.map((path, index) => ({
-                name: `node-${index}`,
-                hostPath: { path, type: "DirectoryOrCreate" },
-              })),
+              ...hostFolders.map(
+                (path, index): AsJson<V1Volume> => ({
+                  name: `node-${index}`,
+                  hostPath: { path, type: "DirectoryOrCreate" },
+                }),
+              ),
             ],
             // With SELinux, only this type may write to the node.
-            ...(hostFolders.length > 0 && { securityContext: { seLinuxOptions: { type: "spc_t" } } }),
+            ...(hostFolders.length > 0 &&
+              ({ securityContext: { seLinuxOptions: { type: "spc_t" } } } satisfies Partial<PodSpec>)),
           },
         },
       },
-    },
+    } satisfies AsJson<V1Job>,
   ];
 }

@@ -1,3 +1,9 @@
+import type {
+  V1NodeSelectorRequirement,
+  V1PersistentVolume,
+  V1PersistentVolumeSpec,
+  V1VolumeNodeAffinity,
+} from "@kubernetes/client-node";
 import type { AgentRights } from "../../shared/documents/root.ts";
 import {
   formatRef,
@@ -7,6 +13,7 @@ import {
   objectsAt,
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson, PodSpec } from "../kube/api-types.ts";
 import { podStatus } from "../observe/pod-status.ts";
 import {
   AGENT_NAME,
@@ -100,14 +107,16 @@ export function planInstall(present: Present, { files, image, rights, chosenRigh
   const first = deployments.find(({ metadata }) => metadata.name === AGENT_NAME) ?? null;
   const template = podTemplate(first);
   const hash = site === null ? filesHash(files) : annotationOf(template);
-  const { imagePullSecrets } = objectAt(template, "spec");
-  const login = imagePullSecrets === undefined ? {} : { imagePullSecrets };
+  const { imagePullSecrets } = objectAt(template, "spec") as Partial<PodSpec>;
+  const login: Partial<PodSpec> = imagePullSecrets === undefined ? {} : { imagePullSecrets };
   const { volume, objects, node } = planVolume(present, dataFolder(template));
   const isKept = volume === "keep" && (working !== null || isStarting(present, files));
   const isNewImage = deployments.length > 0 && imageOf(template) !== image;
   return {
     prepare,
-    check: isNewImage ? checkPodObject(image, { ...login, ...(node !== null && { nodeName: node }) }) : null,
+    check: isNewImage
+      ? checkPodObject(image, { ...login, ...(node !== null && ({ nodeName: node } satisfies Partial<PodSpec>)) })
+      : null,
     // A new Deployment has no wrong edits, and its Pod does not wait for a backoff.
     remove: isKept ? [] : deployments,
     volume,
@@ -187,8 +196,14 @@ function annotationOf(template: JsonObject): string | null {
 
 /** So that the agent keeps its data, and every later version finds it through the claim. */
 function volumeAt(path: string, node: string | null): KubeObject {
-  const here = { key: "kubernetes.io/hostname", operator: "In", values: [node ?? ""] };
-  const affinity = { required: { nodeSelectorTerms: [{ matchExpressions: [here] }] } };
+  const here = {
+    key: "kubernetes.io/hostname",
+    operator: "In",
+    values: [node ?? ""],
+  } satisfies AsJson<V1NodeSelectorRequirement>;
+  const affinity = {
+    required: { nodeSelectorTerms: [{ matchExpressions: [here] }] },
+  } satisfies AsJson<V1VolumeNodeAffinity>;
   return {
     apiVersion: "v1",
     kind: "PersistentVolume",
@@ -199,7 +214,7 @@ function volumeAt(path: string, node: string | null): KubeObject {
       persistentVolumeReclaimPolicy: "Retain",
       storageClassName: "",
       hostPath: { path, type: "DirectoryOrCreate" },
-      ...(node !== null && { nodeAffinity: affinity }),
+      ...(node !== null && ({ nodeAffinity: affinity } satisfies AsJson<V1PersistentVolumeSpec>)),
     },
-  };
+  } satisfies AsJson<V1PersistentVolume>;
 }

@@ -1,3 +1,5 @@
+import type { V1OwnerReference } from "@kubernetes/client-node";
+import type { AsJson, Metadata } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 import { removeObject } from "./apply-install.ts";
 import { INSTALLER_BINDING, INSTALLER_OBJECTS } from "./k3s-manifest.ts";
@@ -10,9 +12,9 @@ export async function removeInstaller(kube: Kube): Promise<void> {
   const binding = await kube.get(INSTALLER_BINDING);
   if (binding === null) return;
   const { namespace: _, ...owner } = INSTALLER_BINDING;
-  const ownerReferences = [{ ...owner, uid: String(binding.metadata["uid"]) }];
+  const ownerReferences = [{ ...owner, uid: String(binding.metadata["uid"]) }] satisfies AsJson<V1OwnerReference>[];
   for (const { apiVersion, kind, ...metadata } of INSTALLER_OBJECTS) {
-    const object = { apiVersion, kind, metadata: { ...metadata, ownerReferences } };
+    const object = { apiVersion, kind, metadata: { ...metadata, ownerReferences } satisfies Metadata };
     await kube.apply(object, { manager: "skerry-install", force: true, dryRun: false });
   }
   await removeObject(kube, binding);

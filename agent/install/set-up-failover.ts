@@ -1,3 +1,4 @@
+import type { V1Node, V1PersistentVolume, V1PersistentVolumeSpec } from "@kubernetes/client-node";
 import { AppError } from "../../shared/errors.ts";
 import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts";
 import { FAILOVER, FAILOVER_VARIABLE, NO_AGENT_LABEL, STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
@@ -6,6 +7,7 @@ import type { Clock } from "../../shared/ports.ts";
 import { readFailoverLease, writeFailoverLease } from "../failover/failover-lease.ts";
 import { RELEASED } from "../failover/lease-rules.ts";
 import { type ClusterNode, clusterNode, isPlaceForAgent, mayRunOn } from "../images/nodes.ts";
+import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME, claimObject } from "./agent-objects.ts";
@@ -52,7 +54,8 @@ export async function setUpFailover(kube: Kube, clock: Clock, withinMs: number):
   lines.push(...(await repairFailover(kube, clock)));
   const kept = (await listNodes(kube)).filter(({ labels }) => labels[NO_AGENT_LABEL] === UNTIL_SET_UP);
   if (kept.length > 0) await untilStateIsStored(kube, clock, withinMs);
-  for (const { name } of kept) await kube.apply({ apiVersion: "v1", kind: "Node", metadata: { name } }, APPLY);
+  for (const { name } of kept)
+    await kube.apply({ apiVersion: "v1", kind: "Node", metadata: { name } } satisfies AsJson<V1Node>, APPLY);
   lines.push(...(await applyObjects(kube, [copyDaemonSet(String(await readFolder(kube)), agent)], clock)));
   if (kept.length === 0) return lines;
   await pollUntil(clock, withinMs, async () => isUp((await kube.get(acting)) ?? agent));
@@ -136,12 +139,15 @@ async function releaseOwnVolume(kube: Kube, volume: KubeObject): Promise<void> {
   // Where the node with the data was deleted, any other one will do.
   for (const node of others.length < nodes.length ? others : []) {
     if (NO_AGENT_LABEL in node.labels) continue;
-    const metadata = { name: node.name, labels: { [NO_AGENT_LABEL]: UNTIL_SET_UP } };
-    await kube.apply({ apiVersion: "v1", kind: "Node", metadata }, APPLY);
+    const metadata = { name: node.name, labels: { [NO_AGENT_LABEL]: UNTIL_SET_UP } } satisfies Metadata;
+    await kube.apply({ apiVersion: "v1", kind: "Node", metadata } satisfies AsJson<V1Node>, APPLY);
   }
   const { apiVersion, kind, metadata } = volume;
-  const spec = { persistentVolumeReclaimPolicy: "Retain" };
-  await kube.apply({ apiVersion, kind, metadata: { name: metadata.name }, spec }, APPLY);
+  const spec = { persistentVolumeReclaimPolicy: "Retain" } satisfies AsJson<V1PersistentVolumeSpec>;
+  await kube.apply(
+    { apiVersion, kind, metadata: { name: metadata.name }, spec } satisfies AsJson<V1PersistentVolume>,
+    APPLY,
+  );
 }
 
 /** A claim stays as long as a Pod on a node has it. New Pods get no node meanwhile. */

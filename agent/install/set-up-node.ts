@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync 
 import { isIPv6 } from "node:net";
 import { hostname } from "node:os";
 import { dirname, join } from "node:path";
+import type { V1Node, V1Service } from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
@@ -9,6 +10,7 @@ import { type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-o
 import type { Clock } from "../../shared/ports.ts";
 import { describeNotAsking, SET_UP_NODE } from "../images/image-state.ts";
 import { MIRROR_ANNOTATION, MIRROR_PORT } from "../images/nodes.ts";
+import type { AsJson } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { applyObjects } from "./apply-install.ts";
@@ -22,7 +24,7 @@ const SERVICE: KubeObject = {
   kind: "Service",
   metadata: { name: "skerry-images", namespace: AGENT_NAMESPACE },
   spec: { selector: { app: AGENT_NAME }, ports: [{ name: "images", port: MIRROR_PORT }] },
-};
+} satisfies AsJson<V1Service>;
 
 /**
  * Makes containerd of this machine ask the agent for images first. It needs no restart. `hosts`:
@@ -122,5 +124,5 @@ async function ownNode(
 }
 
 function annotated({ metadata }: KubeObject, annotations: Record<string, string>): KubeObject {
-  return { apiVersion: "v1", kind: "Node", metadata: { name: metadata.name, annotations } };
+  return { apiVersion: "v1", kind: "Node", metadata: { name: metadata.name, annotations } } satisfies AsJson<V1Node>;
 }

@@ -1,3 +1,4 @@
+import type { V1DeleteOptions, V1SelfSubjectAccessReview } from "@kubernetes/client-node";
 import {
   FIELD_MANAGER,
   formatRef,
@@ -7,6 +8,7 @@ import {
   type ObjectRef,
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson } from "./api-types.ts";
 import { type Answer, errorFromAnswer, invalidAnswer } from "./classify-api-error.ts";
 import type {
   Applied,
@@ -70,7 +72,10 @@ export class RestKube implements Kube, Rights, Servers {
 
   async mayI(right: Right): Promise<boolean> {
     const review = { apiVersion: "authorization.k8s.io/v1", kind: "SelfSubjectAccessReview" };
-    const body = JSON.stringify({ ...review, spec: { resourceAttributes: right } });
+    const body = JSON.stringify({
+      ...review,
+      spec: { resourceAttributes: right },
+    } satisfies AsJson<V1SelfSubjectAccessReview>);
     const path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
     const answer = await this.request({ method: "POST", path, contentType: "application/json", body }, review);
     return asJsonObject(parseJsonObject(answer.body)?.["status"])?.["allowed"] === true;
@@ -103,9 +108,10 @@ export class RestKube implements Kube, Rights, Servers {
       apiVersion: "v1",
       kind: "DeleteOptions",
       propagationPolicy: options.propagation,
-      gracePeriodSeconds: options.graceSeconds,
+      ...(options.graceSeconds !== undefined &&
+        ({ gracePeriodSeconds: options.graceSeconds } satisfies AsJson<V1DeleteOptions>)),
       preconditions: { uid: options.uid },
-    });
+    } satisfies AsJson<V1DeleteOptions>);
     const answer = await this.requestOrNull({ method: "DELETE", contentType: "application/json", body }, ref);
     if (answer === null) return "gone";
     const object = parseJsonObject(answer.body);

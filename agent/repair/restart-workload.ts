@@ -1,7 +1,9 @@
+import type { V1DeploymentSpec } from "@kubernetes/client-node";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { type KubeObject, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
+import type { AsJson, Metadata } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 import { healthOf } from "../observe/health.ts";
 
@@ -30,7 +32,12 @@ export async function restartWorkload(live: KubeObject, ref: ObjectRef, kube: Pi
   const { apiVersion, kind, namespace, name } = ref;
   // An object never has the same resource version twice, whatever the clock says.
   const annotations = { [ANNOTATION]: String(live.metadata["resourceVersion"]) };
-  const patch = { apiVersion, kind, metadata: { name, namespace }, spec: { template: { metadata: { annotations } } } };
+  const patch = {
+    apiVersion,
+    kind,
+    metadata: { name, namespace } satisfies Metadata,
+    spec: { template: { metadata: { annotations } } } satisfies Pick<AsJson<V1DeploymentSpec>, "template">,
+  };
   await kube.apply(patch, { manager: MANAGER, force: true, dryRun: false });
 }
 

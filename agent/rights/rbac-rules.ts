@@ -1,6 +1,15 @@
+import type {
+  RbacV1Subject,
+  V1Namespace,
+  V1PolicyRule,
+  V1Role,
+  V1RoleBinding,
+  V1RoleRef,
+} from "@kubernetes/client-node";
 import { AGENT_NAMESPACE, type Delegation, PRIVILEGED_KIND } from "../../shared/documents/root.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../shared/kubernetes/cluster-scoped-kinds.ts";
-import type { JsonObject, KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { mayBeClusterWide, resourceGroups } from "./rbac-resources.ts";
 
 /** Server-side apply needs `create` and `patch` to create an object. */
@@ -9,7 +18,7 @@ const READ_VERBS = ["get", "list", "watch"];
 
 const NAME = "skerry-agent";
 const RBAC = "rbac.authorization.k8s.io";
-const ACCOUNT = { kind: "ServiceAccount", name: NAME, namespace: AGENT_NAMESPACE };
+const ACCOUNT = { kind: "ServiceAccount", name: NAME, namespace: AGENT_NAMESPACE } satisfies AsJson<RbacV1Subject>;
 
 /** Namespaces that every cluster has. */
 const BUILTIN_NAMESPACES: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public", "kube-node-lease"]);
@@ -18,12 +27,7 @@ const BUILTIN_NAMESPACES: ReadonlySet<string> = new Set(["default", "kube-system
  */
 const OWN_LABELS = { "pod-security.kubernetes.io/enforce": "privileged" };
 
-export interface Rule {
-  apiGroups: string[];
-  resources: string[];
-  resourceNames?: string[];
-  verbs: string[];
-}
+export type Rule = AsJson<V1PolicyRule> & { apiGroups: string[]; resources: string[] };
 
 /**
  * The backup of the site's keys and version marks, and the Leases that hold updates back and name
@@ -121,8 +125,8 @@ export function rbacToFollow(delegations: readonly Delegation[]): RbacManifests 
 }
 
 function namespaceOf(name: string): KubeObject {
-  const labels = name === AGENT_NAMESPACE ? { labels: OWN_LABELS } : {};
-  return { apiVersion: "v1", kind: "Namespace", metadata: { name, ...labels } };
+  const labels: Metadata = name === AGENT_NAMESPACE ? { labels: OWN_LABELS } : {};
+  return { apiVersion: "v1", kind: "Namespace", metadata: { name, ...labels } } satisfies AsJson<V1Namespace>;
 }
 
 /** RBAC can limit all verbs but `list` and `watch` to named namespaces. */
@@ -157,7 +161,7 @@ function rule(group: string, resources: readonly string[], verbs: readonly strin
   return {
     apiGroups: [group],
     resources: [...resources],
-    ...(names !== undefined && { resourceNames: names }),
+    ...(names !== undefined && ({ resourceNames: names } satisfies Partial<Rule>)),
     verbs: [...verbs],
   };
 }
@@ -167,12 +171,12 @@ function roleAndBinding(
   where: { namespace?: string },
   rules: readonly Rule[],
 ): KubeObject[] {
-  const metadata = { name: NAME, ...where };
+  const metadata = { name: NAME, ...where } satisfies Metadata;
   const apiVersion = `${RBAC}/v1`;
-  const roleRef = { apiGroup: RBAC, kind, name: NAME };
+  const roleRef = { apiGroup: RBAC, kind, name: NAME } satisfies AsJson<V1RoleRef>;
   return [
-    { apiVersion, kind, metadata, rules: mergeRules(rules) as unknown as JsonObject[] },
-    { apiVersion, kind: `${kind}Binding`, metadata, roleRef, subjects: [ACCOUNT] },
+    { apiVersion, kind, metadata, rules: mergeRules(rules) } satisfies AsJson<V1Role>,
+    { apiVersion, kind: `${kind}Binding`, metadata, roleRef, subjects: [ACCOUNT] } satisfies AsJson<V1RoleBinding>,
   ];
 }
 

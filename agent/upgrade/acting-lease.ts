@@ -1,6 +1,8 @@
+import type { V1Lease } from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
-import { type KubeObject, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 
 /**
@@ -81,17 +83,17 @@ export async function writeActingLease(
 ): Promise<boolean> {
   const { apiVersion, kind, namespace, name } = ACTING_LEASE;
   const probation = probationSeconds === undefined ? {} : { [PROBATION]: String(probationSeconds) };
-  const lease: KubeObject = {
+  const lease = {
     apiVersion,
     kind,
     metadata: {
       name,
       namespace,
-      ...(predecessor !== null && { annotations: { [PREDECESSOR]: predecessor, ...probation } }),
-      ...(before !== null && { resourceVersion: before.version }),
+      ...(predecessor !== null && ({ annotations: { [PREDECESSOR]: predecessor, ...probation } } satisfies Metadata)),
+      ...(before !== null && ({ resourceVersion: before.version } satisfies Metadata)),
     },
     spec: { holderIdentity: holder },
-  };
+  } satisfies AsJson<V1Lease>;
   try {
     // Two agents that create the Lease at once have different managers, and the second is refused.
     const manager = before === null ? `${FIELD_MANAGER}-${holder}` : FIELD_MANAGER;
