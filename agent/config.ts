@@ -23,13 +23,13 @@ const path = z.string().check(z.minLength(1));
 
 const bytes = textPattern("must be a number of bytes as in 50kB, 200MB or 1.5GB", /^[1-9]\d{0,5}(?:\.\d+)?[kMG]B$/);
 
-/** Infinite where no limit is set. */
+/** Returns Infinity if no limit is set. */
 export function bytesOf(text: string | undefined): number {
   if (text === undefined) return Number.POSITIVE_INFINITY;
   return Number.parseFloat(text) * 1000 ** (1 + "kMG".indexOf(text.at(-2) ?? ""));
 }
 
-/** `hub`, or the address of a web server. */
+/** A mirror is either `hub` or the address of a web server. */
 function checkMirror(text: string, context: { addIssue(issue: { code: "custom"; message: string }): void }): void {
   const message = text === "hub" ? null : addressProblem(text);
   if (message !== null) context.addIssue({ code: "custom", message });
@@ -38,8 +38,8 @@ function checkMirror(text: string, context: { addIssue(issue: { code: "custom"; 
 const source = z
   .strictObject({
     /**
-     * Exactly one of `git`, `mirror` (`hub`, or a web server with the files of a mirror) and
-     * `directory` (a folder with them).
+     * A source has exactly one of `git`, `mirror` and `directory`. `mirror` is `hub` or a web
+     * server with the files of a mirror, and `directory` is a folder with these files.
      */
     git: z.optional(webAddress),
     mirror: z.optional(z.string().check(z.superRefine(checkMirror))),
@@ -72,7 +72,10 @@ const keys = z.strictObject({
   dataDir: path,
   /** SHA-256 of the first root document that this site trusts. */
   root: z.strictObject({ digest: userSha256 }),
-  /** Asked in this order. The next one is asked where one fails or lacks something. */
+  /**
+   * The agent asks the sources in this order. It asks the next source if one fails or lacks
+   * something.
+   */
   sources: z.array(source).check(z.minLength(1)),
   poll: z._default(duration, "5m"),
   /** Limits for downloads of images from a mirror. */
@@ -89,8 +92,8 @@ const keys = z.strictObject({
     {},
   ),
   /**
-   * Replaces what the root says of the hub, for example behind a tunnel or a proxy that opens
-   * TLS.
+   * Overrides the hub's address or certificate from the root, for example behind a tunnel or a
+   * proxy that inspects TLS.
    */
   hub: z.optional(
     z
@@ -114,7 +117,7 @@ const keys = z.strictObject({
   ),
   reconnect: z._default(
     z.strictObject({
-      /** The first attempt has a random delay up to this time. */
+      /** The first attempt has a random delay of up to this time. */
       within: z._default(duration, "10s"),
       /** The longest delay between attempts. */
       atMost: z._default(duration, "1m"),
@@ -125,7 +128,7 @@ const keys = z.strictObject({
   clock: z._default(
     z.strictObject({
       /**
-       * This file exists while the clock is synced. The default is the one of
+       * This file exists while the clock is synchronised. The default is the file of
        * `systemd-timesyncd`.
        */
       syncedFile: z._default(path, "/run/systemd/timesync/synchronized"),
@@ -136,8 +139,8 @@ const keys = z.strictObject({
   wire: z._default(z.enum(["plain", "deflate"]), "deflate"),
   log: z._default(z.enum(LOG_LEVELS), "info"),
   /**
-   * The machine first asks a hub to become a site: with a join file, which also has `fleet`,
-   * `root`, `sources` and other keys, or at this address.
+   * The machine first asks a hub to become a site. The value is either the address of the hub or
+   * the path of a join file, which also provides `fleet`, `root`, `sources` and other keys.
    */
   join: z.optional(
     z.union(
@@ -158,20 +161,22 @@ export const config = keys.check(
   ),
 );
 
-/** What stands in the file where a join file has the other keys. */
+/**
+ * All keys are optional in a configuration file that names a join file, which provides the others.
+ */
 export const configWithJoinFile = z.partial(keys);
 
 export type AgentConfig = z.infer<typeof config>;
 
 /**
- * Throws `config` for an unreadable file, and `schema` or `malformed` with the line for wrong
- * content.
+ * Throws `config` if the file cannot be read. For invalid content, it throws `schema` or
+ * `malformed` with the line.
  */
 export function readConfig(file: string): AgentConfig {
   return resolvePaths(readConfigFile(file, config), file);
 }
 
-/** `file`: the configuration file. */
+/** Resolves the paths relative to the folder of `file`, which is the configuration file. */
 export function resolvePaths(parsed: AgentConfig, file: string): AgentConfig {
   const at = (path: string) => resolve(dirname(file), path);
   const { kube, join } = parsed;

@@ -38,18 +38,21 @@ import { countRequests, newCounters } from "./status/counters.ts";
 import { openStore } from "./store/open-store.ts";
 import { runAsLeader } from "./upgrade/run-as-leader.ts";
 
-/** `gitChild`: the script of the Git child process. */
+/** `gitChild` is the path of the script for the Git child process. */
 export type AgentDeps = Pick<Site, "journal" | "log" | "clock" | "random" | "kernelSaysSynced" | "place"> & {
   gitChild: string;
-  /** Only where a bundle can upgrade the agent. */
+  /** This is set only if a bundle can upgrade the agent. */
   trial?: TrialState;
-  /** Only where the agent can move between nodes. */
+  /** This is set only if the agent can move between nodes. */
   failover?: Failover | null;
-  /** The database got damaged. The next start of the agent replaces it. */
+  /**
+   * This is called when the database turns out to be damaged. The next start of the agent replaces
+   * the database.
+   */
   onDamage?(error: unknown): void;
 };
 
-/** Runs an agent until `stop`. Throws `AppError` where it cannot start. */
+/** Runs an agent until `stop` is called. Throws `AppError` if the agent cannot start. */
 export async function runAgent(config: AgentConfig, deps: AgentDeps): Promise<Agent> {
   let agent: Agent | null = null;
   const site = await openSite(config, deps, {
@@ -62,7 +65,10 @@ export async function runAgent(config: AgentConfig, deps: AgentDeps): Promise<Ag
   return agent;
 }
 
-/** Joins first, if the machine is no site yet. `ended` rejects when the agent must start again. */
+/**
+ * Joins the fleet first if the machine is not a site yet. `ended` rejects when the agent must be
+ * restarted.
+ */
 export async function startAgent(
   config: AgentConfig | JoiningConfig,
   deps: AgentDeps,
@@ -83,7 +89,9 @@ export async function startAgent(
   return { stop: () => running.stop(), ended: untilDamaged() };
 }
 
-/** Asks the hub to become a site, and then runs as that site. Throws as `runAgent`. */
+/**
+ * Asks the hub to become a site, and then runs as that site. Throws the same errors as `runAgent`.
+ */
 async function joinAndRun(
   config: JoiningConfig,
   deps: AgentDeps,
@@ -158,7 +166,10 @@ function ownNode(): string {
   return process.env["SKERRY_NODE"] ?? "unknown";
 }
 
-/** The folder of the copy counts, too: an older template of the Deployment lacks the variable. */
+/**
+ * The folder of the copy also shows that failover is set up, because the Deployment of an older
+ * version lacks the environment variable.
+ */
 async function failoverOf(
   config: AgentConfig | JoiningConfig,
   log: Log,
@@ -173,7 +184,6 @@ async function failoverOf(
   return await openFailover(config, { clock: systemClock, log, node: ownNode(), onWait, onLost });
 }
 
-/** Runs the command line. */
 export async function main(): Promise<void> {
   useClusterDns();
   const gitChild = fileURLToPath(new URL("skerry-git.js", import.meta.url));

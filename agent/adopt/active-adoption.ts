@@ -2,7 +2,7 @@ import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
 import type { Adoption, AgentStore } from "../store/store.ts";
 
-/** Without any change. */
+/** A site sends a report after this time even if nothing has changed. */
 const IDLE_REPORT_MS = 6 * 3_600_000;
 
 /** An adoption ends when the hub sends another assignment set. */
@@ -14,7 +14,7 @@ export function activeAdoption(store: AgentStore, bundle: string, set: Assignmen
   return isSame ? adoption : null;
 }
 
-/** Longest time between two reports, ms. */
+/** Returns the longest time between two reports, in ms. */
 export function reportIntervalMs(items: readonly Assignment[]): number {
   const requested = items.flatMap((item) => (item.reportEvery === undefined ? [] : [durationMs(item.reportEvery)]));
   return Math.max(250, Math.min(IDLE_REPORT_MS, ...requested));

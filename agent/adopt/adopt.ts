@@ -8,19 +8,22 @@ import type { AdoptAnswer, AdoptRequest } from "./request-files.ts";
 export interface AdoptDeps {
   store: AgentStore;
   isNamedByRecord(bundle: string): boolean;
-  /** `(term, number)` of the current assignment set. */
+  /** Returns the term and the number of the current assignment set. */
   assignmentNumber(): readonly [number, number] | null;
   openSource(folder: string): Source;
   pullOnce(source: Source): Promise<void>;
-  /** Copies those of the images that the source has. Returns the nodes that will not get them. */
+  /**
+   * Copies the images that the source has. Returns the names of the nodes that will not get them.
+   */
   copyImages(source: Source, images: readonly string[]): Promise<string[]>;
-  /** Who holds this site, and why; null where it is not held. */
+  /** Returns who holds this site and why, or null if the site is not held. */
   holdMessage(): string | null;
 }
 
 /**
- * Pulls the versions in a folder and adopts those that are newer than the committed ones, until the
- * hub sends another assignment set. The answer names all problems. Throws `storage`.
+ * Pulls the versions in a folder, and adopts those that are newer than the committed versions. An
+ * adoption lasts until the hub sends another assignment set. The answer lists all problems. Throws
+ * `storage`.
  */
 export async function adopt({ id, folder }: AdoptRequest, deps: AdoptDeps): Promise<AdoptAnswer> {
   const { store } = deps;
@@ -63,7 +66,7 @@ export async function adopt({ id, folder }: AdoptRequest, deps: AdoptDeps): Prom
   return { id, failed: refusals.length > 0, lines };
 }
 
-/** Of a version that the site has verified. */
+/** The site has already verified this version, so its manifest is only parsed here. */
 function imagesOf(store: AgentStore, version: string): string[] {
   const document = store.manifest(version);
   if (document === null) return [];
@@ -71,7 +74,7 @@ function imagesOf(store: AgentStore, version: string): string[] {
   return images.map(({ ref, digest }) => `${ref}@${digest}`);
 }
 
-/** The same folder may now have another stick, or a repaired copy. */
+/** Since the last request, another USB drive or a repaired copy may have appeared at this path. */
 function forgetSource(store: AgentStore, source: Source): void {
   store.saveProcessedRefs(source.address, new Map());
   for (const { bundle, id } of refusalsOf(store, source)) store.deleteRefusal(bundle, id);
@@ -81,7 +84,10 @@ function refusalsOf(store: AgentStore, { address }: Source): Refusal[] {
   return store.refusals().filter(({ id }) => id.startsWith(`${address} `));
 }
 
-/** The disk of the site has more versions: some have failed, and some wait for their wave. */
+/**
+ * Only versions in the folder may be adopted. The site's disk has other versions too, such as
+ * versions that failed or that wait for their wave.
+ */
 async function digestsIn(source: Source, { isNamedByRecord }: AdoptDeps): Promise<Set<string>> {
   const digests = new Set<string>();
   for (const [ref, head] of await source.heads()) {
@@ -96,11 +102,11 @@ interface AdoptionChoice {
   bundle: string;
   version: string;
   digest: string;
-  /** False where the site has committed this version or a newer one. */
+  /** This is false if the site runs this version, or has committed it or a newer version. */
   take: boolean;
 }
 
-/** The newest version of each bundle. */
+/** Chooses the newest version of each bundle. */
 export function chooseAdoptions(
   versions: readonly StoredVersion[],
   states: readonly BundleState[],

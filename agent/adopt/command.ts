@@ -11,7 +11,7 @@ import { sendToPod } from "./send-to-pod.ts";
 import { unpackMirror } from "./unpack-mirror.ts";
 
 const ANSWER_WAIT_MS = 120_000;
-/** The agent answers when it has copied the images. */
+/** The agent answers only after it has copied the images, which can take a long time. */
 const WITH_IMAGES_WAIT_MS = 3_600_000;
 const POLL_MS = 100;
 const NO_ANSWER = 3;
@@ -32,7 +32,7 @@ export function adoptRequestDir(dataDir: string): string {
   return join(dataDir, "adopt");
 }
 
-/** Exits 0 when nothing was refused, 1 when something was, 3 when no agent answers. */
+/** The exit code is 0 if nothing was refused, 1 if something was, and 3 if no agent answers. */
 export function adoptCommand(program: Command, places: Places): Command {
   return program
     .command("adopt [folder]")
@@ -68,7 +68,7 @@ async function run(
     });
   }
   if (requestDir !== null) return await askAgent(requestDir, resolve(folder));
-  // Throws if the drive is not mounted.
+  // This call throws if the drive is not mounted.
   await places.openSource(resolve(folder)).heads();
   return await sendToPod(resolve(folder), kubeconfig ?? places.findKubeconfig());
 }
@@ -82,7 +82,8 @@ async function adoptArchive(requestDir: string): Promise<number> {
   let code: number | undefined;
   try {
     removeCopy();
-    // The agent needs the other half to store the versions.
+    // The copy may use half of the free space, because the agent needs the rest to store the
+    // versions.
     await unpackMirror(process.stdin, copy, (freeDiskSpace(requestDir) ?? Number.POSITIVE_INFINITY) / 2);
     code = await askAgent(requestDir, copy);
     return code;

@@ -25,13 +25,14 @@ export function writeRequest(requestDir: string, folder: string): string {
   return id;
 }
 
-/** null where there is no readable request. */
+/** Returns null if there is no readable request. */
 export function readRequest(requestDir: string): AdoptRequest | null {
   return read(join(requestDir, "request.json"), request);
 }
 
 /**
- * Deletes the request after writing the answer. An agent that is killed before repeats the request.
+ * Writes the answer before it deletes the request, so an agent that is killed in between processes
+ * the request again.
  */
 export function writeAnswer(requestDir: string, content: AdoptAnswer): void {
   write(join(requestDir, "answer.json"), content);

@@ -10,13 +10,13 @@ export interface RequestWatcherDeps extends AdoptDeps {
   clock: Clock;
   journal: Journal;
   log: Log;
-  /** A version may have been adopted. */
+  /** This is called after each request, because a version may have been adopted. */
   onChange(): void;
 }
 
 /**
- * Answers the requests in the folder, one after the other. Returns a function that stops this after
- * the current request.
+ * Answers the requests in the folder, one after the other. Returns a function that stops the
+ * watcher after the current request.
  */
 export function watchAdoptRequests(deps: RequestWatcherDeps): () => Promise<void> {
   const { requestDir, clock, journal, log, onChange } = deps;
@@ -41,7 +41,7 @@ export function watchAdoptRequests(deps: RequestWatcherDeps): () => Promise<void
         check();
       },
       (error: unknown) => {
-        // Usually a full disk. The request file is still there for the next attempt.
+        // The usual cause is a full disk. The request file is still there for the next attempt.
         running = null;
         log.error({ words: formatError(error) }, "cannot answer the adopt request; retrying in 5 seconds");
         cancelRetry = clock.after(RETRY_MS, check);

@@ -7,15 +7,15 @@ import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { MIRROR_ENTRIES } from "./unpack-mirror.ts";
 
-/** Any Pod of the Service will do: during an upgrade, both agents have the same volume. */
+/** Any Pod of the Service will do, because both agents have the same volume during an upgrade. */
 const EXEC = ["--namespace", AGENT_NAMESPACE, "exec", "-i", "svc/skerry-agent", "--"];
 const IN_POD = ["skerry-agent", "adopt", "--stdin", "--config", "/etc/skerry/agent.yaml"];
-/** How kubectl tells that the command ran and failed. */
+/** kubectl prints this line if it reached the Pod and the command failed there. */
 const RAN = /^command terminated with exit code \d+\n/m;
 
 /**
- * Pipes a folder of this machine into `adopt --stdin` in the Pod of the agent, which cannot see it.
- * Prints the answer, and returns the exit code.
+ * The agent's Pod cannot see the folders of this machine, so this function pipes the folder into
+ * `adopt --stdin` in the Pod. Prints the answer, and returns the exit code.
  */
 export async function sendToPod(folder: string, kubeconfig: string): Promise<number> {
   const entries = MIRROR_ENTRIES.filter((entry) => existsSync(join(folder, entry)));

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 
-/** What a site reads at the top of a mirror. A stick may have other things, too. */
+/** A site reads only these top-level entries of a mirror. A USB drive may have other files too. */
 export const MIRROR_ENTRIES: readonly string[] = [
   "index.zst",
   "head.zst",
@@ -13,14 +13,14 @@ export const MIRROR_ENTRIES: readonly string[] = [
   "images",
 ];
 
-/** No part begins with a dot, so no path leaves the folder. */
+/** No segment of a path may begin with a dot, so that no path can leave the folder. */
 const SAFE_PATH = /^(?:\w[\w.+-]*\/){0,3}\w[\w.+-]*\.zst$|^images\/(?:blobs\/sha256|deltas)\/\w[\w-]*$/;
 const TAR_BLOCK = 512;
 const DISK_BLOCK = 4096;
 
 /**
  * Writes the files of a mirror from an untrusted tar archive to a folder, and skips everything
- * else. It reads the formats ustar, GNU and pax. Throws `malformed`, `too-large` and `storage`.
+ * else. Supports the ustar, GNU and pax formats. Throws `malformed`, `too-large` and `storage`.
  */
 export async function unpackMirror(archive: AsyncIterable<Buffer>, folder: string, maxBytes: number): Promise<void> {
   const input = new ArchiveReader(archive);
@@ -74,7 +74,9 @@ function tooLarge(where: string, maxBytes: number): AppError {
   });
 }
 
-/** Keeps one chunk in memory, because the command shares the memory limit of the agent. */
+/**
+ * Keeps only one chunk in memory, because the command shares the memory limit of the agent's Pod.
+ */
 class ArchiveReader {
   private readonly chunks: AsyncIterator<Buffer>;
   private rest: Buffer = Buffer.alloc(0);
@@ -99,7 +101,10 @@ class ArchiveReader {
     return Buffer.concat(parts);
   }
 
-  /** The writer fails if its padding is not read. */
+  /**
+   * Reads the rest of the input, because the program that writes the archive fails if its padding
+   * is not read.
+   */
   async drain(): Promise<void> {
     while ((await this.chunks.next()).done !== true);
   }

@@ -32,18 +32,18 @@ type ApplyStep = Extract<Step, { do: "apply" }>;
 
 export interface ApplyResult {
   /**
-   * `kept`: all that others changed is accepted, so nothing was sent. `left`: it was healed too
-   * often to be healed now. `deleting`: the old object is still being deleted, and a later cycle
-   * applies the new one.
+   * `kept` means that nothing was changed, because all differences are accepted or the object must
+   * keep its data. `left` means that the object has reached its limit of heals. `deleting` means
+   * that the old object is still being deleted, and a later cycle applies the new object.
    */
   outcome: "applied" | "recreated" | "kept" | "left" | "deleting";
-  /** As the server has it now; null where there is none. */
+  /** The object as the API server has it after this step, or null if it does not exist. */
   object: KubeObject | null;
   /** How the object differed from the desired one before the apply. */
   differences: readonly FieldDifference[];
-  /** Fields of other managers that excluded ours, and were removed. */
+  /** These fields of other managers conflicted with the bundle's fields, so they were removed. */
   takenOver: ConflictingFields["taken"];
-  /** What Kubernetes does not take back of another version. */
+  /** Describes what remains of another version, because it cannot be undone in Kubernetes. */
   retainedMessage?: string;
 }
 
@@ -52,23 +52,23 @@ interface ApplyDeps {
   live: { recordDeleted(ref: ObjectRef, uid: string): void };
   journal: Journal;
   allow: PruneAllow;
-  /** Whether these fields of the object may be healed now, or were healed too often. */
+  /** Returns false if these fields of the object have been healed too often to be healed now. */
   mayHeal(object: string, differences: readonly FieldDifference[]): boolean;
 }
 
-/** Whether the step restores an object that others changed or deleted. */
+/** Returns true if the step restores an object that another client changed or deleted. */
 export function isHealing(step: Step): boolean {
   return step.do === "apply" && step.readFirst === true && step.because !== "changed";
 }
 
-/** Whether a step heals an object that the new version does not change. */
+/** Returns true if the step heals an object that the new version does not change. */
 export function restoresSameContent(step: Step, inventory: readonly InventoryRow[]): boolean {
   if (step.do !== "apply" || !isHealing(step)) return false;
   const row = inventory.find(({ object }) => formatRef(object) === formatRef(step.ref));
   return row !== undefined && row.fields !== null && row.desired === step.hash;
 }
 
-/** Applies one object. Throws the refusal of the API server where no remedy is left. */
+/** Applies one object. Throws the error of the API server if no remedy is left to try. */
 export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<ApplyResult> {
   const needsLive = step.readFirst === true || step.restart?.is === "config" || mayAdoptForeignFields(step);
   const live = needsLive || step.caBundles !== undefined ? await deps.kube.get(step.ref) : null;
@@ -76,8 +76,8 @@ export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<App
   const differences = differencesBefore(step, desired, live);
   if (isHealing(step)) {
     const untouched = { object: live, differences, takenOver: [] };
-    // An interrupted heal may own an edited field again, but not have restored its value. Then the
-    // owners of the fields no longer show the edit.
+    // After an interrupted heal, the agent may own an edited field again without having restored
+    // its value. The field managers then hide the edit.
     const wasInterrupted = step.because === "unsettled";
     if (live !== null && !wasInterrupted && areAllAccepted(differences)) return { outcome: "kept", ...untouched };
     if (!deps.mayHeal(formatRef(step.ref), differences)) return { outcome: "left", ...untouched };
@@ -88,8 +88,9 @@ export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<App
 }
 
 /**
- * A `caBundle` that others own is not sent. One that we have restored is ours, so each later apply
- * must send it, or the API server would remove it.
+ * The agent does not send a `caBundle` that another manager owns. Once the agent has restored a
+ * `caBundle`, it owns the field. Each later apply must then send the field, or the API server would
+ * remove it.
  */
 function withInjectedCa({ caBundles }: ApplyStep, desired: KubeObject, live: KubeObject | null): KubeObject {
   if (caBundles === undefined) return desired;
@@ -100,7 +101,9 @@ function withInjectedCa({ caBundles }: ApplyStep, desired: KubeObject, live: Kub
   return withCaBundles(desired, Object.fromEntries(Object.entries(caBundles).filter(([name]) => !(name in present))));
 }
 
-/** With the annotations that restart Pods. The correction of drift adds no restart. */
+/**
+ * Returns the object with the annotations that restart Pods. Correcting drift causes no restart.
+ */
 async function markedObject(step: ApplyStep, live: KubeObject | null, kube: Kube): Promise<KubeObject> {
   const { restart, because } = step;
   const desired = step.opened?.reveal() ?? step.object;
@@ -111,8 +114,9 @@ async function markedObject(step: ApplyStep, live: KubeObject | null, kube: Kube
 }
 
 /**
- * Watches show only objects with our label, so one that seems absent may exist. Its ignored fields,
- * the replicas that an autoscaler chose, and the size of its volume must stay as they are.
+ * Watches show only objects with the bundle label, so an object that seems absent may exist. Its
+ * ignored fields, the replicas that an autoscaler chose, and the size of its volume must stay as
+ * they are.
  */
 function mayAdoptForeignFields(step: ApplyStep): boolean {
   if (step.because !== "absent") return false;
@@ -121,8 +125,8 @@ function mayAdoptForeignFields(step: ApplyStep): boolean {
 }
 
 /**
- * Outside of healing, differences are part of the update, except for the size of a volume: the
- * larger one stays.
+ * Unless the step heals the object, its differences are simply part of the update. The size of a
+ * volume is the exception, because the larger size stays.
  */
 function differencesBefore(step: ApplyStep, desired: KubeObject, live: KubeObject | null): readonly FieldDifference[] {
   if (isHealing(step)) return findDifferences(desired, live, ignoredFields(step));
@@ -134,7 +138,7 @@ function ignoredFields({ overlooked }: ApplyStep): readonly ObjectPath[] {
   return overlooked?.ignored ?? [];
 }
 
-/** Sends one object until the API server accepts it. Each remedy for a refusal is used once. */
+/** Applies one object until the API server accepts it. Each remedy for a refusal is tried once. */
 class ObjectWriter {
   private readonly step: ApplyStep;
   private desired: KubeObject;
@@ -143,7 +147,7 @@ class ObjectWriter {
   private readonly takenOver: ConflictingFields["taken"] = [];
   private hasTakenManualFields = false;
   private readonly takenDefaults = new Set<string>();
-  /** After a refusal, ignored fields keep their live value, even those that we own. */
+  /** After a refusal, ignored fields keep their live value, even if the agent owns them. */
   private keepsIgnoredFields = false;
 
   constructor(step: ApplyStep, desired: KubeObject, deps: ApplyDeps) {
@@ -159,8 +163,8 @@ class ObjectWriter {
       try {
         const applied = await this.send(base);
         if (applied.metadata["deletionTimestamp"] !== undefined) return this.result("deleting", applied);
-        // Fields that were set by hand are ours now. A second apply removes those that are not in
-        // the manifest.
+        // Once the agent owns the fields that were set by hand, a second apply removes those that
+        // are not in the manifest.
         base =
           (await this.takeManualFields(applied)) ??
           (await this.takeDefaults(applied, staleServiceAccount(applied, this.desired)));
@@ -182,16 +186,16 @@ class ObjectWriter {
   }
 
   /**
-   * `live`: the object as it was just read, so that fields of others can be left out; null where it
-   * was not read.
+   * `live` is the object as it was just read, or null if it was not read. It shows which fields
+   * belong to other managers and must be left out.
    */
   private async send(live: KubeObject | null): Promise<KubeObject> {
     const { kube, journal } = this.deps;
     const { desired, ignored, keepsIgnoredFields } = this;
     let object = live === null ? desired : omitForeignFields(desired, live, ignored, keepsIgnoredFields);
     if (object !== desired) {
-      // What is left out depends on the live object: if that has changed since, the server must
-      // refuse the apply.
+      // Which fields are left out depends on the live object, so the server must refuse the apply
+      // if that object has changed since it was read.
       const resourceVersion = String(live?.metadata["resourceVersion"] ?? "");
       object = { ...object, metadata: { ...object.metadata, resourceVersion } };
     }
@@ -200,8 +204,8 @@ class ObjectWriter {
   }
 
   /**
-   * Makes fields ours that were set by hand. null where there are none, or where this was done
-   * before.
+   * Takes ownership of fields that were set by hand. Returns null if there are none, or if this
+   * writer has already taken them.
    */
   private async takeManualFields(live: KubeObject): Promise<KubeObject | null> {
     const ownership = this.hasTakenManualFields ? null : takeOwnership(live, this.desired, this.ignored);
@@ -210,11 +214,14 @@ class ObjectWriter {
     return await this.setOwnership(live, ownership);
   }
 
-  /** Null where there are none, or where the server has set the same ones again. */
+  /**
+   * Takes ownership of stale defaults. Returns null if there are none, or if the server has set the
+   * same defaults again.
+   */
   private async takeDefaults(live: KubeObject, paths: readonly FieldPath[]): Promise<KubeObject | null> {
     if (paths.length === 0 || this.takenDefaults.has(paths.join())) return null;
     this.takenDefaults.add(paths.join());
-    // A null in the manifest would keep the field ours, with its old value.
+    // With a null in the manifest, the agent would go on owning the field with its old value.
     this.desired = withChanges(
       this.desired,
       paths.map((path) => ({ path, value: undefined })),
@@ -223,8 +230,8 @@ class ObjectWriter {
   }
 
   /**
-   * Makes conflicting fields ours, so that the next apply removes them. Throws where there are
-   * none.
+   * Takes ownership of the fields that caused the refusal, so that the next apply removes them.
+   * Throws the refusal if there are no such fields.
    */
   private async takeFieldsInTheWay(refusal: KubeError): Promise<KubeObject> {
     const live = refusal.errorClass === "manifest" ? await this.deps.kube.get(this.step.ref) : null;

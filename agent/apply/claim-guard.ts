@@ -15,8 +15,9 @@ import { isCustomResource } from "../plan/stages.ts";
 type Reader = Pick<Kube, "get" | "list">;
 
 /**
- * How to delete an object so that Kubernetes deletes no volume claim with it that `allow` does not
- * name. Throws where there is no such way. `successor`: the object that is created in its place.
+ * Chooses a propagation policy with which Kubernetes deletes no PersistentVolumeClaim that `allow`
+ * does not name. Throws if there is no such policy. `successor` is the object that will be created
+ * in place of the deleted object.
  */
 export async function safePropagation(
   ref: ObjectRef,
@@ -32,7 +33,7 @@ export async function safePropagation(
   throw new AppError("kube", `is kept: the bundle does not allow the deletion of ${lost} (prune.allow)`);
 }
 
-/** Null where no claim would be lost. */
+/** Describes a protected volume claim that would be deleted with `owner`, or returns null. */
 async function claimLostWith(owner: KubeObject, allow: PruneAllow, kube: Reader): Promise<string | null> {
   const isNamespace = groupKindOf(owner) === "Namespace";
   const namespace = isNamespace ? owner.metadata.name : refOf(owner).namespace;
@@ -49,7 +50,7 @@ async function claimLostWith(owner: KubeObject, allow: PruneAllow, kube: Reader)
   }
 }
 
-/** A new StatefulSet can take over running Pods only if it need not change them. */
+/** A new StatefulSet can adopt running Pods only if it does not have to change them. */
 function adoptsPods(successor: KubeObject, old: KubeObject): boolean {
   const [next, before] = [successor, old].map((set) => {
     const spec = objectAt(set, "spec");

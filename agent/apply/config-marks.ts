@@ -14,24 +14,28 @@ import type { Kube } from "../kube/kube.ts";
 import { omitForeignFields } from "./omit-foreign-fields.ts";
 
 /**
- * Restarts Pods whose configuration has changed. The apply that changes the data of a ConfigMap or
- * Secret also marks the changed keys in it, so a kill cannot lose a restart. A Pod template has a
- * hash of the marks of what it reads. No mark depends on the data, so none can give a secret away.
- * Data that was taken over as it is has no mark, and restarts nothing.
+ * These functions restart Pods whose configuration has changed. The apply that changes the data of
+ * a ConfigMap or Secret also marks the changed keys in that object, so a killed agent cannot lose a
+ * restart. A Pod template carries a hash of the marks of the keys that it reads.
+ *
+ * A mark does not depend on the data, so it cannot reveal a secret. Data that the agent took over
+ * unchanged has no mark, and restarts nothing.
  */
 
-/** On a ConfigMap or Secret: `KEY=MARK,...`. On a Pod template: the hash of such marks. */
+/**
+ * On a ConfigMap or Secret, the value is `KEY=MARK,...`. On a Pod template, it is a hash of marks.
+ */
 export const CHANGED_ANNOTATION = "skerry.dev/config-changed";
 const DATA_FIELDS: readonly string[] = ["data", "binaryData"];
 
-/** A ConfigMap or Secret with new marks for those of `keys` that an apply changes. */
+/** Returns the ConfigMap or Secret with a new mark for each of `keys` that the apply changes. */
 export function withNewMarks(
   desired: KubeObject,
   live: KubeObject | null,
   keys: readonly string[],
   ignored: readonly ObjectPath[],
 ): KubeObject {
-  // An object never has the same resource version twice.
+  // The resource version is a unique mark, because an object never has the same version twice.
   const mark = String(live?.metadata["resourceVersion"] ?? "new");
   const changed = changedKeys(desired, live, keys, ignored).map((key): [string, string] => [key, mark]);
   const marks = [...new Map([...marksOf(live), ...changed])];
@@ -39,7 +43,10 @@ export function withNewMarks(
   return withAnnotation(desired, marks.map((pair) => pair.join("=")).join()) as KubeObject;
 }
 
-/** A workload with the hash of the marks that its ConfigMaps and Secrets have in the cluster. */
+/**
+ * Returns the workload with a hash of the marks that its ConfigMaps and Secrets have in the
+ * cluster.
+ */
 export async function withHashOfMarks(
   desired: KubeObject,
   reads: readonly ConfigRead[],
@@ -57,14 +64,14 @@ export async function withHashOfMarks(
   return marked.length === 0 ? desired : withTemplateAnnotation(desired, sha256Hex(marked.join()).slice(0, 16));
 }
 
-/** `desired` with the annotation as it is in the cluster, so that nothing restarts. */
+/** Returns `desired` with the annotation of the live object, so that no Pod restarts. */
 export function withLiveMarks(desired: KubeObject, live: KubeObject, role: RestartRole): KubeObject {
   const value = annotationOf(role.is === "config" ? live : templateOf(live));
   if (value === undefined) return desired;
   return role.is === "config" ? (withAnnotation(desired, value) as KubeObject) : withTemplateAnnotation(desired, value);
 }
 
-/** Those of `keys` whose value an apply of `desired` adds, changes or removes. */
+/** Returns those of `keys` whose value an apply of `desired` adds, changes or removes. */
 export function changedKeys(
   desired: KubeObject,
   live: KubeObject | null,
@@ -73,7 +80,7 @@ export function changedKeys(
 ): readonly string[] {
   if (live === null) return keys;
   const [before, after] = [dataOf(live), dataOf(omitForeignFields(desired, live, ignored))];
-  // Keys that a controller has added stay.
+  // An apply does not remove keys that a controller has added.
   const removable = [
     ...leafPaths(appliedFields(live, FIELD_MANAGER) ?? {}),
     ...manuallyOwnedFields(live, ignored).flatMap(({ paths }) => paths),
@@ -82,7 +89,7 @@ export function changedKeys(
   return keys.filter((key) => (key === ALL_KEYS ? changed.length > 0 : changed.includes(key)));
 }
 
-/** In base64 as the API server writes it, which takes line breaks out. */
+/** Returns the values in base64 without line breaks, which is how the API server writes them. */
 function dataOf(object: KubeObject): Map<string, string> {
   return new Map(
     DATA_FIELDS.flatMap((field) => {

@@ -15,17 +15,17 @@ import { desiredValueAt, findLostFields, type LostField, valueAt, withNestedFiel
 import { addFieldsAt, entryWithFields, withOurEntry } from "./take-ownership.ts";
 
 export interface ConflictingFields {
-  /** Fields that exclude ours, and the manager that owned them. */
+  /** The fields that conflict with the bundle's fields, each with the manager that owned it. */
   taken: { field: string; by: string }[];
-  /** Makes them ours, so that the next apply removes them. */
+  /** With this ownership the agent owns these fields, so that the next apply removes them. */
   ownership: Ownership;
 }
 
 /**
- * Finds fields that another manager set in place of ours, and for which the server refuses
- * `desired`: another number for a port, a `valueFrom` for a `value`, another handler for a probe.
- * `refused` are the field paths in the server's error; only fields that they name are taken. null
- * where there are none.
+ * Finds fields that another manager has set in place of the bundle's fields, and that make the
+ * server refuse `desired`. Examples are another number for a port, a `valueFrom` in place of a
+ * `value`, and another handler for a probe. Only fields that the server's error names in `refused`
+ * are taken. Returns null if there are none.
  */
 export function conflictingFields(
   live: KubeObject,
@@ -56,7 +56,7 @@ export function conflictingFields(
   return { taken, ownership: { managedFields: withOurEntry(others, owned, desired.apiVersion), dropAnnotations: [] } };
 }
 
-/** The fields next to the lost one that `desired` does not have. */
+/** Returns the siblings of the lost field that `desired` does not have. */
 function fieldsInPlaceOf(
   { objectPath, fieldPath }: LostField,
   fields: FieldSet,
@@ -67,7 +67,7 @@ function fieldsInPlaceOf(
   const undesired = undesiredFieldsAt(fields, parent, desiredValueAt(desired, objectPath.slice(0, -1)));
   const step = objectPath.at(-1);
   if (typeof step !== "object" || !isJsonObject(step.item)) return undesired;
-  // Another list item replaces ours where both have the same name.
+  // Another list item replaces the bundle's item if both have the same name.
   const { name } = step.item;
   return undesired.filter((path) => {
     const item = valueAt(live, path);
@@ -87,7 +87,7 @@ function undesiredFieldsAt(fields: FieldSet, path: FieldPath, desired: Json | un
     .map((key) => [...path, key]);
 }
 
-/** The server names only one of two conflicting fields, so the same parent is enough. */
+/** The server names only one of two conflicting fields, so a cause with the same parent matches. */
 function isNamedBy(cause: readonly string[], path: FieldPath): boolean {
   const parent = path.slice(0, -1).flatMap((key) => (key.startsWith("f:") ? [key.slice(2)] : []));
   return cause.length <= parent.length + 1 && parent.every((name, index) => cause[index] === name);

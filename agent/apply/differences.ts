@@ -23,33 +23,36 @@ import { isScaledToZero, REPLICAS } from "../../shared/kubernetes/replicas.ts";
 import { largerPvcSize, PVC_SIZE } from "./pvc-size.ts";
 
 /**
- * One difference between a live object and the desired one. It never contains a value, which may be
- * secret.
+ * One difference between a live object and the desired object. It never contains a value, because
+ * values may be secret.
  */
 export interface FieldDifference {
-  /** `.spec.replicas`; empty for the whole object. */
+  /** A path such as `.spec.replicas`. It is empty for the whole object. */
   field: string;
   how: "changed" | "removed" | "reordered" | "added" | "shared";
   /**
-   * The manager that owns the field now; null where it is unknown: Kubernetes does not record who
+   * The manager that owns the field now, or null if that is unknown. Kubernetes does not record who
    * removed a field.
    */
   by: string | null;
-  /** No drift: replicas or a node port that the bundle leaves to others, or an enlarged volume. */
+  /**
+   * This is set if the difference is not drift. That applies to replicas or a node port that the
+   * bundle leaves to others, and to an enlarged volume.
+   */
   accepted?: "number" | "size";
 }
 
-/** A field that we applied and no longer own. */
+/** A field that the agent applied and no longer owns. */
 export interface LostField {
   objectPath: ObjectPath;
-  /** The keys of list items are a guess where the server has no such item. */
+  /** If the live object has no such list item, the key of the item in this path is a guess. */
   fieldPath: FieldPath;
 }
 
 /**
- * Compares a live object with `desired`, which was applied last. Values are compared only where the
- * owners of all fields are as they should be: the server rewrites values and order, and a client
- * that edits a field also takes its ownership.
+ * Compares a live object with `desired`, which the agent applied last. Values are compared only if
+ * all fields have the expected owners. Owners are the better evidence, because the server rewrites
+ * values and their order, and a client that edits a field also becomes its owner.
  */
 export function findDifferences(
   desired: KubeObject,
@@ -81,8 +84,8 @@ export function findDifferences(
 }
 
 /**
- * Where the bundle sets no node port, the server keeps the one that it allotted, so that it cannot
- * be removed.
+ * If the bundle sets no node port, the server keeps the port that it allocated, so an apply cannot
+ * remove the field.
  */
 const NODE_PORT = /^\.spec\.(?:ports\[[^\]]*\]\.nodePort|healthCheckNodePort)$/;
 
@@ -91,7 +94,8 @@ export function areAllAccepted(differences: readonly FieldDifference[]): boolean
 }
 
 /**
- * Fields of the desired object that our entry no longer owns. Of a lost map or list, only the top.
+ * Returns the fields of `desired` that the agent no longer owns. For a lost map or list, it returns
+ * only the topmost field.
  */
 export function findLostFields(desired: KubeObject, ours: FieldSet, ignored: readonly ObjectPath[]): LostField[] {
   const ignoredPaths = new Set(ignored.map((path) => JSON.stringify(path)));
@@ -108,7 +112,7 @@ function lostFieldsIn(value: Json, ours: FieldSet, at: LostField, ignored: Reado
   });
 }
 
-/** The server drops nulls, so they are owned by no manager. */
+/** The server drops nulls, so no manager owns them. */
 function hasOwnableValue(value: Json, path: ObjectPath, ignored: ReadonlySet<string>): boolean {
   if (value === null || ignored.has(JSON.stringify(path))) return false;
   const parts = partsOf(value);
@@ -121,8 +125,8 @@ function partsOf(value: Json): [ObjectPath[number], Json, number][] {
 }
 
 /**
- * Fields that Kubernetes uses as the key of list items. The first one that an item has is its
- * likely key.
+ * Kubernetes uses these fields as keys of list items. The first of them that an item has is
+ * probably its key.
  */
 const LIST_KEYS = ["containerPort", "port", "mountPath", "devicePath", "ip", "topologyKey", "name"];
 
@@ -133,7 +137,7 @@ function likelyKey(step: ObjectPath[number], index: number): string {
   return name === undefined || !isJsonObject(item) ? `i:${index}` : `k:${JSON.stringify({ [name]: item[name] })}`;
 }
 
-/** Without the fields that `managedFields` never lists. */
+/** Returns the object without the fields that `managedFields` never lists. */
 function ownableContent({
   apiVersion: _apiVersion,
   kind: _kind,
@@ -156,7 +160,7 @@ function partsOfLost({ objectPath, fieldPath }: LostField, desired: KubeObject):
   }));
 }
 
-/** A map that is still there in part is reported by its parts, each with its owner. */
+/** If a lost map still exists in part, each of its members is reported with its own manager. */
 function lostParts(
   lost: LostField,
   desired: KubeObject,
@@ -212,8 +216,8 @@ function latest<T extends ManagedFieldsEntry>(entries: readonly T[]): T | undefi
 }
 
 /**
- * Fields that somebody set with kubectl or Helm: `added` where they are not ours, `shared` where we
- * own them too.
+ * Describes fields that somebody set with kubectl or Helm. A field is `shared` if the agent owns it
+ * too, and otherwise `added`.
  */
 function manualDifferences({ entry, paths }: ManualFields, ours: FieldSet): FieldDifference[] {
   const differences = paths.map((path): FieldDifference => {
@@ -227,7 +231,7 @@ function manualDifferences({ entry, paths }: ManualFields, ours: FieldSet): Fiel
   return [...new Map(differences.map((difference) => [difference.field, difference])).values()];
 }
 
-/** Compares values, and the order of list items, in the fields that we own. */
+/** Compares values, and the order of list items, in the fields that the agent owns. */
 function valueDifferences(desired: Json, live: Json | undefined, ours: FieldSet, path: FieldPath): FieldDifference[] {
   const here = { field: formatFieldPath(path), by: null };
   if (live === undefined) return [{ ...here, how: "removed" }];
@@ -260,9 +264,12 @@ export function valueAt(value: Json, path: FieldPath): Json | undefined {
 
 const MAX_DESCRIBED = 3;
 
-/** `.spec.replicas changed by kubectl-edit; .data.a removed by an unknown client; and 2 more`. */
+/**
+ * Returns a text such as `.spec.replicas changed by kubectl-edit; .data.a removed by an unknown
+ * client; and 2 more`.
+ */
 export function describeDifferences(differences: readonly FieldDifference[]): string {
-  // The first one should name a manager where any does: the text may be cut off.
+  // A difference with a known manager comes first, because the text may be cut off.
   const firstKnown = differences.find(({ by }) => by !== null);
   const ordered = [...new Set([...(firstKnown === undefined ? [] : [firstKnown]), ...differences])];
   const described = ordered

@@ -24,35 +24,38 @@ const PARALLEL_STEPS = 8;
 export interface ExecutorDeps {
   kube: Kube;
   store: AgentStore;
-  /** Takes the answers of the API server, which come before the watch events. */
+  /** Records the answers of the API server, which arrive before the watch events. */
   live: { recordApplied(object: KubeObject, as?: Fingerprint): void; recordDeleted(ref: ObjectRef, uid: string): void };
   fingerprint(object: KubeObject, overlooked?: IgnoredFields): Fingerprint;
   journal: Journal;
-  /** Called in the transaction before Jobs are sent, and in the one that stores their results. */
+  /**
+   * This is called in the transaction before Jobs are created, and in the transaction that stores
+   * their results.
+   */
   recordJobs(jobs: readonly JobUpdate[]): void;
-  /** Called in the transaction that takes deleted objects out of the inventory. */
+  /** This is called in the transaction that removes deleted objects from the inventory. */
   recordPruned(rows: readonly InventoryRow[]): void;
-  /** Whether these fields of the object may be healed now, or were healed too often. */
+  /** Returns false if these fields of the object have been healed too often to be healed now. */
   mayHeal(object: string, differences: readonly FieldDifference[]): boolean;
   recordHeal(object: string, differences: readonly FieldDifference[]): void;
-  /** Keeps an object as others changed it. True where this should be reported. */
+  /** Leaves a drifted object as it is. Returns true if the drift should be reported. */
   leaveDrifted(object: string, as: Fingerprint, message: string): boolean;
   /**
-   * Called in the transaction that stores the results of a stage, so that no step is done without
-   * its events.
+   * This is called in the transaction that stores the results of a stage, so that no step is
+   * completed without its events.
    */
   recordEvents(done: readonly CompletedStep[]): void;
 }
 
 export interface CompletedStep {
   step: Step;
-  /** Only of an object that was read or applied. */
+  /** This is set only if the step read or applied an object. */
   outcome?: ApplyResult["outcome"];
   /** How the object differed from the desired one, as text. */
   differences?: string;
-  /** Differences that stay, as text. */
+  /** Describes the differences that are accepted and stay. */
   acceptedDifferences?: string;
-  /** What Kubernetes does not take back of another version. */
+  /** Describes what remains of another version, because it cannot be undone in Kubernetes. */
   retainedMessage?: string;
 }
 
@@ -65,9 +68,9 @@ interface StageResults {
 }
 
 /**
- * Executes a plan stage by stage and returns the failures; one failed object does not stop the
- * others. The inventory lists each object before it is applied, so that a killed agent knows all
- * that it may have created. Once `isOutOfTime`, no further step starts.
+ * Executes a plan stage by stage, and returns the failures. A failed object does not stop the
+ * others. Each object is in the inventory before it is applied, so that a killed agent knows
+ * everything that it may have created. No further step starts once `isOutOfTime` returns true.
  */
 export async function executePlan(plan: ApplyPlan, deps: ExecutorDeps, isOutOfTime: () => boolean): Promise<Failure[]> {
   const previous = recordIntent(plan, deps);
@@ -112,13 +115,13 @@ function hasDeleted(step: Step): boolean {
 
 type Inventory = ReadonlyMap<string, InventoryRow>;
 
-/** Returns the inventory as it was before. */
+/** Adds the objects to the inventory before they are applied. Returns the previous inventory. */
 function recordIntent(plan: ApplyPlan, { store, recordJobs }: ExecutorDeps): Inventory {
   const previous = new Map(store.inventory(plan.bundle).map((row) => [formatRef(row.object), row]));
   const rows = plan.steps.flatMap((step): InventoryRow[] => {
     const row = previous.get(formatRef(step.ref));
     if ((step.do !== "apply" && step.do !== "start") || row?.state === "intended") return [];
-    // A known row keeps its hashes: healing restores exactly these.
+    // An existing row keeps its hashes, because a heal restores exactly that state.
     const blank = { object: step.ref, uid: null, desired: "", fields: null, live: null };
     return [{ ...(row ?? blank), state: "intended" }];
   });
@@ -162,14 +165,15 @@ async function executeStep(
       const { object } = await journaled(journal, "kube.apply", () => kube.apply(step.object, options));
       const row = rowOf(step, object, deps);
       live.recordApplied(object, row);
-      // The Job of an older version is still being deleted. A later cycle starts this one.
+      // The Job of an older version is still being deleted. A later cycle starts the new Job.
       if (object.metadata["deletionTimestamp"] !== undefined) return;
       results.jobs.push({ object: step.ref, uid: row.uid ?? "" });
       results.applied.push(row);
       break;
     }
     case "delete": {
-      // First, because nothing would tell of the autoscaler after a kill.
+      // The replicas are released first. If the agent were killed after the deletion, nothing would
+      // show that there was an autoscaler.
       if (step.releases !== undefined) await releaseReplicas(step.releases, deps);
       const options = { uid: step.uid, propagation: await safePropagation(step.ref, allow, kube) };
       const answer = await journaled(journal, "kube.delete", () => kube.remove(step.ref, options));

@@ -1,4 +1,4 @@
-/** Stops a fight with a client that changes the same field again and again. */
+/** These limits stop a fight with a client that changes the same field again and again. */
 const HEAL_LIMITS: readonly (readonly [count: number, withinMs: number])[] = [
   [10, 10 * 60_000],
   [20, 3_600_000],
@@ -7,9 +7,9 @@ const HEAL_LIMITS: readonly (readonly [count: number, withinMs: number])[] = [
 const REMEMBERED_MS = 24 * 3_600_000;
 
 interface FieldHeals {
-  /** When the field was healed (monotonic, ms), oldest first. */
+  /** The monotonic times, in ms, at which the field was healed, oldest first. */
   times: readonly number[];
-  /** Whether it was reported as contested. */
+  /** This is true once the field has been reported as contested. */
   isReported: boolean;
 }
 
@@ -18,12 +18,15 @@ export type HealHistory = ReadonlyMap<string, FieldHeals>;
 
 export type HealDecision =
   | { heal: true }
-  /** Not before `until`. `tell`: a field reached its limit and was not reported yet. */
+  /**
+   * The object may be healed again at `until`. `shouldReport` is true if a field has reached its
+   * limit and has not been reported yet.
+   */
   | { heal: false; until: number; shouldReport: boolean; updatedHistory: HealHistory };
 
 /**
- * Whether these fields may be healed now. One that may is enough, because one apply writes them
- * all.
+ * Decides whether these fields may be healed now. It is enough that one field is below its limit,
+ * because one apply writes them all.
  */
 export function mayHealNow(history: HealHistory, fields: readonly string[], now: number): HealDecision {
   const until = Math.min(...fields.map((field) => nextHealAt(history.get(field)?.times ?? [], now)));

@@ -15,18 +15,22 @@ import { valueAt } from "./differences.ts";
 import { largerPvcSize, PVC_SIZE } from "./pvc-size.ts";
 import { storedVersions } from "./stored-versions.ts";
 
-/** Sends `value` at a path in place of the bundle's, or nothing where it is undefined. */
+/**
+ * Replaces the bundle's value at `path` with `value`. If `value` is undefined, the field is left
+ * out.
+ */
 interface Change {
   path: FieldPath;
   value: Json | undefined;
 }
 
 /**
- * Returns `desired` without the fields that belong to others: replicas set through `/scale`, the
- * size of an enlarged volume, stored versions of a definition, and ignored fields that another
- * manager owns. Ignored fields that we still own follow the bundle, unless the server refused the
- * object with them (`wasRefused`): then they keep their live value. Returns the same object where
- * there are none of these.
+ * Returns `desired` without the fields that belong to other clients: replicas set through `/scale`,
+ * the size of an enlarged volume, the stored versions of a CRD, and ignored fields that another
+ * manager owns. Returns the same object if there are no such fields.
+ *
+ * Ignored fields that the agent still owns follow the bundle. If the server has refused the object
+ * with them (`wasRefused`), they keep their live value.
  */
 export function omitForeignFields(
   desired: KubeObject,
@@ -47,7 +51,7 @@ export function omitForeignFields(
     if (owned === null) changes.push({ path: changePath(objectPath), value: undefined });
     else if (wasRefused) {
       const value = valueAt(live, owned);
-      // The owned path is shorter where a value is only owned as a whole, such as a list without
+      // The owned path is shorter if a value can be owned only as a whole, such as a list without
       // keys.
       const path = changePath(objectPath.slice(0, owned.length));
       changes.push({
@@ -67,7 +71,7 @@ function changePath(path: ObjectPath): FieldPath {
   return path.map((step) => (typeof step === "string" ? `f:${step}` : `v:${JSON.stringify(step.item)}`));
 }
 
-/** Drops maps that a change leaves empty. */
+/** Applies the changes, and drops each map that they leave empty. */
 export function withChanges(value: Json, changes: readonly Change[]): Json | undefined {
   const whole = changes.find(({ path }) => path.length === 0);
   if (whole !== undefined) return whole.value;

@@ -5,8 +5,8 @@ import { parseQuantity } from "../../shared/kubernetes/quantity.ts";
 export const PVC_SIZE: FieldPath = ["f:spec", "f:resources", "f:requests", "f:storage"];
 
 /**
- * The live size of a volume claim where somebody enlarged it; else null. The API server refuses to
- * shrink a volume.
+ * Returns the live size of a PersistentVolumeClaim if somebody has enlarged it, and otherwise null.
+ * The API server refuses to shrink a volume.
  */
 export function largerPvcSize(desired: KubeObject, live: KubeObject): string | null {
   if (groupKindOf(desired) !== "PersistentVolumeClaim") return null;

@@ -5,17 +5,14 @@ import { KubeError, type KubeErrorClass } from "../kube/kube.ts";
 import { isUnblocking, type Step } from "../plan/apply-plan.ts";
 import { POD_RIGHTS_FIX } from "../plan/blocking-pods.ts";
 
-/** The cluster refuses the content itself, so waiting does not help. */
+/** With these errors the cluster refuses the content itself, so waiting does not help. */
 const PERMANENT: ReadonlySet<KubeErrorClass> = new Set(["manifest", "immutable", "policy"]);
-/**
- * Milliseconds before the first retry. Each further failure in a row doubles them, up to
- * `MAX_DELAY_MS`.
- */
+/** The delay before the first retry. Each consecutive failure doubles it, up to `MAX_DELAY_MS`. */
 const FIRST_DELAY_MS: Readonly<Record<KubeErrorClass, number>> = {
   manifest: 60_000,
   immutable: 60_000,
   policy: 60_000,
-  // For about a second after its start, an API server refuses users that do have the right.
+  // For about a second after its start, an API server refuses even users that have the permission.
   forbidden: 500,
   quota: 10_000,
   conflict: 200,
@@ -32,7 +29,7 @@ const FIRST_DELAY_MS: Readonly<Record<KubeErrorClass, number>> = {
 const MAX_DELAY_MS = 60_000;
 
 export interface Failure {
-  /** As `formatRef` writes it. */
+  /** The name of the object, as `formatRef` writes it. */
   object: string;
   step: Step;
   error: AppError;
@@ -57,7 +54,8 @@ export function failureMessage({ object, step, error }: Failure): string {
 }
 
 /**
- * Exponential backoff with jitter, never shorter than Retry-After. `attempts`: failures in a row.
+ * Returns an exponential backoff with jitter that is never shorter than Retry-After. `attempts` is
+ * the number of consecutive failures.
  */
 export function retryDelayMs(failure: Failure, attempts: number, random: number): number {
   const { error } = failure;

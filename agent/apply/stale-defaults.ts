@@ -14,18 +14,19 @@ import { valueAt } from "./differences.ts";
 import { withOurEntry } from "./take-ownership.ts";
 
 /**
- * Defaults of the API server have no owner, so an apply does not remove them, even where they
- * contradict the new manifest. This file finds them.
+ * The defaults of the API server have no owner, so an apply does not remove them, even if they
+ * contradict the new manifest. This module finds such defaults.
  */
 
 /**
- * The defaults that a refusal names, such as `rollingUpdate` of a Deployment that
- * gets the strategy `Recreate`.
+ * Returns the defaults that a refusal names, such as `rollingUpdate` in a Deployment whose strategy
+ * changes to `Recreate`.
  */
 export function refusedDefaults({ errorClass, fields }: KubeError, live: KubeObject, desired: KubeObject): FieldPath[] {
   if (errorClass !== "manifest" || isCustomResource(refOf(desired))) return [];
   const paths = fields.map((field) => field.split(".").map((name) => `f:${name}`));
-  // The server sets a single value again at once. Only whole sections depend on other fields.
+  // The server would set a scalar default again at once. Only whole sections depend on other
+  // fields.
   const isSection = (path: FieldPath): boolean => path.length > 2 && isJsonObject(valueAt(live, path));
   return paths.filter((path) => isSection(path) && isStale(path, live, desired));
 }
@@ -33,8 +34,9 @@ export function refusedDefaults({ errorClass, fields }: KubeError, live: KubeObj
 const POD_SPEC: FieldPath = ["f:spec", "f:template", "f:spec"];
 
 /**
- * The server copies `serviceAccountName` to the older field `serviceAccount`, and back when an
- * apply removes it. So Pods would go on to need an account that the version does not have.
+ * The server copies `serviceAccountName` to the deprecated field `serviceAccount`, and copies it
+ * back when an apply removes it. Pods would then still need an account that the version does not
+ * have.
  */
 export function staleServiceAccount(applied: KubeObject, desired: KubeObject): FieldPath[] {
   const pod = applied.kind === "CronJob" ? ["f:spec", "f:jobTemplate", ...POD_SPEC] : POD_SPEC;
@@ -47,7 +49,7 @@ function isStale(path: FieldPath, live: KubeObject, desired: KubeObject): boolea
   return managedFieldsEntries(live).every((entry) => isOurApply(entry) || fieldsAt(entry.fields, path) === undefined);
 }
 
-/** Makes these fields ours, so that the next apply removes them. */
+/** Takes ownership of these fields, so that the next apply removes them. */
 export function ownDefaults(live: KubeObject, paths: readonly FieldPath[]): Ownership {
   const entries = managedFieldsEntries(live);
   const sets = paths.map((path) => nestFields(path, allFieldsOf(valueAt(live, path))));

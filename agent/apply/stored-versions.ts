@@ -9,8 +9,8 @@ interface KeptVersions {
 }
 
 /**
- * A definition must keep each API version in which objects may be stored. Null where `desired` has
- * them all.
+ * A CRD must keep each API version in which objects may be stored. Returns null if `desired` has
+ * all of these versions.
  */
 export function storedVersions(desired: KubeObject, live: KubeObject): KeptVersions | null {
   if (groupKindOf(desired) !== "CustomResourceDefinition.apiextensions.k8s.io") return null;

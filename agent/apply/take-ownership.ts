@@ -15,15 +15,20 @@ import { manuallyOwnedFields } from "../../shared/kubernetes/manual-edits.ts";
 import { REPLICAS } from "../../shared/kubernetes/replicas.ts";
 import type { Ownership } from "../kube/kube.ts";
 
-/** Owns the number of replicas where the manifest does not set it, so that it stays as it is. */
+/**
+ * This manager owns the number of replicas if the manifest does not set it, so that the number
+ * stays as it is.
+ */
 const REPLICAS_MANAGER = "skerry-replicas";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
 /**
- * Moves fields that were set with kubectl or Helm into our entry, so that the next apply removes
- * those that are not in `desired`. Where `desired` no longer sets the number of replicas, that gets
- * a manager of its own; without an owner it would fall to 1. null where nothing changes. `ignored`
- * fields keep their owner.
+ * Moves fields that were set with kubectl or Helm into the agent's entry of `managedFields`, so
+ * that the next apply removes those that are not in `desired`. `ignored` fields keep their owner.
+ * Returns null if nothing changes.
+ *
+ * If `desired` does not set the number of replicas any more, that field gets a manager of its own.
+ * Without an owner, the number would fall to 1.
  */
 export function takeOwnership(live: KubeObject, desired: KubeObject, ignored: readonly ObjectPath[]): Ownership | null {
   const entries = managedFieldsEntries(live);
@@ -53,8 +58,8 @@ export function takeOwnership(live: KubeObject, desired: KubeObject, ignored: re
 }
 
 /**
- * Moves the number of replicas from the clients of `/scale` into our entry, so that the next apply
- * sets that of the bundle. null where they own nothing.
+ * Moves the number of replicas from the clients of `/scale` into the agent's entry, so that the
+ * next apply sets the bundle's number. Returns null if these clients own nothing.
  */
 export function takeScaledReplicas(live: KubeObject): Ownership | null {
   const entries = managedFieldsEntries(live);
@@ -66,7 +71,7 @@ export function takeScaledReplicas(live: KubeObject): Ownership | null {
   return { managedFields: withOurEntry(others, owned, live.apiVersion), dropAnnotations: [] };
 }
 
-/** Adds our entry, unless it has no fields. */
+/** Adds the agent's entry of `managedFields`, unless it has no fields. */
 export function withOurEntry(others: readonly JsonObject[], fields: FieldSet, apiVersion: string): JsonObject[] {
   return leafPaths(fields).length === 0 ? [...others] : [applyEntry(FIELD_MANAGER, fields, apiVersion), ...others];
 }
@@ -76,7 +81,7 @@ export function entryWithFields(raw: JsonObject, fields: FieldSet): JsonObject[]
   return leafPaths(fields).length === 0 ? [] : [{ ...raw, fieldsV1: fields }];
 }
 
-/** Adds the fields of `from` at the path to `owned`, and the list items that contain them. */
+/** Adds the fields that `from` has at `path` to `owned`, with the list items that contain them. */
 export function addFieldsAt(owned: FieldSet, from: FieldSet, path: FieldPath): FieldSet {
   const items = path.flatMap((_, index): FieldPath[] => {
     const item = [...path.slice(0, index + 1), "."];
@@ -99,7 +104,7 @@ function withReplicas(entries: readonly JsonObject[], apiVersion: string): JsonO
   return [applyEntry(REPLICAS_MANAGER, nestFields(REPLICAS, {}), apiVersion), ...others];
 }
 
-/** The API server adds the time. */
+/** The entry has no `time`, because the API server adds it. */
 function applyEntry(manager: string, fieldsV1: FieldSet, apiVersion: string): JsonObject {
   return { manager, operation: "Apply", apiVersion, fieldsType: "FieldsV1", fieldsV1 };
 }

@@ -4,8 +4,8 @@ import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 const DEFAULT_FAILURE_THRESHOLD = 3;
 
 /**
- * One run of a check. `unknown` says nothing about the application. The hub gets `reason`, so it
- * never quotes an answer. `value`: the result of a query.
+ * The result of one run of a check. The outcome `unknown` says nothing about the application.
+ * `reason` goes to the hub, so it never quotes an answer. `value` is the result of a query.
  */
 export type CheckResult = { outcome: "passed" } | { outcome: "failed" | "unknown"; reason: string; value?: number };
 
@@ -13,7 +13,9 @@ export type CheckResult = { outcome: "passed" } | { outcome: "failed" | "unknown
 export interface CheckHistory {
   last: CheckResult;
   failures: number;
-  /** Runs since the last one that passed; infinite where none has. */
+  /**
+   * The number of runs since the check last passed. It is infinite if the check has never passed.
+   */
   sincePassed: number;
 }
 
@@ -25,7 +27,7 @@ export const NOT_RUN: CheckHistory = {
 
 export function withResult({ last, failures, sincePassed }: CheckHistory, result: CheckResult): CheckHistory {
   if (result.outcome === "passed") return { last: result, failures, sincePassed: 0 };
-  // The first value stays, because each new one would cost a report.
+  // The first value is kept, because each new value would cause another report.
   const isSame = last.outcome !== "passed" && last.reason === result.reason;
   return {
     last: isSame ? last : result,
@@ -35,8 +37,8 @@ export function withResult({ last, failures, sincePassed }: CheckHistory, result
 }
 
 /**
- * During an update each failure counts. Afterwards only failures in a row do, so that one lost
- * request does not start a soak of days again.
+ * During an update, every failure counts. Afterwards only consecutive failures count, so that one
+ * lost request does not restart a soak of several days.
  */
 export function checkVerdict(
   { failureThreshold = DEFAULT_FAILURE_THRESHOLD }: Pick<HealthCheck, "failureThreshold">,

@@ -16,17 +16,22 @@ interface RunningCheck {
   cancelTimer(): void;
 }
 
-/** Repeats the checks of one bundle on timers of their own, so that no cycle waits for them. */
+/**
+ * Repeats the checks of one bundle on their own timers, so that no reconcile cycle waits for them.
+ */
 export class CheckRunner {
   private readonly deps: RunnerDeps;
-  /** By name. */
+  /** The key is the name of the check. */
   private readonly running = new Map<string, RunningCheck>();
 
   constructor(deps: RunnerDeps) {
     this.deps = deps;
   }
 
-  /** Does nothing where they run already. Only an update has an initial delay. */
+  /**
+   * Does nothing if the checks are already running. The initial delay applies only during an
+   * update.
+   */
   start(checks: readonly HealthCheck[], isUpdating: boolean, podOf: RunningCheck["podOf"]): void {
     if (this.running.size > 0) return;
     for (const check of checks) {
@@ -36,7 +41,7 @@ export class CheckRunner {
     }
   }
 
-  /** Forgets all results, also those that are still on their way. */
+  /** Discards all results, including those of requests that are still in flight. */
   stop(): void {
     for (const { abort, cancelTimer } of this.running.values()) {
       cancelTimer();

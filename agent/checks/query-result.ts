@@ -15,11 +15,13 @@ const instantAnswer = z.object({
   ]),
 });
 
-/** Judges an answer of Prometheus to `/api/v1/query`. Each series must be within the bounds. */
+/**
+ * Evaluates the answer of Prometheus to `/api/v1/query`. Every series must be within the bounds.
+ */
 export function queryResult({ min, max, allowNoData }: PrometheusQuery, status: number, body: string): CheckResult {
   if (status === 400 || status === 422) return failed(`Prometheus refuses the query with status ${status}`);
   if (status !== 200) return unknown(`Prometheus answers with status ${status}`);
-  // A share of no requests is 0/0, which is NaN.
+  // A ratio such as an error rate is 0/0 without traffic, and Prometheus returns NaN for it.
   const values = valuesOf(body)?.filter((value) => !Number.isNaN(value));
   if (values === undefined) return failed("the answer is not an instant vector or a scalar of Prometheus");
   if (values.length === 0) return allowNoData === true ? { outcome: "passed" } : unknown("the query finds no data");

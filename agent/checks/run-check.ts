@@ -21,7 +21,7 @@ export interface CheckDeps {
   kube: Pick<Kube, "get" | "list">;
   clock: Clock;
   signal: AbortSignal;
-  /** Of the Pods behind the Service, ask only this one. */
+  /** If this is set, the check asks only this Pod instead of the Service. */
   pod?: ObjectRef | undefined;
 }
 
@@ -39,7 +39,7 @@ export async function runCheck(check: HealthCheck, deps: CheckDeps): Promise<Che
 async function askAndJudge(check: HealthCheck, deps: CheckDeps): Promise<CheckResult> {
   const { http, prometheus } = check;
   const [namespace = "", name = ""] = check.service.split("/");
-  // A Prometheus that is down is no fault of the version.
+  // If Prometheus is down, that is not the fault of the version.
   const problem = (text: string): CheckResult =>
     (prometheus === undefined ? failed : unknown)(`Service ${check.service} ${text}`);
   const service = await deps.kube.get({ apiVersion: "v1", kind: "Service", namespace, name });
@@ -48,7 +48,8 @@ async function askAndJudge(check: HealthCheck, deps: CheckDeps): Promise<CheckRe
   if (http !== undefined && !isOwn) return problem("is not part of this bundle");
   const found = servicePort(service, check.port);
   if ("problem" in found) return problem(found.problem);
-  // The API server accepts only addresses from the cluster's range for Services.
+  // The cluster IP is a safe target, because the API server accepts only addresses from the
+  // cluster's range for Services.
   const ip = String(objectAt(service, "spec")["clusterIP"]);
   if (isIP(ip) === 0) return problem("has no cluster IP");
   if (await hasAddedEndpoints(deps.kube, namespace, name)) return problem("has an EndpointSlice from a bundle");
@@ -74,15 +75,16 @@ function podAddress(pod: KubeObject | null, targetPort: Json): { ip: string; por
   return isIP(ip) !== 0 && typeof port === "number" ? { ip, port } : null;
 }
 
-/** Such a slice can add any address to a Service. */
+/** A bundle could point a Service to any address with an EndpointSlice of its own. */
 async function hasAddedEndpoints(kube: CheckDeps["kube"], namespace: string, name: string): Promise<boolean> {
   const kind = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" };
   try {
     const { objects } = await kube.list(kind, { namespace, labels: `kubernetes.io/service-name=${name}` });
-    // The slices of Kubernetes copy the label of the bundle from their Service.
+    // The bundle label proves nothing here, because Kubernetes copies it from the Service to its
+    // own slices.
     return objects.some((slice) => managedFieldsEntries(slice).some(isOurApply));
   } catch (error) {
-    // Where the agent cannot list slices, it cannot apply them either.
+    // If the agent cannot list EndpointSlices, it cannot apply them either.
     if (error instanceof KubeError && (error.status === 403 || error.errorClass === "missing-kind")) return false;
     throw error;
   }

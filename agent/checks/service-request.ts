@@ -7,7 +7,7 @@ const MAX_BODY_BYTES = 256 * 1024;
 interface ServiceRequest {
   ip: string;
   port: number;
-  /** For the header `Host` only. */
+  /** This is used only for the `Host` header. */
   name: string;
   path: string;
   readsBody: boolean;
@@ -16,8 +16,8 @@ interface ServiceRequest {
 type ServiceAnswer = { status: number; body: string } | { problem: string };
 
 /**
- * One GET, without DNS, proxy and redirects. It opens a new connection, because an old one could
- * lead to a Pod of the version before.
+ * Sends one GET request, without DNS, proxy or redirects. It opens a new connection, because an old
+ * connection could lead to a Pod of the previous version.
  */
 export async function askService(
   { ip, port, name, path, readsBody }: ServiceRequest,
@@ -29,8 +29,8 @@ export async function askService(
       problem: `${code?.startsWith("HPE_") ? "sends an answer that is not valid HTTP" : "does not answer"} (${code})`,
     });
   const headers = { host: `${name}:${port}`, "user-agent": "skerry-agent" };
-  // The probes of the kubelet accept lines that end without CR, too. The strict parser protects
-  // connections that carry several requests, and this one carries one.
+  // The kubelet's probes accept lines that end without CR, so this request does too. The strict
+  // parser protects connections with several requests, and this connection has only one.
   const options = { host: ip, port, path, headers, agent: false, signal, insecureHTTPParser: true };
   const request = get(options, (response) => {
     const status = response.statusCode ?? 0;

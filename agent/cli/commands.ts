@@ -17,7 +17,7 @@ import { statusCommand } from "./status.ts";
 import { resumeCommand, suspendCommand } from "./suspend.ts";
 import { uninstallCommand } from "./uninstall.ts";
 
-/** All commands but `run`. `start` starts an agent for the time of a command. */
+/** Returns all commands except `run`. `start` starts an agent for the duration of a command. */
 export function commandsOf(
   start: (config: AgentConfig, log: Log) => Promise<TemporaryAgent>,
 ): ((program: Command) => Command)[] {

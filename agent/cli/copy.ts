@@ -9,7 +9,8 @@ export function copyCommand(program: Command): Command {
     .argument("<folder>", "the data folder of the agent")
     .action(async (folder: string) => {
       const { runCopy } = await import("../failover/open-copy.ts");
-      // It may end at any point. Process 1 of a container has no default for this signal.
+      // The copy can safely end at any point. Process 1 of a container has no default handler for
+      // this signal.
       process.once("SIGTERM", () => process.exit(0));
       const log = stdoutLog("skerry-copy", "info");
       await runCopy(folder, process.env["SKERRY_NODE"] ?? "", { clock: systemClock, log });

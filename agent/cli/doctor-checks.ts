@@ -29,7 +29,7 @@ export async function checkApiServer({ kube }: Pick<AgentConfig, "kube">): Promi
   }
 }
 
-/** What the bundles of the site need under its root. */
+/** Checks that the agent has the permissions that the site's bundles need under this root. */
 export async function checkRights(
   { kube }: Pick<AgentConfig, "kube">,
   root: RootDocument,
@@ -51,7 +51,7 @@ export async function checkRights(
   }
 }
 
-/** The files that the configuration names. */
+/** Checks the credential files and the join file that the configuration names. */
 export function checkCredentials({ sources, join }: Pick<AgentConfig, "sources" | "join">): Finding {
   try {
     for (const source of sources) readCredentials(source);
@@ -64,18 +64,21 @@ export function checkCredentials({ sources, join }: Pick<AgentConfig, "sources" 
   }
 }
 
-/** Whether the agent has finished a poll since this time (ms), or starts none. */
+/** Returns true if the agent has finished a poll after `since` (ms), or will not start one. */
 export function hasPolled({ sources }: Status, since: number): boolean {
   const isDone = (source: SourceStatus) => wasAsked(source, since) || source.state === "set-aside";
   return sources.every(isDone) || sources.some((source) => source.state === "well" && wasAsked(source, since));
 }
 
 function wasAsked({ askedAt }: SourceStatus, since: number): boolean {
-  // Timestamps are whole seconds.
+  // Timestamps are cut to whole seconds, so the comparison allows one more second.
   return askedAt != null && Date.parse(askedAt) + 1_000 > since;
 }
 
-/** Only a source that has just answered is ok. A poll ends at the first one that is enough. */
+/**
+ * A source is reported as ok only if it has just answered. A poll ends at the first source that has
+ * everything, so later sources may not have been asked.
+ */
 function checkSources(status: Status, since: number): Finding[] {
   const fix = "check address, network and credentials";
   return status.sources.flatMap((source) => {
@@ -86,7 +89,10 @@ function checkSources(status: Status, since: number): Finding[] {
   });
 }
 
-/** What the agent that runs here knows. `since`: when it was asked to poll its sources, ms. */
+/**
+ * Checks what the running agent reports. `since` is the time, in ms, when it was asked to poll its
+ * sources.
+ */
 export function checkStatus(status: Status, since: number): Finding[] {
   const { hub, root, record, joining, problem } = status;
   if (joining !== undefined) {

@@ -13,7 +13,10 @@ import { clusterNode, isPlaceForAgent } from "../images/nodes.ts";
 import { connect, type KubeSettings } from "../kube/connect.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 
-/** Nothing outside of the agent's Pod, at a site with one node, or without an API server. */
+/**
+ * Returns no findings outside of the agent's Pod, at a site with one node, or if the API server
+ * does not answer.
+ */
 export async function checkFailover(settings: KubeSettings, env: NodeJS.ProcessEnv): Promise<Finding[]> {
   if (env[DEPLOYMENT_VARIABLE] === undefined) return [];
   const kube = await connect(settings);
@@ -37,7 +40,8 @@ export async function failoverFindings(
   const others = nodes.map(clusterNode).filter((node) => node.name !== own && isPlaceForAgent(node));
   if (others.length === 0)
     return [ok("failover", `the agent stays on ${own}: each other node has a taint, or the label ${NO_AGENT_LABEL}`)];
-  // No fault: the volume may be one that every node can use, and the agent may not read that.
+  // This is not a fault. Every node may be able to use the volume, and the agent has no permission
+  // to find that out.
   if (!isSetUp) return [ok("failover", `not set up. If the volume is on node ${own} only, run: ${SET_UP_FAILOVER}`)];
   const secret = await kube.get(STATE_SECRET);
   if (secret !== null && leftOutOf(secret).includes("versions")) {
@@ -55,7 +59,7 @@ export async function failoverFindings(
   if (copies.length === 0)
     return [bad("failover", `no node other than ${own} has a copy`, `start another node, or run: ${SET_UP_FAILOVER}`)];
   if (where(false) === "") return [ok("failover", `the agent runs on ${own}, and can move to ${where(true)}`)];
-  // The scheduler may choose such a node, also if it lacks the image of the agent.
+  // The scheduler may choose a node with an incomplete copy, even if it lacks the agent's image.
   const fix = `if it stays so, see the state and the log of the Pod ${COPY_NAME} there, in skerry-system`;
   return [bad("failover", `the copy of versions and images is not complete on ${where(false)}`, fix)];
 }

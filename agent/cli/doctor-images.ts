@@ -8,7 +8,9 @@ import { imageStoreIn } from "../images/site-mirror.ts";
 import { connect } from "../kube/connect.ts";
 import type { Status } from "../status/status.ts";
 
-/** Nothing where no node asks the agent for images, or the API server does not answer. */
+/**
+ * Returns no findings if no node asks the agent for images, or if the API server does not answer.
+ */
 export async function checkImages(config: AgentConfig, status: Status | null): Promise<Finding[]> {
   const nodes = await readNodes(config).catch(() => []);
   if (!nodes.some(({ asksAgent }) => asksAgent)) return [];
@@ -25,12 +27,12 @@ async function readNodes({ kube }: AgentConfig): Promise<ClusterNode[]> {
 interface SiteImages {
   nodes: readonly Pick<ClusterNode, "name" | "asksAgent">[];
   sources: AgentConfig["sources"];
-  /** What the agent says of the images of its bundles. */
+  /** The agent's status messages about the images of its bundles. */
   messages: readonly string[];
   store: ImageStore;
 }
 
-/** Reads all stored files. The agent downloads a damaged one again. */
+/** Verifies all stored files. The agent downloads a damaged file again. */
 export async function imagesFinding({ nodes, sources, messages, store }: SiteImages): Promise<Finding> {
   const fix = `run \`${SET_UP_NODE}\` there`;
   const others = nodes.flatMap(({ name, asksAgent }) => (asksAgent ? [] : name));

@@ -24,7 +24,7 @@ import { configOption, outputOption, print } from "./options.ts";
 
 const POLL_WAIT_MS = 30_000;
 
-/** Exit codes: 0 all is well, 1 something needs a person. */
+/** The exit code is 0 if all checks pass, and 1 if a person must act. */
 export function doctorCommand(program: Command): Command {
   return program
     .command("doctor")
@@ -58,7 +58,7 @@ async function examine(config: AgentConfig | JoiningConfig): Promise<Finding[]> 
   ];
 }
 
-/** The last poll of the agent may be hours old, so it polls again. */
+/** The agent's last poll may be hours old, so the agent is asked to poll again. */
 async function statusAfterPoll(dataDir: string, since: number): Promise<Status | null> {
   await requestPull(dataDir);
   const end = performance.now() + POLL_WAIT_MS;
@@ -69,14 +69,16 @@ async function statusAfterPoll(dataDir: string, since: number): Promise<Status |
   }
 }
 
-/** One hub that answers is enough: the others stand by, and open no port. */
+/** It is enough that one hub answers, because standby hubs open no port. */
 async function checkHubs(hubs: readonly HubWebAddress[]): Promise<Finding[]> {
   const checks = hubs.map((hub) => checkHub({ ...hub, path: "/roots", answer: '{"roots":' }, process.env));
   const results = await Promise.all(checks);
   return results.find((findings) => findings.every(({ isOk }) => isOk)) ?? results.flat();
 }
 
-/** The newest root on the disk, and the bundles of the site; null where the agent has none yet. */
+/**
+ * Reads the newest root and the site's bundles from disk. Returns null if the agent has none yet.
+ */
 function readKnown({ dataDir }: AgentConfig): { root: RootDocument; bundles: string[] } | null {
   const file = join(dataDir, "agent.db");
   if (!existsSync(file)) return null;

@@ -5,8 +5,7 @@ import { configOption, parseDuration } from "./options.ts";
 type HoldFilesOf = (config: string) => HoldFiles;
 
 /**
- * `skerry-agent hold` writes a file in the data folder, so that it works whether an agent runs or
- * not.
+ * `skerry-agent hold` writes a file in the data folder, so that it also works while no agent runs.
  */
 export function holdCommand(program: Command, holdFilesOf: HoldFilesOf): Command {
   return program

@@ -44,7 +44,7 @@ interface Options extends SourceOptions {
   image?: string;
   kubeconfig?: string;
   rights?: AgentRights;
-  /** The folder `certs.d` of containerd. */
+  /** The `certs.d` folder of containerd. */
   images?: string;
   ifMissing?: boolean;
   within: number;
@@ -56,7 +56,10 @@ const STATUS = "kubectl -n skerry-system exec svc/skerry-agent -- skerry-agent s
 const FOLLOWS =
   "The agent grants itself the rights that a signed root asks for. That makes it as powerful as cluster-admin; `--rights fixed` prevents it.";
 
-/** Exit codes: 0 the agent is up, 1 it cannot be installed, 3 this image is not up in time. */
+/**
+ * The exit code is 0 if the agent is up, 1 if it cannot be installed, and 3 if this image is not up
+ * in time.
+ */
 export function installCommand(program: Command): Command {
   const within = new Option("--within <time>", "stop waiting for the agent after this time").argParser(parseDuration);
   const rights = new Option(
@@ -86,7 +89,7 @@ export function installCommand(program: Command): Command {
     .action(async (options: Options) => {
       if (options.k3s !== undefined) return writeK3sFile(options.k3s, imageOf(options), options);
       if (options.print === true) return printObjects(imageOf(options), options);
-      // Setting up one more node needs no image.
+      // This call fails early without an image. Setting up one more node needs no image.
       if (options.ifMissing !== true) imageOf(options);
       const kube = await openCluster(options.kubeconfig);
       try {
@@ -120,7 +123,8 @@ async function install(kube: Kube, options: Options): Promise<number> {
   }
   const image = imageOf(options);
   requireNodeOfSite(present);
-  // A site that never joined has no join file: it knows everything but the address of the hub.
+  // A site that never joined has no join file. Its configuration has everything except the address
+  // of the hub.
   const known = options.join === undefined ? present.configured : null;
   const source = await openInstallSource({ ...known, ...options }, process.env);
   const bundles = present.site === null ? source.bundles : await bundlesOfSite(kube, source);
@@ -156,7 +160,7 @@ async function setUpImages(kube: Kube, { images }: Options): Promise<string[]> {
   return images === undefined ? [] : await setUpNode(kube, resolve(images), systemClock);
 }
 
-/** Only a person knows whether the node comes back with the data of the site. */
+/** Only a person knows whether the node will come back with the data of the site. */
 function requireNodeOfSite({ volume, site }: Present): void {
   if (volume.state !== "node-down" || site === null) return;
   throw new AppError("kube", `the data of site ${site} is on the node ${volume.node}, which is not ready`, {
@@ -180,7 +184,7 @@ async function comesUp(kube: Kube, { within }: Options): Promise<boolean> {
   return problem === null;
 }
 
-/** A repair must go on without the record. */
+/** A repair must continue even if the site record cannot be read. */
 async function bundlesOfSite(kube: Kube, { root, bundles }: InstallSource): Promise<readonly string[]> {
   if (bundles.includes("*")) return bundles;
   try {

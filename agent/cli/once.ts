@@ -19,15 +19,14 @@ export interface TemporaryAgent {
 
 const POLL_MS = 500;
 /**
- * An update starts a moment after its source was read, so the site must be at rest for this many
- * polls.
+ * An update starts shortly after its source was read, so the site must be idle for this many polls.
  */
 const POLLS_AT_REST = 3;
 
 /**
- * `skerry-agent once` lets the agent that runs here check its sources, or starts one for the time
- * of the command. Exit codes: 0 the site has its desired state, 1 something failed, 3 the time was
- * not enough.
+ * `skerry-agent once` makes the running agent check its sources, or starts an agent for the
+ * duration of the command. The exit code is 0 if the site has its desired state, 1 if something
+ * failed, and 3 after a timeout.
  */
 export function onceCommand(
   program: Command,
@@ -61,7 +60,7 @@ async function waitUntilDone(
   startedAt: number,
   withinMs: number,
 ): Promise<{ code: number; status: Status | null }> {
-  // Timestamps are whole seconds.
+  // Timestamps are cut to whole seconds, so the comparison allows one more second.
   const isNew = (time: string | null) => time !== null && Date.parse(time) + 1_000 > startedAt;
   const end = performance.now() + withinMs;
   let pollsAtRest = 0;
@@ -72,7 +71,7 @@ async function waitUntilDone(
     pollsAtRest = isRead && isAtRest(status) ? pollsAtRest + 1 : 0;
     const isDone = pollsAtRest >= POLLS_AT_REST;
     if (isDone && (status === null || isCurrentWithHub(status, startedAt))) return { code: 0, status };
-    // A hub that does not answer is no failure: the site works offline.
+    // It is not a failure if the hub does not answer, because a site can work offline.
     if (performance.now() >= end) return { code: isDone ? 0 : 3, status };
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }

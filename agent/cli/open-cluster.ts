@@ -8,8 +8,8 @@ import type { Kube } from "../kube/kube.ts";
 const K3S = "/etc/rancher/k3s/k3s.yaml";
 
 /**
- * The cluster of this machine, for a person who administers it: the given kubeconfig, that of
- * kubectl, or that of k3s; in a pod, its service account. Throws `config`.
+ * Connects to the cluster of this machine as its administrator. Without a given kubeconfig, it uses
+ * the service account in a Pod, and otherwise the kubeconfig of kubectl or k3s. Throws `config`.
  */
 export async function openCluster(kubeconfig: string | undefined): Promise<Kube & { close(): void }> {
   if (kubeconfig !== undefined) return await connect({ kubeconfig });
@@ -17,7 +17,7 @@ export async function openCluster(kubeconfig: string | undefined): Promise<Kube 
   return await connect({ kubeconfig: findKubeconfig() });
 }
 
-/** That of kubectl or k3s. Throws `config`. */
+/** Returns the path of the kubeconfig of kubectl or k3s. Throws `config`. */
 export function findKubeconfig(): string {
   const places = [process.env["KUBECONFIG"] ?? "", K3S, join(homedir(), ".kube/config")];
   const found = places.find((file) => file !== "" && existsSync(file));

@@ -9,7 +9,7 @@ export function outputOption(): Option {
   return new Option("-o, --output <format>", "print JSON for programs").choices(["json"]);
 }
 
-/** Milliseconds. */
+/** Returns the duration in ms. */
 export function parseDuration(text: string): number {
   const ms = duration.safeParse(text).success ? durationMs(text) : 0;
   if (ms > 0) return ms;

@@ -33,7 +33,7 @@ import { isUpgrade, jobRecordsAtStart } from "../target/job-records.ts";
 /** The next steps of a bundle, and the changes that the API server's dry runs expect from them. */
 export interface PlannedBundle {
   bundle: string;
-  /** null where the bundle is not installed. */
+  /** This is null if the bundle is not installed. */
   runningVersion: string | null;
   version: string;
   plan: ApplyPlan;
@@ -46,7 +46,7 @@ export interface PlanSiteDeps {
   site: string;
   dataDir: string;
   rootDigest: string;
-  /** The site takes the newest version in its scope, without a hub. */
+  /** This is true if the site has no hub, and takes the newest version in its scope. */
   adopt: boolean;
   log: Log;
 }
@@ -57,16 +57,16 @@ type Rendered = Exclude<BundleContent, { renderError: unknown }>;
 
 interface Candidate {
   bundle: string;
-  /** null where the bundle is not installed. */
+  /** This is null if the bundle is not installed. */
   state: BundleState | null;
   running: Rendered | null;
   committed: CommittedObjects;
-  /** The desired revision where its content is on the disk; else the running one. */
+  /** The desired revision if its content is on disk, and otherwise the running revision. */
   revision: Revision;
   content: Rendered;
 }
 
-/** Reads disk and cluster of a site, and changes neither, so that an agent may run as well. */
+/** Only reads the disk and the cluster of the site, so an agent may run at the same time. */
 export async function planSite(deps: PlanSiteDeps, only: string | null): Promise<PlannedBundle[]> {
   const { store, kube, site, dataDir, log } = deps;
   const box = readKey(dataDir, "box.key", parseAgeIdentity);
@@ -152,7 +152,10 @@ function candidatesOf(deps: PlanSiteDeps, trust: Trust, contents: RenderedBundle
   });
 }
 
-/** The assigned and adopted revisions by bundle; the newest ones in scope without a hub. */
+/**
+ * Returns the assigned and adopted revisions by bundle. For a site without a hub, it returns the
+ * newest revisions in scope.
+ */
 function desiredRevisions(deps: PlanSiteDeps, trust: Trust, contents: RenderedBundleCache): Map<string, Revision> {
   const { store, site, adopt } = deps;
   const { root, record } = trust;
@@ -200,7 +203,7 @@ function ownershipOf({ content, running }: Candidate): BundleOwnership {
   return { runs: running === null ? null : names(running), wants: names(content), isComing: false };
 }
 
-/** After the timeout, the plan reports what is missing as not visible. */
+/** After the timeout, the plan reports the kinds that have not been listed as not visible. */
 async function waitUntilListed(live: LiveState): Promise<void> {
   const end = Date.now() + LIST_TIMEOUT_MS;
   while (live.view().unseen.size > 0 && Date.now() < end) await new Promise((resolve) => setTimeout(resolve, 50));

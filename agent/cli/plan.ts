@@ -22,14 +22,14 @@ interface View {
   lines(planned: PlannedBundle): string[];
 }
 
-/** `skerry-agent plan` and `skerry-agent diff`. They need no running agent. */
+/** `skerry-agent plan` and `skerry-agent diff` need no running agent. */
 export function planCommands(readConfig: (file: string) => AgentConfig): ((program: Command) => Command)[] {
   return [PLAN, DIFF].map((view) => (program) => planCommand(program, view, readConfig));
 }
 
 /**
- * Exit codes: 0 nothing would change, 1 the cluster refuses a change or cannot say, 3 something
- * would change.
+ * The exit code is 0 if nothing would change, 1 if the cluster refuses a change or gives no answer,
+ * and 3 if something would change.
  */
 function planCommand(program: Command, view: View, readConfig: (file: string) => AgentConfig): Command {
   return program
@@ -75,7 +75,7 @@ const MAX_FIELDS = 8;
 const PLAN: View = {
   name: "plan",
   description: "show the next steps in the cluster, and their reasons",
-  /** Without the objects themselves, which may contain decrypted Secrets. */
+  /** The output leaves out the objects themselves, because they may contain decrypted Secrets. */
   data: ({ bundle, runningVersion, version, plan, dryRun }) => ({
     bundle,
     runs: runningVersion,
@@ -88,7 +88,7 @@ const PLAN: View = {
       ...("because" in step && { because: step.because }),
       fields: changedPaths(dryRun, formatRef(step.ref)),
     })),
-    // Release 0.1.0 printed `on` and `words`, and 0.2.0 `reason` and `message`.
+    // Scripts may read `on` and `words` (release 0.1.0), or `reason` and `message` (0.2.0).
     waitingOn: [...plan.waiting, ...plan.leftOver].map(({ object, reason, message }) => ({
       object,
       reason,

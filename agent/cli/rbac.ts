@@ -89,5 +89,5 @@ function flow(value: Json): string {
   return isPlain ? value : JSON.stringify(value);
 }
 
-/** YAML 1.1 does not read these words as text. */
+/** YAML 1.1 reads these words as booleans or null, so they must be quoted. */
 const YAML_KEYWORD = /^(?:true|false|null|yes|no|on|off|y|n)$/i;

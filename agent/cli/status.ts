@@ -18,7 +18,8 @@ import type { FailureCause } from "../store/store.ts";
 import { configOption, outputOption, print } from "./options.ts";
 
 /**
- * `skerry-agent status` asks the running agent, or reads its database. Exit code 3: no agent runs.
+ * `skerry-agent status` asks the running agent, or reads its database. The exit code is 3 if no
+ * agent runs.
  */
 export function statusCommand(program: Command): Command {
   return program
@@ -36,7 +37,7 @@ export function statusCommand(program: Command): Command {
     });
 }
 
-/** On a disk that takes no writes, the agent runs without its socket. */
+/** On a read-only disk the agent runs without its socket, so only the status page answers. */
 async function statusOfPage(config: AgentConfig | JoiningConfig): Promise<Status | null> {
   if (config.page === "none" || isJoining(config) || !isReadOnly(config.dataDir)) return null;
   const status = await fetchPageStatus(config.page.listen);
@@ -52,7 +53,9 @@ function isReadOnly(folder: string): boolean {
   }
 }
 
-/** They can have secrets, so they are not part of the status that the site page serves. */
+/**
+ * Failure causes can contain secrets, so they are not part of the status that the site page serves.
+ */
 function causesOnDisk(dataDir: string): (FailureCause & { bundle: string })[] {
   const store = readOnlySqliteStore(join(dataDir, "agent.db"));
   try {

@@ -8,7 +8,7 @@ import { type CrdSchemas, crdSchemasOf } from "./crd-schemas.ts";
 export interface BundleProvides {
   namespaces: ReadonlySet<string>;
   crdSchemas: CrdSchemas;
-  /** The resources that its admission webhooks check. */
+  /** The resources that the bundle's admission webhooks check. */
   webhooks: readonly { groups: readonly string[]; resources: readonly string[] }[];
 }
 

@@ -23,7 +23,7 @@ import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { Ownership } from "../kube/kube.ts";
 import { formatValue, redactValue } from "./redact.ts";
 
-/** `shown`: as a diff shows it, with `${NAME}` in place of the site's own values. */
+/** `shown` is the object as a diff shows it, with `${NAME}` in place of the site's own values. */
 export interface DisplayedObject {
   object: KubeObject;
   shown: KubeObject;
@@ -34,10 +34,11 @@ export interface ObjectVersions {
   /** The answer to the dry run. */
   answer: KubeObject;
   desired: DisplayedObject;
-  /** The object in the version that runs now; null where it has none. */
+  /** The object in the running version, or null if that version does not have it. */
   running: DisplayedObject | null;
   /**
-   * Ownership that an apply takes over first. The dry run does not show which fields this removes.
+   * The ownership that a real apply would take first. The dry run does not show which fields are
+   * removed as a result.
    */
   takenOver: Pick<Ownership, "managedFields"> | null;
   /**
@@ -47,8 +48,8 @@ export interface ObjectVersions {
 }
 
 /**
- * Changes of fields that we own. Those of others, and defaults of the server, differ from site to
- * site.
+ * Returns only changes of fields that the agent owns. Fields of other managers, and the server's
+ * defaults, differ from site to site.
  */
 export function changedFields(versions: ObjectVersions): FieldChange[] {
   const { live, answer, takenOver } = versions;
@@ -87,13 +88,14 @@ function changeAt(
   const hasSiteValue = shown !== undefined && !isSame(shown, valueAt(desired.object, fieldPath));
   const from = before === undefined ? undefined : formatValue(shownBefore ?? before);
   const to = after === undefined ? undefined : formatValue(hasSiteValue ? shown : after);
-  // Only the site's own value changes, so that it must be shown.
+  // Only the site's own value changes. Both sides would show the same placeholder, so the real
+  // values are shown.
   if (from === to && before !== undefined && after !== undefined)
     return { path, from: formatValue(before), to: formatValue(after) };
   return { path, ...(from !== undefined && { from }), ...(to !== undefined && { to }) };
 }
 
-/** All fields of an object as the bundle declares it, for one that is new or was not checked. */
+/** Lists all fields as the bundle declares them, for an object that is new or was not checked. */
 export function declaredFields({ shown: object }: Pick<DisplayedObject, "shown">): FieldChange[] {
   const secret = isSecret(object);
   const fields: FieldChange[] = [];
@@ -109,7 +111,10 @@ export function declaredFields({ shown: object }: Pick<DisplayedObject, "shown">
   return fields.toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** Part of the object's name in the diff, or the same in every object of a bundle. */
+/**
+ * These fields are part of the object's name in the diff, or are the same in every object of a
+ * bundle.
+ */
 const OMITTED = new Set([
   "/apiVersion",
   "/kind",

@@ -9,7 +9,8 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 
 /**
- * OpenAPI schemas by `apiVersion kind`; null where the definition has no schema for that version.
+ * OpenAPI schemas by `apiVersion kind`. The value is null if the CRD has no schema for that
+ * version.
  */
 export type CrdSchemas = ReadonlyMap<string, JsonObject | null>;
 
@@ -28,9 +29,9 @@ export function crdSchemasOf(objects: readonly KubeObject[]): CrdSchemas {
 }
 
 /**
- * The first reason why an API server would refuse this custom resource; null where there is none.
- * Checks types, required fields, enums and unknown fields. It leaves bounds, patterns, `oneOf` and
- * CEL rules to the server. The text contains no value of the object.
+ * Returns the first reason why an API server would refuse this custom resource, or null. Checks
+ * types, required fields, enums and unknown fields, and leaves bounds, patterns, `oneOf` and CEL
+ * rules to the server. The text contains no value of the object.
  */
 export function schemaProblem(object: KubeObject, schema: JsonObject | null): string | null {
   if (schema === null) return null;
@@ -72,7 +73,7 @@ function problemInMap(map: JsonObject, schema: JsonObject, path: string): string
   const properties = objectAt(schema, "properties");
   const { required, additionalProperties } = schema;
   for (const key of Array.isArray(required) ? required.map(String) : []) {
-    // The server fills in defaults first.
+    // A required field with a default may be missing, because the server fills in defaults first.
     if (!Object.hasOwn(map, key) && !("default" in objectAt(properties, key))) return `${path}/${key} is required`;
   }
   const keepsAll = schema["x-kubernetes-preserve-unknown-fields"] === true || additionalProperties === true;

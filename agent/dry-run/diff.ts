@@ -9,7 +9,7 @@ import {
 } from "../../shared/messages/diff.ts";
 
 export interface ObjectChange {
-  /** As `formatRef` writes it. */
+  /** The name of the object, as `formatRef` writes it. */
   object: string;
   action: ChangeKind | "unchanged";
   fields: readonly FieldChange[];
@@ -19,9 +19,9 @@ export interface ObjectChange {
 
 const MAX_FIELDS = 60;
 const MAX_WARNINGS = 5;
-/** For the brackets, and the count of what is left out. */
+/** These bytes are reserved for the brackets and for the count of omitted entries. */
 const OVERHEAD_BYTES = 300;
-/** Refusals and deletions come first, so that a diff which is too long does not leave them out. */
+/** Refusals and deletions come first, so that they survive when a long diff is truncated. */
 const ORDER: readonly ChangeKind[] = ["refused", "recreate", "delete", "not-checked", "create", "change"];
 
 /** The diff does not depend on the order of `changes`, and is at most `DIFF_MAX_BYTES` long. */
@@ -56,7 +56,7 @@ function entryOf(
   };
 }
 
-/** The key of a map may be as long as the whole object. */
+/** Shortens a long path, because the key of a map can be as long as the whole object. */
 function withShortPath(field: FieldChange): FieldChange {
   if (field.path.length <= 1_000) return field;
   return { ...field, path: `${field.path.slice(0, 900).toWellFormed()}... (${sha256Hex(field.path).slice(0, 16)})` };

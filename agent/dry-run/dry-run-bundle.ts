@@ -23,18 +23,18 @@ import {
 } from "./dry-run-object.ts";
 import { isUpToDate } from "./inputs-hash.ts";
 
-/** Fewer than an apply uses, because the bundles that run go first. */
+/** This is fewer than an apply uses, because the running bundles have priority. */
 const PARALLEL_DRY_RUNS = 4;
 
 export interface DryRunInput {
   manifest: BundleContent["manifest"];
   desired: RenderedBundle;
-  /** The version that runs now; null where none does. */
+  /** The running version, or null if none runs. */
   running: RenderedBundle | null;
   committed: PlanInput["committed"];
   live: LiveView;
   inventory: readonly InventoryRow[];
-  /** As the update would start with them. */
+  /** The Job records as they would be at the start of the update. */
   jobs: PlanInput["jobs"];
   others: OwnershipByBundle;
   kube: Pick<Kube, "get" | "list" | "apply">;
@@ -45,7 +45,7 @@ export interface DryRunResult {
   changes: readonly ObjectChange[];
   /** The first refusal of the cluster. */
   refused: { code: ErrorCode; message: string } | null;
-  /** Why the result is incomplete, so that the dry run must be repeated. */
+  /** This is set if the result is incomplete, and says why the dry run must be repeated. */
   retryReason: string | null;
 }
 
@@ -110,7 +110,7 @@ function summarise(results: readonly DryRunOutcome[]): DryRunResult {
   };
 }
 
-/** The plan of the update, where nothing fails. */
+/** Returns the input for planning the update, assuming that nothing fails. */
 function planInput({ manifest, desired, live, inventory, committed, jobs, others: ownership }: DryRunInput): PlanInput {
   const { prune: rules } = manifest;
   return {
@@ -142,7 +142,7 @@ function runsJob({ ref }: RenderedObject, { jobs, desired }: PlanInput): boolean
   );
 }
 
-/** Objects in the cluster that are no longer in the bundle. */
+/** Returns the outcomes for objects that are in the cluster, but not in the new version. */
 async function prunedObjects(plan: PlanInput, context: DryRunContext): Promise<DryRunOutcome[]> {
   const rows = new Map(plan.inventory.map((row) => [formatRef(row.object), row]));
   for (const wanted of plan.desired.objects)

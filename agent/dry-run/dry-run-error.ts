@@ -4,9 +4,9 @@ import type { BundleProvides } from "./bundle-provides.ts";
 
 export interface DryRunError {
   /**
-   * `not-checked`: a dry run cannot check the object. `immutable`: a field cannot change on the
-   * existing object. `refused`: the cluster does not take the object. `again`: a later dry run may
-   * succeed.
+   * `not-checked` means that a dry run cannot check the object. `immutable` means that a field of
+   * the existing object cannot change. `refused` means that the cluster rejects the object. `again`
+   * means that a later dry run may succeed.
    */
   is: "not-checked" | "immutable" | "refused" | "again";
   message: string;
@@ -18,8 +18,7 @@ const BY_CLASS: Readonly<Record<KubeErrorClass, DryRunError["is"]>> = {
   policy: "refused",
   forbidden: "refused",
   quota: "refused",
-  // Dry runs are forced, so this is not about field owners: another client wrote at the same
-  // moment.
+  // Dry runs are forced, so field owners cannot conflict. Another client wrote at the same moment.
   conflict: "again",
   "missing-namespace": "refused",
   "missing-kind": "refused",

@@ -39,20 +39,23 @@ export interface DryRunContext {
   allow: PruneAllow;
   provided: BundleProvides;
   /**
-   * Namespaces that the bundle creates. They do not exist yet, so the server cannot check objects
-   * in them.
+   * The namespaces that the bundle creates. They do not exist yet, so the server cannot check
+   * objects in them.
    */
   newNamespaces: ReadonlySet<string>;
-  /** The bundle creates or changes an admission webhook, which does not check dry runs yet. */
+  /**
+   * This is true if the bundle creates or changes an admission webhook. That change does not affect
+   * the dry runs yet.
+   */
   hasNewWebhooks: boolean;
 }
 
-/** `again`: why the API server cannot say now. */
+/** `again` says why the API server cannot give an answer now. */
 export type DryRunOutcome = ObjectChange | { again: string };
 
 /**
- * Finds out by dry runs what an apply of `wanted` would change. `running`: the object in the
- * version that runs now.
+ * Uses dry runs to find out what an apply of `wanted` would change. `running` is the same object in
+ * the running version.
  */
 export async function dryRunObject(
   wanted: RenderedObject,
@@ -80,7 +83,9 @@ export async function dryRunObject(
   }
 }
 
-/** A Service that gives up a node port or address of `wanted` in the update. */
+/**
+ * Finds a Service that has a node port or address of `wanted`, and gives it up during the update.
+ */
 function formerHolder(
   wanted: RenderedObject,
   { desired, live }: DryRunContext,
@@ -92,7 +97,9 @@ function formerHolder(
   });
 }
 
-/** Why the object is not deleted, to keep its volume claims; null where it is. */
+/**
+ * Returns why the object must be kept to protect its volume claims, or null if it may be deleted.
+ */
 export async function volumeClaimProblem(
   ref: ObjectRef,
   { allow, kube }: DryRunContext,
@@ -116,8 +123,8 @@ async function askServer(
   const { ref } = wanted;
   const desired = wanted.opened?.reveal() ?? wanted.object;
   const dryRun = (object: KubeObject) => kube.apply(object, { manager: FIELD_MANAGER, force: true, dryRun: true });
-  // Where no watch shows the object, the dry run itself tells whether it exists: one request less
-  // for each new object.
+  // If no watch shows the object, the dry run itself tells whether it exists. That saves one
+  // request for each new object.
   const isProbablyNew = !view.objects.has(formatRef(ref)) && unseenReason(view, ref) === undefined;
   const first = isProbablyNew ? await nullIfInvalid(dryRun(desired)) : null;
   const live = first?.created === true ? null : await kube.get(ref);
@@ -129,7 +136,8 @@ async function askServer(
     return { again: `${formatRef(ref)}: the old object is still being deleted` };
   }
   const ignored = bundle.overlooked.get(formatRef(ref))?.ignored ?? [];
-  // Marks differ from site to site, so the diff only says that the Pods restart.
+  // The marks of changed configuration differ from site to site, so the diff only says that the
+  // Pods restart.
   const marked = live === null || wanted.restart === undefined ? desired : withLiveMarks(desired, live, wanted.restart);
   const answer =
     live === null
@@ -161,7 +169,7 @@ async function askServer(
   };
 }
 
-/** The change of a Pod template that follows from changed configuration; else empty. */
+/** Returns the change of the Pod template that changed configuration causes, if there is one. */
 async function restartField({ restart }: RenderedObject, { desired, kube }: DryRunContext): Promise<FieldChange[]> {
   const reads = restart?.is === "workload" ? restart.reads : [];
   const changed: string[] = [];
@@ -179,8 +187,9 @@ async function restartField({ restart }: RenderedObject, { desired, kube }: DryR
 }
 
 /**
- * A client that created an object also owns its defaults. A takeover removes them, and the server
- * sets them again. The dry run of a new object shows which these are.
+ * A client that created an object also owns its defaults. Taking over the object removes these
+ * defaults, and the server then sets them again. The dry run of a new object shows which fields
+ * these are.
  */
 async function serverDefaults(
   desired: KubeObject,
@@ -190,13 +199,16 @@ async function serverDefaults(
     const { created, object } = await dryRun({ ...desired, metadata: { ...desired.metadata, name: "skerry-dry-run" } });
     return created ? { defaults: object } : {};
   } catch (error) {
-    // A quota or a node port may allow no second object.
+    // A quota or a fixed node port may prevent a second object.
     if (error instanceof KubeError && [400, 403, 422].includes(error.status)) return {};
     throw error;
   }
 }
 
-/** Leaves out the fields of others, as an apply does. `first`: the answer for all of `desired`. */
+/**
+ * Leaves out the fields of other managers, as a real apply does. `first` is the answer to an
+ * earlier dry run of the whole of `desired`.
+ */
 async function dryRunOver(
   live: KubeObject,
   desired: KubeObject,
@@ -211,8 +223,9 @@ async function dryRunOver(
 }
 
 /**
- * An apply removes defaults that are in its way, which a dry run cannot. So it is tried with
- * the live value of the section that contains them, and the answer gets the desired one.
+ * A real apply removes stale defaults that conflict with the manifest, but a dry run cannot. So the
+ * dry run is repeated with the live value of the section that contains them, and the desired value
+ * is put into its answer.
  */
 async function dryRunPastDefaults(
   live: KubeObject,
@@ -252,7 +265,7 @@ function refused(ref: ObjectRef, message: string): ObjectChange {
   return { object: formatRef(ref), action: "refused", fields: [], message, warnings: [] };
 }
 
-/** A change that shows the whole object as the bundle declares it. */
+/** Returns a change that shows the whole object as the bundle declares it. */
 function declared(
   action: "create" | "recreate" | "not-checked",
   wanted: RenderedObject,

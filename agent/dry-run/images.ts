@@ -1,12 +1,12 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 
-/** Kept free for the agent's database and the logs of the workloads. */
+/** This space stays free for the agent's database and the logs of the workloads. */
 const RESERVED_BYTES = 64 * 1024 * 1024;
 
 /**
- * Digests of the images that every node reports. A kubelet reports only its 50 largest images, so
- * that others may be present as well.
+ * Returns the digests of the images that every node reports. A kubelet reports only its 50 largest
+ * images, so other images may be present as well.
  */
 export function presentImages(images: BundleManifest["images"], nodes: readonly KubeObject[]): ReadonlySet<string> {
   const digestsByNode = nodes.map((node) => {
@@ -19,7 +19,7 @@ export function presentImages(images: BundleManifest["images"], nodes: readonly 
   return new Set(digests.filter((digest) => digestsByNode.every((present) => present.has(digest))));
 }
 
-/** null where the disk is large enough, or the size unknown. `free`: bytes; null where unknown. */
+/** Returns null if there is enough disk space. `free` is in bytes, and is null if it is unknown. */
 export function missingDiskSpace(
   images: BundleManifest["images"],
   present: ReadonlySet<string>,

@@ -3,8 +3,8 @@ import { formatRef, type LiveView, type ObjectRef, unseenReason } from "../../sh
 import type { InventoryRow } from "../store/store.ts";
 
 /**
- * Hash of the live objects and the inventory that a dry run depends on: while it stays the same, so
- * does the result. null while a watch of them is not complete.
+ * Hashes the live objects and the inventory that a dry run depends on. As long as the hash stays
+ * the same, so does the result. Returns null while a watch of these objects is incomplete.
  */
 export function dryRunInputsHash(
   wanted: readonly ObjectRef[],
@@ -23,8 +23,8 @@ export function dryRunInputsHash(
 }
 
 /**
- * Whether the object was applied with this content and is unchanged since, so that an update does
- * not apply it.
+ * Returns true if the object was applied with this content and has not changed since. An update
+ * does not apply such an object.
  */
 export function isUpToDate(
   { ref, hash }: { ref: ObjectRef; hash: string },

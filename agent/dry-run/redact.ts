@@ -7,7 +7,10 @@ const SEALED = /^sealed:[0-9a-f]{16}$/;
 /** Fields of a Secret that never contain a secret value. */
 const PUBLIC_IN_SECRETS = /^\/(type|immutable|metadata\/labels\/.*)$/;
 
-/** JSON. A long value is cut and gets a hash, so that a change in the rest still shows. */
+/**
+ * Formats a value as JSON. A long value is truncated and gets a hash, so that a change in the
+ * omitted part still shows.
+ */
 export function formatValue(value: Json): string {
   const text = typeof value === "string" && value.startsWith("${") ? value : stringifySorted(value);
   if (text.length <= MAX_LENGTH) return text;
@@ -15,8 +18,9 @@ export function formatValue(value: Json): string {
 }
 
 /**
- * A value of a Secret. One from the bundle is shown by its hash, which everybody with the bundle
- * can compute. A live one is hidden, because a short password can be found from its hash.
+ * Redacts a value of a Secret. A value from the bundle is shown as its hash, which everybody with
+ * the bundle can compute. A live value is hidden, because a short password can be found from its
+ * hash.
  */
 export function redactValue(path: string, side: "live" | "bundle", value: Json): string {
   if (PUBLIC_IN_SECRETS.test(path)) return formatValue(value);

@@ -8,7 +8,9 @@ const LABELS = [
   ["not-checked", "not checked"],
 ] as const;
 
-/** `12 objects: 2 to create, 1 to change; 1 warning; 3 of 4 images present`. */
+/**
+ * Returns a text such as `12 objects: 2 to create, 1 to change; 1 warning; 3 of 4 images present`.
+ */
 export function changeSummary(changes: readonly ObjectChange[], images: { present: number; of: number }): string {
   const counts = LABELS.flatMap(([action, label]) => {
     const count = changes.filter((change) => change.action === action).length;

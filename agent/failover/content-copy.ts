@@ -10,16 +10,17 @@ import { download, type Peer } from "./copy-transfer.ts";
 export interface ContentCopyDeps {
   dataDir: string;
   log: Log;
-  /** The copies on the other nodes. */
+  /** Returns the addresses of the copies on the other nodes. */
   peers(): Promise<Peer[]>;
-  /** A file of a version, from the database of an agent that runs or ran on this node. */
+  /** Reads a file of a version from the database of an agent that runs or ran on this node. */
   storedFile(hash: string): Uint8Array | null;
   hasFreeSpace(bytes: number): boolean;
 }
 
 /**
- * The files of all stored versions and images in one folder, named by their SHA-256. No peer is
- * trusted: the state in the cluster names the hashes. It changes nothing outside of its folder.
+ * Keeps the files of all stored versions and images in one folder, named by their SHA-256. Peers
+ * need not be trusted, because the hashes come from the state in the cluster. This class changes
+ * nothing outside of its folder.
  */
 export class ContentCopy {
   readonly folder: string;
@@ -33,13 +34,15 @@ export class ContentCopy {
     mkdirSync(this.folder, { recursive: true });
   }
 
-  /** Deletes damaged files. Not during `sync`. */
+  /** Deletes damaged files. It must not run during `sync`. */
   async verify(): Promise<void> {
     for (const name of readdirSync(this.folder))
       if (!(await hasHash(join(this.folder, name), name))) rmSync(join(this.folder, name), { force: true });
   }
 
-  /** One pass. Returns why the copy is not complete; null where it is. */
+  /**
+   * Makes one pass over the files. Returns why the copy is incomplete, or null if it is complete.
+   */
   async sync(hashes: readonly string[]): Promise<string | null> {
     const wanted = new Set(hashes);
     for (const name of readdirSync(this.folder)) if (!wanted.has(name)) rmSync(join(this.folder, name));
@@ -53,7 +56,9 @@ export class ContentCopy {
     return missing === 0 ? null : `no other node gives ${missing} of ${wanted.size} files`;
   }
 
-  /** A link to the file of an image takes no room. */
+  /**
+   * Takes the file from this node. The file of an image is hard-linked, so it needs no disk space.
+   */
   private async takeLocal(hash: string): Promise<boolean> {
     const { dataDir, storedFile, log } = this.deps;
     try {
@@ -73,7 +78,9 @@ export class ContentCopy {
     }
   }
 
-  /** A peer that fails is removed, so that a dead node costs one timeout in a pass. */
+  /**
+   * A peer that fails is removed from `peers`, so that a dead node costs only one timeout per pass.
+   */
   private async fetch(hash: string, peers: Set<Peer>): Promise<boolean> {
     const { hasFreeSpace, log } = this.deps;
     for (const peer of peers) {

@@ -7,7 +7,9 @@ import { condition, isTrue } from "../observe/conditions.ts";
 export interface CopyPod {
   node: string;
   address: string | null;
-  /** It has all content, and its node is ready. */
+  /**
+   * This is true if the Pod is ready, which means that it has all content and its node is ready.
+   */
   isComplete: boolean;
 }
 

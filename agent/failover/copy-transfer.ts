@@ -12,8 +12,8 @@ export interface Peer {
 }
 
 /**
- * Serves the files of a folder by their SHA-256, and lists nothing. `problem`: why the copy is not
- * complete, for the probe of the Pod.
+ * Serves the files of a folder by their SHA-256, and offers no listing. `problem` tells the Pod's
+ * readiness probe why the copy is incomplete.
  */
 export function copyServer(folder: string, problem: () => string | null): Server {
   const server = createServer(({ method, url = "" }, response) => {
@@ -33,8 +33,9 @@ export function copyServer(folder: string, problem: () => string | null): Server
 }
 
 /**
- * Writes what a peer has under this hash, without verifying it. False where it has nothing. Throws
- * `storage` where the file is larger than `room` allows, and other errors where the peer fails.
+ * Downloads the file with this hash from a peer, without verifying it. Returns false if the peer
+ * does not have it. Throws `storage` if there is not enough free space, and other errors if the
+ * peer fails.
  */
 export async function download(
   peer: Peer,

@@ -26,17 +26,20 @@ interface FailoverLeaseDeps {
   kube: LeaseClient;
   clock: Clock;
   log: Log;
-  /** See `holderName`. */
+  /** The name of this agent in the Lease, as `holderName` builds it. */
   own: string;
-  /** The claim has run out, or was renewed after that. `isHeld` says which. */
+  /**
+   * This is called when the Lease expires, and when it is renewed after that. `isHeld` tells which.
+   */
   onChange(): void;
-  /** Must end everything that the agent does, at once. */
+  /** This callback must stop everything that the agent does, at once. */
   onLost(reason: string): void;
 }
 
 /**
- * The right to act, which only one node has at a time. A claim that has run out can be renewed as
- * long as the Lease still names this agent. Once another agent has had it, it is lost for good.
+ * The Lease that lets the agent of only one node act at a time. An expired Lease can be renewed as
+ * long as it still names this agent. Once another agent has held it, this instance never gets it
+ * back.
  */
 export class FailoverLease {
   private readonly deps: FailoverLeaseDeps;
@@ -51,7 +54,9 @@ export class FailoverLease {
     this.deps = deps;
   }
 
-  /** Resolves when this agent has it. `onWait`: called with the reason before each pause. */
+  /**
+   * Resolves when this agent holds the Lease. `onWait` is called with the reason before each pause.
+   */
   async acquire(onWait: (message: string) => Promise<void>): Promise<void> {
     const { kube, clock, own } = this.deps;
     let seen: ObservedLease | null = null;
@@ -71,7 +76,10 @@ export class FailoverLease {
     }
   }
 
-  /** Ask before each effect: after a pause of the process, the timer may not have run yet. */
+  /**
+   * Call this before each side effect. If the process was suspended, the Lease may have expired
+   * before its timer has fired.
+   */
   isHeld(): boolean {
     if (this.isOver) return false;
     const hasExpired = this.deps.clock.monotonic() >= this.until;
@@ -86,7 +94,7 @@ export class FailoverLease {
     if (this.end()) this.deps.onLost(reason);
   }
 
-  /** Lets the next agent act without a wait. Call it only after this one has stopped. */
+  /** Lets the next agent act without waiting. Call it only after this agent has stopped. */
   async release(): Promise<void> {
     const { kube, log, own } = this.deps;
     if (!this.end()) return;
@@ -98,7 +106,7 @@ export class FailoverLease {
     }
   }
 
-  /** False where it had ended before. */
+  /** Returns false if the Lease was already released or lost. */
   private end(): boolean {
     const wasHeld = !this.isOver;
     this.isOver = true;
@@ -114,10 +122,10 @@ export class FailoverLease {
     if (version === null || this.isOver || clock.monotonic() >= until) return false;
     [this.version, this.until] = [version, until];
     this.cancelExpiry();
-    // A timer may run a little early.
+    // The 10 ms are a margin, because a timer may fire a little early.
     this.cancelExpiry = clock.after(until - clock.monotonic() + 10, () => this.isHeld());
     this.renewAfter(RENEW_MS);
-    // This tells of the end of a pause.
+    // If the Lease had expired, this call tells `onChange` that it is valid again.
     this.isHeld();
     return true;
   }
@@ -130,9 +138,11 @@ export class FailoverLease {
     const { kube, log, own } = this.deps;
     try {
       if (this.isHeld() && (await this.write(this.version))) return;
-      // The claim has run out, the answer to the last write was lost, or the Lease was changed.
+      // The Lease has expired, the answer to the last write was lost, or somebody changed the
+      // Lease.
       const { holder, version } = await readFailoverLease(kube);
-      // Another agent may have taken a claim that had run out, before the Lease was deleted.
+      // A deleted Lease still counts as held only if it has not expired. Otherwise another agent
+      // may have acquired it before the deletion.
       const isOwn = holder === own || (holder === null && this.isHeld());
       if (!isOwn) return this.lose(`the Lease ${CLAIM_LEASE.name} no longer names this agent`);
       if (this.isOver || (await this.write(version))) return;
@@ -151,14 +161,18 @@ export async function readFailoverLease(kube: Pick<Kube, "get">): Promise<LeaseR
   return { holder, version: String(lease.metadata["resourceVersion"]) };
 }
 
-/** `over`: the version that was read. Returns the new one; null where another write came first. */
+/**
+ * Writes the Lease if it still has `readVersion`. Returns its new resource version, or null if
+ * another write came first.
+ */
 export async function writeFailoverLease(
   kube: LeaseClient,
   holder: string,
   readVersion: string | null,
 ): Promise<string | null> {
   const { apiVersion, kind, namespace, name } = CLAIM_LEASE;
-  // Others notice a renewal only by the new version, so each write must change something.
+  // Other agents notice a renewal only by the new resource version, so each write must change
+  // something.
   const renewal: Metadata =
     readVersion === null ? {} : { resourceVersion: readVersion, annotations: { "skerry.dev/renews": readVersion } };
   const lease = {
@@ -168,7 +182,8 @@ export async function writeFailoverLease(
     spec: { holderIdentity: holder },
   } satisfies AsJson<V1Lease>;
   try {
-    // Two agents that create the Lease at once have different managers, and the second is refused.
+    // Two agents that create the Lease at the same time use different field managers, so the API
+    // server refuses the second one.
     const manager = readVersion === null ? `${FIELD_MANAGER}-${holder.slice(-16)}` : FIELD_MANAGER;
     const { object } = await kube.apply(lease, { manager, force: readVersion !== null, dryRun: false });
     return String(object.metadata["resourceVersion"]);

@@ -7,9 +7,12 @@ import type { Kube, WatchEvent } from "../kube/kube.ts";
 import type { ContentCopy } from "./content-copy.ts";
 import { contentOf } from "./state-secret.ts";
 
-/** The first pass often comes before the node of the agent has its own copy. */
+/**
+ * The first retries are quick, because the first pass often comes before the agent's node has its
+ * own copy.
+ */
 const RETRY: Backoff = { firstMs: 250, maxMs: 15_000, jitter: "none" };
-/** A watch of a dead API server is silent, so each one is short. */
+/** A watch of a dead API server stays silent, so each watch is short. */
 const WATCH_MS = 60_000;
 const WATCH_RETRY_MS = 2_000;
 const VERIFY_EVERY_MS = 86_400_000;
@@ -21,9 +24,9 @@ interface CopyKeeperDeps {
   copy: Pick<ContentCopy, "sync" | "verify">;
 }
 
-/** Keeps the copy of this node equal to what the state in the cluster names. */
+/** Keeps the copy on this node in line with the list of content in the state Secret. */
 export class CopyKeeper {
-  /** Why the copy is not complete; null where it is. */
+  /** This says why the copy is incomplete. It is null if the copy is complete. */
   problem: string | null = "the state of the site is not read yet";
   private readonly deps: CopyKeeperDeps;
   private wanted: readonly string[] | null = null;
@@ -50,7 +53,7 @@ export class CopyKeeper {
     const onEvent = (event: WatchEvent): void => {
       if (event.type !== "added" && event.type !== "modified") return;
       const wanted = contentOf(event.object);
-      // Without a list, the copy keeps what it has.
+      // If the list did not fit into the Secret, the copy keeps the files that it has.
       if (wanted === null || wanted.join() === this.wanted?.join()) return;
       this.wanted = wanted;
       this.wakeUp();

@@ -1,23 +1,26 @@
 /**
- * When an agent may act at a site with several nodes. All times are of the agent's own monotonic
- * clock, in ms: no time of another machine is ever compared.
+ * These rules decide when an agent may act at a site with several nodes. All times are in ms on the
+ * agent's own monotonic clock, so the clocks of different machines are never compared.
  */
 
 export const RENEW_MS = 10_000;
-/** An agent acts for this long after it sent its last successful write of the claim. */
+/** An agent may act for this long after it sent its last successful write of the Lease. */
 export const VALID_MS = 40_000;
-/** Longer, for clocks of different speed and for requests that are on their way. */
+/**
+ * Another agent may acquire a Lease that has not changed for this long. The time exceeds `VALID_MS`
+ * to allow for clock drift and for requests in flight.
+ */
 export const ACQUIRE_AFTER_MS = 50_000;
-/** The holder of a claim that its agent gave up after it had stopped. */
+/** An agent writes this holder when it releases the Lease after it has stopped. */
 export const RELEASED = "";
 
-/** Both are null where the Lease does not exist. */
+/** Both fields are null if the Lease does not exist. */
 export interface LeaseRecord {
   holder: string | null;
   version: string | null;
 }
 
-/** `since`: when the first answer with this version arrived. */
+/** `since` is the time when this agent first read this version of the Lease. */
 export interface ObservedLease extends LeaseRecord {
   since: number;
 }
@@ -27,14 +30,17 @@ export function observeLease(last: ObservedLease | null, record: LeaseRecord, no
 }
 
 /**
- * `own` names a data folder, and the caller has the lock of that folder. So an earlier agent with
- * this name has ended. A missing Lease proves nothing: its holder may not have noticed yet.
+ * `own` names a data folder whose lock the caller holds, so an earlier agent with the same name has
+ * ended. A missing Lease proves nothing, because its holder may not have noticed the deletion yet.
  */
 export function mayAcquire(own: string, { holder, since }: ObservedLease, now: number): boolean {
   return holder === own || holder === RELEASED || now - since >= ACQUIRE_AFTER_MS;
 }
 
-/** `sentAt`: before the request left, because others count from the moment that it arrived. */
+/**
+ * `sentAt` must be taken before the request is sent, because other agents count from the moment
+ * that it arrives.
+ */
 export function validUntil(sentAt: number): number {
   return sentAt + VALID_MS;
 }

@@ -10,7 +10,7 @@ import { imageStoreIn } from "../images/site-mirror.ts";
 import type { Snapshots } from "../store/store.ts";
 import type { SiteState } from "./state-secret.ts";
 
-/** Restarts and suspensions, and the holds of people. */
+/** These files contain the restarts, the suspensions, and the holds that people have requested. */
 const FILES = ["repairs.json", "hold.json", "hold-moved.json"];
 /** People write the file `hold`, and only its first line counts. */
 const MAX_HOLD_LENGTH = 500;
@@ -20,7 +20,7 @@ export class LocalState {
   private readonly dataDir: string;
   private readonly database: Snapshots;
   private readonly images: ImageStore;
-  /** Content that the restored state names, and that is not in its place yet. */
+  /** The content that the restored state names, and that this node does not have in place yet. */
   private missing: { hash: string; isOfImage: boolean }[] = [];
 
   constructor(dataDir: string, database: Snapshots) {
@@ -33,12 +33,12 @@ export class LocalState {
     return this.database.isEmpty();
   }
 
-  /** Changes with what must be in the cluster before the agent acts on it. */
+  /** The hash changes with the state that must be in the cluster before the agent acts on it. */
   decisionsHash(): string {
     return sha256Hex(this.database.decisionsHash() + JSON.stringify(this.files()));
   }
 
-  /** Changes with what may follow later. */
+  /** The hash changes with the state that may be stored in the cluster later. */
   recordsHash(): string {
     return sha256Hex(this.database.recordsHash() + JSON.stringify(this.images.images()));
   }
@@ -50,7 +50,8 @@ export class LocalState {
   }
 
   /**
-   * `fromNode`: null where this folder wrote the state. After a kill, the next start does it again.
+   * `fromNode` is the node that wrote the state, or null if this data folder wrote it. If the agent
+   * is killed in between, its next start repeats the replacement.
    */
   replace({ tables, files, images }: SiteState, fromNode: string | null): void {
     for (const name of FILES) {
@@ -65,11 +66,11 @@ export class LocalState {
     }
     for (const image of images) this.images.announce(image);
     this.images.keepOnly(images.map(nameOf));
-    // Last, because an empty database makes the next start restore everything.
+    // The database comes last, because an empty database makes the next start restore everything.
     this.database.replace(tables);
   }
 
-  /** Notes which content is not here. */
+  /** Finds the files of versions and images that the state names and this node lacks. */
   findMissing(): void {
     const files = this.database.files().filter((hash) => !this.database.hasFile(hash));
     const blobs = [...new Set(this.images.images().flatMap(blobsOf))].filter((digest) => !this.images.has(digest));
@@ -80,15 +81,17 @@ export class LocalState {
   }
 
   /**
-   * Takes what has arrived of it from the copy on this node, each file once: a damaged one must be
-   * left to the sources. Returns how many files of versions are still missing.
+   * Takes missing files from the copy on this node, as far as they have arrived. Each file is taken
+   * only once, so that a damaged file is fetched from the sources instead. Returns how many files
+   * of versions are still missing.
    */
   takeCopies(onError: (file: string, error: unknown) => void): number {
     this.missing = this.missing.filter(({ hash, isOfImage }) => {
       const copy = join(this.dataDir, COPY_FOLDER, hash);
       if (!existsSync(copy)) return true;
       try {
-        // The agent verifies both kinds each time that it uses them.
+        // No check is needed here, because the agent verifies both kinds of file whenever it uses
+        // them.
         if (isOfImage) this.images.link(`sha256:${hash}`, copy);
         else if (!this.database.hasFile(hash)) this.database.addFile(hash, readFileSync(copy));
         return false;

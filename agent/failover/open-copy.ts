@@ -11,16 +11,19 @@ import { listCopies } from "./copy-pods.ts";
 import { copyServer, type Peer } from "./copy-transfer.ts";
 import { CopyKeeper } from "./keep-copy.ts";
 
-/** The files of a version are small, and a rollback needs them most. */
+/**
+ * Files up to this size are copied even to a nearly full disk. The files of a version are small,
+ * and a rollback needs them most.
+ */
 const ALWAYS_COPIED_BYTES = 1024 * 1024;
 
-/** The program of the Pods `skerry-copy`. It never ends. */
+/** This is the program of the `skerry-copy` Pods. It never returns. */
 export async function runCopy(
   dataDir: string,
   node: string,
   { clock, log }: { clock: Clock; log: Log },
 ): Promise<void> {
-  // The kubelet makes the folder readable for all users of the node.
+  // The kubelet creates the folder readable for all users of the node.
   chmodSync(dataDir, 0o700);
   const kube = await connect({});
   const peers = async (): Promise<Peer[]> =>

@@ -19,10 +19,16 @@ import { holderName, nodeOf, VALID_MS } from "./lease-rules.ts";
 import { LocalState } from "./local-state.ts";
 import { StateKeeper } from "./state-keeper.ts";
 
-/** Short, so that several attempts fit into a claim while one of the API servers is dead. */
+/**
+ * The timeout is short, so that several attempts fit in before the Lease expires, even if one of
+ * the API servers is dead.
+ */
 const LEASE_LIMITS = { timeoutMs: 5_000, maxBodyBytes: 1024 * 1024 };
 const STATE_LIMITS = { timeoutMs: 20_000, maxBodyBytes: 4 * 1024 * 1024 };
-/** How many seconds a new node gets for the files of versions. Later ones are taken, too. */
+/**
+ * On a new node, the agent waits this many seconds for the files of versions. Files that arrive
+ * later are still taken.
+ */
 const COPY_SECONDS = 15;
 const PAUSE_REASON = `the API server has not renewed the Lease ${CLAIM_LEASE.name} for ${VALID_MS / 1000} s, so the agent changes nothing until it answers again`;
 
@@ -30,22 +36,22 @@ export interface FailoverDeps {
   clock: Clock;
   log: Log;
   node: string;
-  /** Called again and again while the agent waits. It may throw to give up. */
+  /** This is called repeatedly while the agent waits. It may throw to give up. */
   onWait(message: string): Promise<void>;
-  /** Must end the process at once. */
+  /** This callback must end the process at once. */
   onLost(reason: string): void;
 }
 
 export interface Failover extends Pause {
-  /** Every client that changes the cluster must pass through it. */
+  /** Fences a client. Every client that changes the cluster must be wrapped with this method. */
   guard<K extends Kube>(kube: K): K;
-  /** Call it after the agent has stopped. */
+  /** Call this after the agent has stopped. */
   release(): Promise<void>;
 }
 
 /**
  * Resolves when no agent acts on another node, and the data folder has the state of the site. The
- * caller has the lock of that folder. Throws `storage`.
+ * caller must hold the lock of that folder. Throws `storage`.
  */
 export async function openFailover(
   { dataDir, kube: settings }: { dataDir: string; kube: KubeSettings },
@@ -64,7 +70,7 @@ export async function openFailover(
   await lease.acquire(onWait);
 
   const file = join(dataDir, "agent.db");
-  // It replaces a damaged database.
+  // The store is opened first, because `openStore` replaces a damaged database.
   const store = openStore(file, noJournal, log, clock);
   const database = openSnapshots(file);
   const local = new LocalState(dataDir, database);
@@ -105,14 +111,17 @@ export async function openFailover(
   };
 }
 
-/** A new disk in a node of the same name is another folder. */
+/**
+ * Returns a random id of the data folder, so that a node with the same name and a new disk counts
+ * as another holder.
+ */
 function folderId(dataDir: string): string {
   const file = join(dataDir, "folder-id");
   if (!existsSync(file)) writeDurably(file, randomBytes(8).toString("hex"));
   return readFileSync(file, "utf8");
 }
 
-/** This folder may have keys from before the site was accepted. The backup has the right ones. */
+/** This folder may have keys from before the site was accepted. The backup has the right keys. */
 async function removeOldKeys(kube: Kube, dataDir: string): Promise<void> {
   const backup = objectAt((await kube.get(SECRET)) ?? {}, "data");
   for (const name of ["report.key", "box.key"]) if (name in backup) rmSync(join(dataDir, name), { force: true });

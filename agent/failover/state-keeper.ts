@@ -9,9 +9,12 @@ import type { LocalState } from "./local-state.ts";
 import { type SiteState, stateOf, stateSecret, writerOf } from "./state-secret.ts";
 
 const TICK_MS = 2_000;
-/** Records change with each object of an update, and small disks wear. */
+/**
+ * Records are stored at most this often, because they change with each object of an update, and
+ * small disks wear out.
+ */
 const RECORDS_EVERY_MS = 6_000;
-/** Somebody may have deleted the Secret. */
+/** The Secret is read again at this interval, because somebody may have deleted it. */
 const CHECK_EVERY_MS = 300_000;
 const APPLY = { manager: "skerry-failover", force: true, dryRun: false };
 
@@ -24,10 +27,12 @@ interface StateKeeperDeps {
   local: LocalState;
 }
 
-/** Keeps the state of the site in the cluster, ahead of everything that the agent changes there. */
+/**
+ * Stores the state of the site in a Secret before the agent changes anything else in the cluster.
+ */
 export class StateKeeper {
   private readonly deps: StateKeeperDeps;
-  /** Of the Secret; null where there is none. */
+  /** The resource version of the Secret, or null if the Secret does not exist. */
   private version: string | null = null;
   private stored = { decisions: "", records: "" };
   private comparedAt = 0;
@@ -43,9 +48,12 @@ export class StateKeeper {
   }
 
   /**
-   * Replaces the local state, unless this folder wrote that of the cluster: then it is at least as
-   * new. The write that follows makes a late one of the last agent fail. `beforeReplace` gets the
-   * name of that agent. Throws `KubeError`, and can then be called again.
+   * Replaces the local state with the state in the cluster. If this data folder wrote that state,
+   * the local state is at least as new and stays. The Secret is then written, so that a late write
+   * of the previous agent fails.
+   *
+   * `beforeReplace` gets the name of the previous agent. Throws `KubeError`, and can then be called
+   * again.
    */
   async takeOver(beforeReplace: (writer: string) => Promise<void>): Promise<void> {
     const { kube, own, local, clock } = this.deps;
@@ -62,7 +70,7 @@ export class StateKeeper {
     this.cancelTick = clock.after(TICK_MS, () => void this.tick());
   }
 
-  /** `kube`, whose changes wait for the state, and need the claim. */
+  /** Wraps `kube`, so that each change waits until the state is stored, and requires the Lease. */
   guard<K extends Kube>(kube: K): K {
     const guarded = async <T>(send: () => Promise<T>): Promise<T> => {
       await this.storeDecisions().catch((cause: unknown) => {
@@ -83,7 +91,10 @@ export class StateKeeper {
     return Object.assign(Object.create(kube) as K, methods);
   }
 
-  /** As `LocalState.takeCopies`. A file that cannot be taken is tried again, and logged once. */
+  /**
+   * Calls `LocalState.takeCopies`. A file that cannot be taken is tried again, but logged only
+   * once.
+   */
   takeCopies(): number {
     return this.deps.local.takeCopies((file, error) => {
       if (!this.failedCopies.has(file))
@@ -92,7 +103,7 @@ export class StateKeeper {
     });
   }
 
-  /** Writes the state a last time. */
+  /** Writes the state one last time. */
   async stop(): Promise<void> {
     this.isStopped = true;
     this.cancelTick();
@@ -100,7 +111,9 @@ export class StateKeeper {
     await this.store().catch((error: unknown) => this.warn(error));
   }
 
-  /** A write that is on its way may have an older state, so this asks again after it. */
+  /**
+   * A write in flight may contain an older state, so the hash is compared again after each write.
+   */
   private async storeDecisions(): Promise<void> {
     while (this.stored.decisions !== this.deps.local.decisionsHash()) await this.store();
   }
@@ -147,7 +160,7 @@ export class StateKeeper {
     }
   }
 
-  /** False where the Secret has changed since it was read. */
+  /** Returns false if the Secret has changed since it was read. */
   private async write(): Promise<boolean> {
     const { kube, log, own, local } = this.deps;
     const hashes = { decisions: local.decisionsHash(), records: local.recordsHash() };
@@ -160,7 +173,7 @@ export class StateKeeper {
       this.version = versionOf((await kube.apply(secret, APPLY)).object);
     } catch (error) {
       if (error instanceof KubeError && error.errorClass === "conflict") return false;
-      // It may have arrived all the same.
+      // The write may have succeeded despite the error, so the stored state is unknown.
       this.stored.decisions = "";
       throw error;
     }
@@ -194,7 +207,10 @@ function versionOf(secret: KubeObject | null): string | null {
   return secret === null ? null : String(secret.metadata["resourceVersion"]);
 }
 
-/** The object that was to be sent is not at fault. */
+/**
+ * The class `unreachable` makes the caller retry, instead of blaming the object that it wanted to
+ * send.
+ */
 function retryableError(message: string, cause?: unknown): KubeError {
   return new KubeError("unreachable", message, { status: 0, reason: "", cause });
 }

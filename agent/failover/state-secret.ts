@@ -8,7 +8,7 @@ import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.t
 import { storedImage } from "../images/image-store.ts";
 import type { AsJson, Metadata } from "../kube/api-types.ts";
 
-/** Agents of other versions read it, too, so unknown keys are ignored. */
+/** Agents of other versions read this state too, so unknown keys are ignored. */
 const siteState = z.object({
   tables: z.record(
     z.string(),
@@ -19,21 +19,27 @@ const siteState = z.object({
   images: z.array(storedImage),
 });
 
-/** All that a successor needs but keys and content. `content`: the SHA-256 of each file of that. */
+/**
+ * Everything that the agent needs on another node, except for keys and content. `content` lists the
+ * SHA-256 of each file of the content.
+ */
 export type SiteState = z.infer<typeof siteState> & { content: string[] };
 
-/** A Secret has room for 1 MiB. */
+/** A Secret can hold at most 1 MiB. */
 const MAX_BYTES = 1_000_000;
 const MAX_UNPACKED_BYTES = 64 * MAX_BYTES;
 /**
- * Tables, and at last the list of the content. They are left out one after the other, until the
- * rest fits. A site that lost its disk lacks them, too.
+ * These parts are left out one after the other, until the rest fits. `content` is the list of
+ * files, and the others are tables. A site that has lost its disk lacks these parts too.
  */
 const DISPENSABLE = ["outbox", "versions", "inventory", "content"];
 const CONTENT = "content.json.gz";
 const LEFT_OUT = "left-out";
 
-/** `writer`: the holder of the claim. `over`: the version that was read. Throws `storage`. */
+/**
+ * `writer` is the holder of the failover Lease. `readVersion` is the resource version of the Secret
+ * as it was last read. Throws `storage`.
+ */
 export function stateSecret(
   { content, ...state }: SiteState,
   writer: string,
@@ -66,17 +72,17 @@ export function writerOf(secret: KubeObject): string {
   return bytesAt(secret, "writer").toString();
 }
 
-/** Throws where the Secret is damaged. */
+/** Throws if the Secret is damaged. */
 export function stateOf(secret: KubeObject): SiteState {
   return { ...siteState.parse(unpack(secret, "state.json.gz")), content: contentOf(secret) ?? [] };
 }
 
-/** Null where the list did not fit. Throws where the Secret is damaged. */
+/** Returns null if the list of files did not fit. Throws if the Secret is damaged. */
 export function contentOf(secret: KubeObject): string[] | null {
   return leftOutOf(secret).includes("content") ? null : z.array(sha256).parse(unpack(secret, CONTENT));
 }
 
-/** The parts of the state that did not fit. */
+/** Returns the parts of the state that did not fit into the Secret. */
 export function leftOutOf(secret: KubeObject): string[] {
   return bytesAt(secret, LEFT_OUT)
     .toString()

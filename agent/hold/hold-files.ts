@@ -19,11 +19,11 @@ const requestSchema = z.strictObject({
 });
 
 export interface HoldFiles {
-  /** Written by `skerry-agent hold` and the status page. */
+  /** `skerry-agent hold` and the status page write this file. */
   request: string;
-  /** Holds the site as long as it exists. Its first line is the reason. */
+  /** The site is held as long as this file exists. Its first line is the reason. */
   flag: string;
-  /** Stands for the file `hold` of the node that the agent has left. */
+  /** After a failover, this file replaces the file `hold` of the node that the agent has left. */
   moved: string;
 }
 
@@ -34,8 +34,8 @@ export function holdFiles(config: { dataDir: string; hold?: { file: string } | u
 }
 
 /**
- * The content of `moved`. The program that wrote the file `hold` deletes it only on its own node,
- * so on another node the hold must end by itself.
+ * Returns the content of the file `moved`. The program that wrote the file `hold` deletes it only
+ * on its own node, so on another node the hold must expire by itself.
  */
 export function movedHoldRequest(flagText: string, node: string): string {
   const reason = `from node ${node}: ${oneLine(flagText)}`;
@@ -49,7 +49,7 @@ export function readHoldRequests({ request, flag, moved }: HoldFiles): HoldReque
   return requests;
 }
 
-/** Replaces the request before. Throws `storage`. */
+/** Replaces the previous request. Throws `storage`. */
 export function writeHoldRequest(
   { request }: HoldFiles,
   { reason, ...rest }: Omit<z.infer<typeof requestSchema>, "id">,
@@ -87,13 +87,13 @@ function withStorageError(file: string, work: () => void): void {
   }
 }
 
-/** An unreadable request holds the site, too: somebody wanted a hold. */
+/** An unreadable request holds the site too, because somebody wanted a hold. */
 function readRequestFile(file: string): HoldRequest {
   try {
     const parsed = requestSchema.safeParse(JSON.parse(readFileSync(file, "utf8")));
     if (parsed.success) return { ...parsed.data, reason: oneLine(parsed.data.reason) };
   } catch {
-    // Handled below, like a file with wrong content.
+    // The code below treats this like a file with invalid content.
   }
   return { by: "file", id: "unreadable", reason: `${file} cannot be read`, forMs: null };
 }
@@ -108,7 +108,7 @@ function readReason(file: string): string {
       closeSync(handle);
     }
   } catch {
-    // The site is held even where the file cannot be read.
+    // The site is held even if the file cannot be read.
     return "";
   }
 }

@@ -8,7 +8,10 @@ import type { LiveState } from "../observe/live-state.ts";
 import type { HoldRequest } from "../store/store.ts";
 import { oneLine } from "./hold-files.ts";
 
-/** Holds the site while it has a holder, so that a program in the cluster can hold the site. */
+/**
+ * The site is held while this Lease has a holder, so that a program in the cluster can request a
+ * hold.
+ */
 const LEASE: ObjectRef = {
   apiVersion: "coordination.k8s.io/v1",
   kind: "Lease",
@@ -25,7 +28,7 @@ interface LeaseContent {
 }
 
 /**
- * Live state keeps fingerprints and no objects, so the content of the Lease becomes its
+ * `LiveState` keeps only fingerprints of objects, so the content of the Lease is passed off as its
  * fingerprint.
  */
 export const leaseFingerprint: Fingerprinter = (object) => ({ fields: "", live: JSON.stringify(parseLease(object)) });
@@ -43,9 +46,9 @@ function parseLease(object: KubeObject): LeaseContent {
 }
 
 /**
- * Reads the hold request of the Lease. A Lease with a duration expires when it was not renewed for
- * that time. The time is measured here since the last observed change, because the clock of the
- * holder may be wrong.
+ * Reads the hold request from the Lease. A Lease with a duration expires if it is not renewed
+ * within that time. The agent measures the time itself, from the last change that it observed,
+ * because the holder's clock may be wrong.
  */
 export class HoldLease {
   private readonly live: Pick<LiveState, "watchKinds" | "view">;
@@ -58,7 +61,7 @@ export class HoldLease {
     live.watchKinds([LEASE]);
   }
 
-  /** `unseen` until the cluster has answered. */
+  /** Returns `unseen` until the cluster has answered. */
   request(): HoldRequest | null | "unseen" {
     const { objects, unseen } = this.live.view();
     if (unseen.size > 0) return "unseen";

@@ -12,17 +12,17 @@ import { countAhead, holdMessage, remainingMs, updateHold } from "./maintenance-
 const POLL_MS = 1_000;
 const RETRY_MS = 5_000;
 /**
- * The time held is stored this much ahead: at most one write a minute, and a kill costs at most a
- * minute of the hold.
+ * The elapsed time of a hold is stored this far in advance. That needs at most one write a minute,
+ * and a killed agent shortens the hold by at most a minute.
  */
 const SAVE_AHEAD_MS = 60_000;
-/** How long an agent that just started waits for the Lease before it starts a new version. */
+/** After its start, the agent waits this long for the hold Lease before it starts a new version. */
 const LEASE_WAIT_MS = 5_000;
 
 export interface HeldStatus {
   words: string;
   heldForSeconds: number;
-  /** Until the hold ends without a release. */
+  /** The time until the hold ends by itself. */
   leftSeconds: number;
 }
 
@@ -30,14 +30,14 @@ interface HoldTrackerOptions {
   store: AgentStore;
   clock: Clock;
   log: Log;
-  /** How long the running versions let a hold postpone updates, ms. */
+  /** Returns how long the running versions let a hold postpone updates, in ms. */
   maxHoldMs(): number;
   onChange(): void;
 }
 
 export interface HoldTrackerDeps extends HoldTrackerOptions {
   requestsFromFiles(): readonly HoldRequest[];
-  /** `unseen` until the cluster has answered. */
+  /** Returns `unseen` until the cluster has answered. */
   requestFromLease(): HoldRequest | null | "unseen";
 }
 
@@ -64,8 +64,8 @@ export class HoldTracker {
   }
 
   /**
-   * Returns the current hold; `unknown` while only the Lease could hold the site and the cluster
-   * has not answered. Throws `storage`.
+   * Returns the current hold. Returns `unknown` while only the Lease could hold the site and the
+   * cluster has not answered. Throws `storage`.
    */
   update(): MaintenanceHold | "unknown" | null {
     const { clock, requestFromLease, requestsFromFiles } = this.deps;
@@ -73,7 +73,7 @@ export class HoldTracker {
     const passedMs = now - this.updatedAt;
     this.updatedAt = now;
     const answer = requestFromLease();
-    // While the cluster does not answer, its last request stays valid.
+    // While the cluster does not answer, the last request of the Lease stays valid.
     const fromLease = answer === "unseen" ? this.current?.asks.find(({ by }) => by === "lease") : answer;
     const requests = fromLease ? [...requestsFromFiles(), fromLease] : requestsFromFiles();
     this.current = updateHold(this.current, requests, passedMs);
@@ -82,7 +82,7 @@ export class HoldTracker {
     return this.current ?? (this.isLeaseKnown ? null : "unknown");
   }
 
-  /** Who holds the site, and why; null where it is not held. */
+  /** Returns who holds the site and why, or null if the site is not held. */
   message(): string | null {
     return this.status()?.words ?? null;
   }
@@ -95,7 +95,10 @@ export class HoldTracker {
     this.cancelTimer();
   }
 
-  /** Stores a change of the requests or of the reported state, and every minute the time held. */
+  /**
+   * Stores the hold when its requests or its reported state change, and when the time that was
+   * stored in advance has passed.
+   */
   private save(): void {
     const { store, clock, log, maxHoldMs } = this.deps;
     const { current, stored } = this;
@@ -125,7 +128,8 @@ export class HoldTracker {
         this.deps.log.error({ words: formatError(error) }, "cannot store the hold of this site; retrying in 5 seconds");
         this.schedule(RETRY_MS);
       }
-      // Each stored minute may end the hold for a version that allows less time than the others.
+      // Each stored minute may end the hold for a version that allows a shorter hold than the
+      // others.
       if (stored !== this.stored || isLeaseKnown !== this.isLeaseKnown) this.deps.onChange();
     });
   }
@@ -138,7 +142,10 @@ export function holdStatus(hold: MaintenanceHold | null, maxMs: number): HeldSta
   return { words: holdMessage(hold), heldForSeconds: seconds(hold.spentMs), leftSeconds: seconds(leftMs) };
 }
 
-/** After two days an hour is stored ahead, so that a forgotten hold does not wear out the disk. */
+/**
+ * After two days, an hour is stored in advance, so that a forgotten hold does not wear out the
+ * disk.
+ */
 function aheadMs({ spentMs }: MaintenanceHold): number {
   return spentMs < 48 * 3_600_000 ? SAVE_AHEAD_MS : 60 * SAVE_AHEAD_MS;
 }
@@ -155,7 +162,7 @@ function releaseReason(hold: MaintenanceHold | null): string {
   return isCounting ? "the running versions do not allow a longer hold" : "the requested time is over";
 }
 
-/** Opens a tracker with its own watch on the Lease. */
+/** Opens a tracker with its own watch of the hold Lease. */
 export function openHoldTracker(options: HoldTrackerOptions & { kube: Kube; random: Random; files: HoldFiles }): {
   tracker: HoldTracker;
   stop(): void;

@@ -5,7 +5,10 @@ import type { HoldRequest, MaintenanceHold } from "../store/store.ts";
  * agent runs, so that a wrong wall clock can neither extend nor end it.
  */
 
-/** The hold `passedMs` later, with the current requests; null where there are none. */
+/**
+ * Returns the hold as it is `passedMs` later, with the current requests. Returns null if there are
+ * no requests.
+ */
 export function updateHold(
   before: MaintenanceHold | null,
   requests: readonly HoldRequest[],
@@ -20,7 +23,7 @@ export function updateHold(
   return { spentMs: isContinued ? before.spentMs + passedMs : 0, asks, told: before?.told ?? false };
 }
 
-/** How much longer the hold postpones a version that allows `maxMs`; 0 where it does not. */
+/** Returns how much longer the hold postpones a version that allows a hold of `maxMs`, or 0. */
 export function remainingMs(hold: MaintenanceHold | null, maxMs: number): number {
   if (hold === null) return 0;
   const requested = hold.asks.map(({ forMs, spentMs }) =>
@@ -30,8 +33,8 @@ export function remainingMs(hold: MaintenanceHold | null, maxMs: number): number
 }
 
 /**
- * Counts time before it has passed, so that an agent that is killed again and again cannot be held
- * without end.
+ * Counts time before it has passed, so that a hold also ends for an agent that is killed again and
+ * again.
  */
 export function countAhead({ spentMs, asks, ...rest }: MaintenanceHold, aheadMs: number): MaintenanceHold {
   return {
@@ -41,10 +44,10 @@ export function countAhead({ spentMs, asks, ...rest }: MaintenanceHold, aheadMs:
   };
 }
 
-/** Limit of a report. */
+/** A report allows no longer text. */
 const MAX_MESSAGE_LENGTH = 200;
 
-/** The reasons of the current requests, and where they come from. */
+/** Lists the reasons of the current requests, and where each request comes from. */
 export function holdMessage({ asks }: MaintenanceHold): string {
   const current = asks.filter(({ forMs, spentMs }) => forMs === null || spentMs < forMs);
   const reasons = current.map(({ by, reason }) => `${reason === "" ? "no reason given" : reason} (${by})`);

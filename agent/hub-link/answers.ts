@@ -10,7 +10,10 @@ import type { AgentStore } from "../store/store.ts";
 const ANSWERS_PER_MINUTE = 12;
 const MINUTE_MS = 60_000;
 const REMEMBERED_QUESTIONS = 1000;
-/** The hub's clock may be a little behind. */
+/**
+ * A repair request is accepted this long after its deadline, because the hub's clock may be a
+ * little behind.
+ */
 const LATE_MS = 60_000;
 
 interface AnswerDeps {
@@ -23,14 +26,14 @@ interface AnswerDeps {
   siteLogs(query: LogQuery): Promise<SiteLogs>;
 }
 
-/** Without it, the agent refuses repairs. */
+/** Without this interface, the agent refuses repairs. */
 export interface Repairs {
   carryOut(request: RepairRequest): Promise<RepairResult>;
-  /** The wall clock; null where it is not synced. */
+  /** Returns the time of the wall clock, or null if the clock is not synchronised. */
   syncedTime(): number | null;
 }
 
-/** Answers the hub, a limited number of times a minute. */
+/** Answers the hub's questions, a limited number of times a minute. */
 export class Answers {
   private readonly deps: AnswerDeps;
   private readonly send: (body: Omit<Answer, "boot">) => void;
@@ -43,7 +46,7 @@ export class Answers {
     this.limit = new RateLimit(ANSWERS_PER_MINUTE, MINUTE_MS);
   }
 
-  /** Call it before any work for the answer with this id. */
+  /** Checks the rate limit. Call this before doing any work for the answer with this id. */
   isAllowed(id: string): boolean {
     const isAllowed = this.limit.allows(this.deps.clock.monotonic());
     if (!isAllowed) this.deps.log.debug({ id }, "too many questions of the hub: not answered");
@@ -63,7 +66,10 @@ export class Answers {
     this.answer({ id: ask.id, ...(diff && { diff }) });
   }
 
-  /** A broker that repeats an old question must not get new lines: no audit log would show it. */
+  /**
+   * A broker that replays an old question must not get new log lines, because no audit log would
+   * show that access.
+   */
   private async sendLogs({ id, boot, query }: Ask & { what: "logs" }): Promise<void> {
     const { log, siteLogs } = this.deps;
     if (this.answeredIds.includes(id)) return;
@@ -79,7 +85,7 @@ export class Answers {
     }
   }
 
-  /** A broker must not be able to repeat a repair, or to keep it for later. */
+  /** A broker must not be able to replay a repair request, or to delay it. */
   private async repair({ id, boot, deadline, request }: Ask & { what: "repair" }): Promise<void> {
     const { log, repairs } = this.deps;
     if (this.answeredIds.includes(id)) return;

@@ -1,17 +1,17 @@
 import { backoffMs } from "../../shared/backoff.ts";
 
 export interface ReconnectDelays {
-  /** Spreads the first attempts of a fleet over this time. */
+  /** The first attempts of all sites are spread over this time. */
   firstSpreadMs: number;
-  /** The longest delay before the second attempt. It doubles with each further one. */
+  /** The longest delay before the second attempt. It doubles with each further attempt. */
   baseMs: number;
-  /** The longest delay of all. */
+  /** No delay is longer than this. */
   maxMs: number;
 }
 
 /**
- * Milliseconds before an attempt (0 is the first): exponential backoff with full jitter. `random`:
- * from 0 to 1.
+ * Returns the delay in ms before an attempt, using exponential backoff with full jitter. The first
+ * attempt is 0, and `random` is between 0 and 1.
  */
 export function nextDelay(attempt: number, random: number, { firstSpreadMs, baseMs, maxMs }: ReconnectDelays): number {
   if (attempt === 0) return Math.floor(random * firstSpreadMs);

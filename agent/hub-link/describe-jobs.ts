@@ -4,8 +4,8 @@ import type { GiveUpReason } from "../target/bundle-state.ts";
 const MAX_JOBS = 16;
 
 /**
- * `shop/migrate of 1.4.2: complete`. Shows which Jobs have run, because a rollback does not undo
- * their changes.
+ * Returns texts such as `shop/migrate of 1.4.2: complete`. People need to know which Jobs have run,
+ * because a rollback does not undo their changes.
  */
 export function describeJobs(records: readonly JobRecord[]): string[] {
   return records
@@ -14,10 +14,10 @@ export function describeJobs(records: readonly JobRecord[]): string[] {
     .map(({ object, version, result }) => `${object.namespace}/${object.name} of ${version}: ${result ?? "begun"}`);
 }
 
-/** Leaves space for the effects in a message of limited length. */
+/** The reason is cut to this length, so that the effects still fit into the message. */
 const MAX_REASON_LENGTH = 160;
 
-/** Adds what a rollback does not undo to the reason for it. */
+/** Appends the effects that a rollback does not undo to the reason why a version failed. */
 export function withIrreversibleEffects(
   { message: reason, awaitedJob }: Pick<GiveUpReason, "message" | "awaitedJob">,
   { jobs = [], running, passed }: BundleState,

@@ -7,19 +7,19 @@ import type { CompletedStep } from "../apply/execute-plan.ts";
 import { isPruning, isUnblocking } from "../plan/apply-plan.ts";
 import type { BundleState } from "../store/store.ts";
 
-/** More events than this from one stage are summed up, one event of each kind. */
+/** If a stage has more events than this, they are summarised in one event for each kind. */
 const MAX_EVENTS = 20;
 
 export interface EventDraft {
   kind: EventKind;
-  /** The whole digest; an event carries its first half. */
+  /** The whole digest. The event carries only its first half. */
   digest?: string;
   code?: NewEvent["code"];
   words?: string;
   object?: string;
 }
 
-/** `now` in ms. */
+/** `now` is the time of the wall clock in ms. */
 export function eventOf(bundle: string, { digest, object, ...rest }: EventDraft, now: number): NewEvent {
   return {
     at: formatTimestamp(now),
@@ -31,8 +31,8 @@ export function eventOf(bundle: string, { digest, object, ...rest }: EventDraft,
 }
 
 /**
- * Events for the steps of one stage. During an update, a changed object is part of the update and
- * not drift.
+ * Returns the events for the steps of one stage. During an update, a changed object is part of the
+ * update and not drift.
  */
 export function eventsOfSteps(bundleState: BundleState, completed: readonly CompletedStep[]): EventDraft[] {
   const reportsDrift = ["committed", "reverted", "stuck", "failed"].includes(bundleState.state);
@@ -49,7 +49,10 @@ export function eventsOfSteps(bundleState: BundleState, completed: readonly Comp
   return [...lostClaims, ...summedUp(drafts)];
 }
 
-/** Lost data is always reported by name, also during an update. */
+/**
+ * A volume claim that was created again has lost its data. It is always reported by name, even
+ * during an update.
+ */
 function replacesClaim({ step, outcome }: CompletedStep): boolean {
   if (step.do !== "apply" || !isHealing(step) || step.because !== "absent") return false;
   return outcome === "applied" && groupKindOf(step.ref) === "PersistentVolumeClaim";
@@ -77,7 +80,7 @@ function changeEvents({ step, outcome, acceptedDifferences, retainedMessage }: C
   return drafts;
 }
 
-/** null where the step did not find drift. */
+/** Returns null if the step found no drift. */
 function driftMessage({ step, outcome, differences = "" }: CompletedStep, isBundleSettled: boolean): string | null {
   if (outcome === "kept") return null;
   if (step.do === "look") return `${differences}; not restored: the bundle sets drift mode \`report\``;

@@ -7,15 +7,18 @@ import {
 } from "../../shared/messages/mirror-file.ts";
 import type { Clock } from "../../shared/ports.ts";
 
-/** As long as a site waits for a web server. */
+/** A site waits just as long for a web server. */
 const TIMEOUT_MS = 30_000;
 
-/** Asks for files of the hub's mirror over one connection, one at a time. */
+/** Requests files of the hub's mirror over one MQTT connection, one at a time. */
 export class FileRequests {
   private readonly clock: Clock;
   private readonly publish: (frame: Uint8Array) => Promise<void>;
   private readonly proved = Promise.withResolvers<void>();
-  /** Stays after a timeout, so that a late answer is not taken for that of the next request. */
+  /**
+   * This stays set after a timeout, so that a late answer is not mistaken for the answer to the
+   * next request.
+   */
   private settle: ((answer: FileAnswer) => void) | null = null;
 
   constructor(clock: Clock, publish: (frame: Uint8Array) => Promise<void>) {
@@ -32,7 +35,10 @@ export class FileRequests {
     return promise.finally(this.clock.after(TIMEOUT_MS, () => resolve(USE_HTTPS)));
   }
 
-  /** The hub acknowledges nothing before the site has proved who it is. */
+  /**
+   * Requests may be sent from here on, because the hub acknowledges nothing before the site has
+   * proved its identity.
+   */
   onAcknowledged(): void {
     this.proved.resolve();
   }

@@ -7,14 +7,15 @@ import { VERSION } from "../../shared/version.ts";
 import { type UnnumberedReport, withoutHealth } from "./report.ts";
 
 /**
- * A hub refuses a whole message for one field or code that it does not know. So messages are
- * converted when they are sent, and never when they are stored: the hub may be another one by then.
+ * A hub refuses a whole message if it does not know one of its fields or codes. So messages are
+ * converted for the hub when they are sent. They are not converted when they are stored, because
+ * the hub's version may change before they are sent.
  */
 
 /** The version that the hub of this connection has announced. Hubs before 0.3.0 announce none. */
 export type HubVersion = string | null;
 
-/** Returns `report` itself if the hub knows all of it. */
+/** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
   if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutAwaitedNodes(known));
@@ -23,8 +24,8 @@ export function reportForHub(report: UnnumberedReport, hub: HubVersion): Unnumbe
 }
 
 /**
- * These hubs read the reason in `waitingOn`, `failed` and `refused`. To them, a suspended site is a
- * held one, which all rollouts leave out.
+ * Hubs before 0.4.0 read the reason for a block from `waitingOn`, `failed` and `refused`. They see
+ * a suspended site as a held site, which all rollouts leave out.
  */
 function before040(report: UnnumberedReport): UnnumberedReport {
   const { facts, blocked, suspended, ...known } = report;
@@ -42,14 +43,17 @@ function withoutAwaitedNodes(report: UnnumberedReport): UnnumberedReport {
   return { ...report, items };
 }
 
-/** These hubs learn of a problem from the items, which are then not healthy. */
+/** Hubs before 0.3.0 learn of a problem only from the items, which are reported as not healthy. */
 function before030(report: UnnumberedReport): UnnumberedReport {
   const { images, problem, ...known } = report;
   if (problem !== undefined) return { ...known, items: withoutHealth(known.items, problem) };
   return images === undefined ? report : known;
 }
 
-/** The first hub that takes a kind. A new kind does not compile without its entry. */
+/**
+ * The first hub version that accepts each kind of event. A new kind does not compile without an
+ * entry here.
+ */
 const KIND_SINCE: Readonly<Record<EventKind, string>> = {
   started: "0.1.0",
   assigned: "0.1.0",
@@ -77,8 +81,8 @@ const FIRST_CODES: ReadonlySet<string> = new Set(
 );
 
 /**
- * One refused event would block the outbox for ever. So a kind or code that the hub may not know
- * moves into the text. The outbox may also have events of a newer agent that was taken back.
+ * One refused event would block the outbox for ever. So a kind or code that the hub may not know is
+ * moved into the text. The outbox may also contain events of a newer agent that was rolled back.
  */
 export function eventForHub(event: SiteEvent, hub: HubVersion): SiteEvent {
   const { number, at, kind, bundle, digest, code, object, words } = event;
@@ -88,7 +92,8 @@ export function eventForHub(event: SiteEvent, hub: HubVersion): SiteEvent {
   return {
     number,
     at,
-    // The hub only stores events of the kind `source`, and decides nothing by them.
+    // `source` is a safe substitute, because the hub only stores such events and bases no decision
+    // on them.
     kind: isKindKnown ? kind : "source",
     ...(bundle !== undefined && { bundle }),
     ...(digest !== undefined && { digest }),

@@ -5,15 +5,19 @@ import type { AgentStore } from "../store/store.ts";
 export interface HelloInput {
   boot: string;
   agent: string;
-  /** The assignment in force. */
+  /** The current assignment set. */
   set: AssignmentSet | null;
-  /** Numbers of the documents; 0 where there is none yet. */
+  /**
+   * The numbers of the root and the site record. A number is 0 if the site has no such document
+   * yet.
+   */
   root: number;
   record: number;
 }
 
 /**
- * The first message of each connection. `shown` proves to a restored hub what it has signed before.
+ * Builds the first message of each connection. `shown` proves to a hub that was restored from a
+ * backup what it had signed before.
  */
 export function buildHello(
   store: Pick<AgentStore, "counters" | "assignment" | "lastAckFrame">,

@@ -25,19 +25,25 @@ import { isReportDue, type UnnumberedReport } from "./report.ts";
 
 const EVENTS_PER_MESSAGE = 100;
 const RETRY_MS = 5_000;
-/** Reports and events never get there. After an ack with a higher number, none would be left. */
+/**
+ * Reports and events never reach this number. An ack with a higher number is refused, because it
+ * could use up all numbers.
+ */
 const HIGHEST_NUMBER = 2 ** 48;
 /** The delay before an unacknowledged message is sent again. */
 const RESEND: Backoff = { firstMs: 15_000, maxMs: 16 * 60_000, jitter: "none" };
 
 /** A report, or a batch of events. */
 interface SentMessage {
-  /** The highest one in it. */
+  /** The highest report or event number in the message. */
   number: number;
-  /** Monotonic, ms. */
+  /** The monotonic time of sending, in ms. */
   at: number;
 }
-/** Limits the events about refused messages, because every client of the broker can send them. */
+/**
+ * Events about refused messages are limited, because every client of the broker can send such
+ * messages.
+ */
 const REFUSALS_PER_HOUR = 16;
 const HOUR_MS = 3_600_000;
 
@@ -50,29 +56,31 @@ export interface HubSessionDeps {
   boot: string;
   agent: string;
   trust(): Trust;
-  /** Something changed that the reconcile loop must see. */
+  /** This is called when something has changed that the reconcile loop must see. */
   onChange(): void;
-  /** Checks the sources now, because the hub has a newer root or asks for it. */
+  /** Polls the sources at once, because the hub has a newer root or has asked for a poll. */
   requestPull(): void;
-  /** The sources may have something new. */
+  /** This is called when the sources may have something new. */
   onNews(): void;
-  /** Takes relayed documents, which are not verified yet. */
+  /** Receives documents that the hub has relayed. They are not verified yet. */
   onTrustMessage(message: TrustMessage): void;
-  /** Null until they were read. */
+  /** Returns null until the facts have been read. */
   facts?(): SiteFacts | null;
   siteObjects(): Promise<SiteObjects>;
   siteLogs(query: LogQuery): Promise<SiteLogs>;
   repairs?: Repairs;
 }
 
-/** Sends reports and events to the hub until it acknowledges them, and receives its messages. */
+/**
+ * Sends reports and events to the hub until it acknowledges them, and receives the hub's messages.
+ */
 export class HubSession {
   private readonly deps: HubSessionDeps;
   private link: Link | null = null;
-  /** `factsSince`: the number of the first report with the same facts. */
+  /** `factsSince` is the number of the first report that had the same facts. */
   private lastReport: (SentMessage & { report: UnnumberedReport; factsSince: number }) | null = null;
   private lastEvents: SentMessage | null = null;
-  /** In a row, without an acknowledgement. */
+  /** The number of consecutive resends without an acknowledgement. */
   private resends = 0;
   private isHelloSent = false;
   private hubVersion: HubVersion = null;
@@ -95,7 +103,7 @@ export class HubSession {
     this.verifyStoredAssignment();
   }
 
-  /** null where there is none that is valid under the current root. */
+  /** Returns null if no assignment set is valid under the current root. */
   currentAssignment(): AssignmentSet | null {
     return this.assignment?.set ?? null;
   }
@@ -163,9 +171,9 @@ export class HubSession {
   }
 
   /**
-   * Sends the report if it changed or `everyMs` have passed, and unconfirmed events. Never rejects.
-   * The reconcile loop does not wait for it, because a broker may take any time. A report that
-   * changes meanwhile is sent afterwards.
+   * Sends the report if it has changed or `everyMs` have passed, and sends unconfirmed events.
+   * Never rejects. The reconcile loop does not wait for the result, because a broker can be
+   * arbitrarily slow. If the report changes in the meantime, it is sent afterwards.
    */
   sendReport(report: UnnumberedReport, everyMs: number): Promise<void> {
     if (this.sending === null) this.sending = this.trySendDue(report, everyMs);
@@ -173,7 +181,7 @@ export class HubSession {
     return this.sending;
   }
 
-  /** The next report is sent also if nothing in it has changed. */
+  /** Makes the session send the next report even if nothing in it has changed. */
   forgetReport(): void {
     this.lastReport = null;
   }
@@ -204,8 +212,9 @@ export class HubSession {
     const resendsReport = isOverdue(this.lastReport, reportAcked);
     const resendsEvents = isOverdue(this.lastEvents, eventAcked);
     if (resendsReport || resendsEvents) this.resends += 1;
-    // Behind a separate broker, an older hub can take over while the connection stays. It refuses
-    // what it does not know in silence. After a new hello, it announces its own version.
+    // Behind a separate broker, an older hub can take over while the connection stays open. That
+    // hub silently refuses what it does not know. After a new hello, the site learns which version
+    // the hub has.
     if (resendsReport && this.resends > 1 && reportForHub(report, null) !== report) return await this.onConnect();
     if (resendsReport || isReportDue(report, this.lastReport, now, everyMs)) {
       const number = store.nextReportNumber();
@@ -217,7 +226,7 @@ export class HubSession {
       await this.send("up/report", signFrame(sender, { kind: "up/report", body }));
     }
     const awaitsAck = this.lastEvents !== null && this.lastEvents.number > eventAcked && !resendsEvents;
-    // After the loss of a disk, only the first ack shows which numbers events may have.
+    // After the loss of a disk, only the first ack shows which event numbers are still unused.
     if (awaitsAck || !this.isAcknowledged || !this.link.connected) return;
     const events = store.unconfirmedEvents() === 0 ? [] : store.nextEventBatch(EVENTS_PER_MESSAGE);
     const newest = events.at(-1);
@@ -227,7 +236,7 @@ export class HubSession {
     await this.send("up/event", signFrame(sender, { kind: "up/event", body }));
   }
 
-  /** Milliseconds until the next report or repetition is due; null where none is. */
+  /** Returns the time in ms until the next report or resend is due, or null if none is. */
   wakeIn(everyMs: number): number | null {
     if (this.link?.connected !== true || this.hasNewerReport) return null;
     const { lastReport, lastEvents } = this;
@@ -245,7 +254,7 @@ export class HubSession {
     try {
       await journaled(journal, `link.${kind}`, async () => await this.link?.publish(kind, frame, { retain }));
     } catch (error) {
-      // The connection ended, and the next one sends everything again.
+      // The connection has ended, and the next connection sends everything again.
       log.debug({ kind, words: formatError(error) }, "message not sent");
     }
   }
@@ -281,12 +290,11 @@ export class HubSession {
 
   private handleAck(frame: Uint8Array, ack: Ack): void {
     const { store, boot, clock } = this.deps;
-    // It confirms messages of an earlier start of this agent.
+    // This ack confirms messages of an earlier start of this agent.
     if (ack.boot !== boot) return;
     if (Math.max(ack.report, ack.event) > HIGHEST_NUMBER)
       return this.reportRefusal(frame, { code: "malformed", words: "the ack has a number that no message can have" });
-    // After the loss of a disk, the hub ignored the last report, because its number had been used
-    // before.
+    // After the loss of a disk, the hub ignores a report whose number has been used before.
     const wasIgnored = ack.report > store.counters().report;
     store.acknowledge({ report: ack.report, event: ack.event, frame }, clock.now());
     this.isAcknowledged = true;
@@ -300,7 +308,7 @@ export class HubSession {
       return this.reportRefusal(frame, { code: "unsupported", words: `this version does not support ${ask.what}` });
     if (ask.what === "announce") {
       this.hubVersion = ask.hub;
-      // The hub has not told what came between the last poll and the hello.
+      // The hub has not announced what was published between the site's last poll and its hello.
       this.deps.onNews();
       return this.deps.onChange();
     }
@@ -308,7 +316,10 @@ export class HubSession {
     this.answers.answerQuestion(ask);
   }
 
-  /** Mostly after a full disk. The hub repeats all messages but assignments. */
+  /**
+   * The usual cause is a full disk. Only assignments need a retry, because the hub repeats all
+   * other messages.
+   */
   private retryLater(kind: TopicKind, frame: Uint8Array, error: unknown): void {
     const { log, clock } = this.deps;
     log.error({ kind, words: formatError(error) }, "cannot process a message of the hub");
@@ -319,7 +330,10 @@ export class HubSession {
     });
   }
 
-  /** Reports the same bytes once, because a retained message comes again with every connection. */
+  /**
+   * Reports the same frame only once, because a retained message arrives again with every
+   * connection.
+   */
   private reportRefusal(frame: Uint8Array, details: Pick<NewEvent, "code" | "words">): void {
     const hash = sha256Hex(frame);
     if (hash === this.lastRefusedHash || !this.refusalLimit.allows(this.deps.clock.monotonic())) return;
@@ -345,8 +359,8 @@ export class HubSession {
 }
 
 /**
- * Whether the site now has something else to do. After each wave, the hub only changes how often
- * sites report; it does not need to hear that from thousands of them.
+ * Returns true if the new set gives the site something else to do. After each wave, the hub changes
+ * only how often sites report, and it does not need a confirmation of that from thousands of sites.
  */
 function changesWork(before: AssignmentSet | undefined, after: AssignmentSet): boolean {
   if (before?.term !== after.term || before.items.length !== after.items.length) return true;

@@ -1,24 +1,27 @@
 import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
 import type { TopicKind } from "../../shared/messages/protocol.ts";
 
-/** A connection to the broker that is opened again until `close`. See `test/contract/bus`. */
+/**
+ * A connection to the broker that reconnects until `close` is called. `test/contract/bus` tests its
+ * contract.
+ */
 export interface Link {
   /**
    * Resolves when the broker has the message. Rejects with `unreachable` when the connection ends.
    */
   publish(kind: TopicKind, frame: Uint8Array, options?: { retain?: boolean }): Promise<void>;
-  /** For a file of the hub's mirror. Never rejects. */
+  /** Requests a file of the hub's mirror. Never rejects. */
   askForFile?(request: FileRequest): Promise<FileAnswer>;
   readonly connected: boolean;
-  /** Bytes on the socket since the start. */
+  /** The bytes sent and received over all connections of this link. */
   readonly bytes: { up: number; down: number };
-  /** Issuer of the certificate with which a proxy opens TLS on the way to the hub. */
+  /** If a proxy inspects TLS on the way to the hub, this is the issuer of its certificate. */
   readonly proxyIssuer?: string | undefined;
   close(): Promise<void>;
 }
 
 export interface LinkEvents {
-  /** The site is connected and subscribed. */
+  /** This is called when the site is connected and has subscribed. */
   onConnect(): void;
   onDisconnect(reason: string): void;
   onMessage(kind: TopicKind, frame: Uint8Array, topic: string): void;

@@ -45,7 +45,7 @@ export function signFrame({ fleet, site, key, format }: Sender, message: Outgoin
   });
 }
 
-/** Throws a refusal for a message that no hub of the root has signed. */
+/** Throws a refusal unless a hub that the root names has signed the message. */
 export function openAck(frame: Uint8Array, site: string, root: TrustedRoot): Ack {
   return validate(ack, fromHub(frame, site, "down/ack", root), topicOf(root.document.fleet, site, "down/ack"));
 }
@@ -55,8 +55,8 @@ export function openAsk(frame: Uint8Array, site: string, root: TrustedRoot): Ask
 }
 
 /**
- * The message has no signature, because the documents in it have their own. Throws a refusal for an
- * invalid format.
+ * The message has no signature, because the documents in it are signed themselves. Throws a refusal
+ * if the format is invalid.
  */
 export function openTrust(bytes: Uint8Array, { fleet, site }: Pick<Sender, "fleet" | "site">): TrustMessage {
   const topic = topicOf(fleet, site, "down/trust");

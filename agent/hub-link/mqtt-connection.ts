@@ -15,33 +15,33 @@ export interface MqttConnectionOptions extends HubEndpoint {
   will: Uint8Array;
   password: string | undefined;
   /**
-   * Sends a ping after this time without traffic. The connection is dead after half of it without
-   * an answer.
+   * The client sends a ping after this time without traffic. The connection counts as dead if no
+   * answer arrives within half of this time.
    */
   keepaliveSeconds: number;
 }
 
 export interface MqttConnectionEvents extends ConnectionEvents {
   onBadPassword(): void;
-  /** The server does not have the certificate of the hub. */
+  /** This is called if the server does not present the hub's certificate. */
   onUntrusted(problem: string): void;
 }
 
-/** From the first packet to the SUBACK. */
+/** This timeout covers everything from opening the connection to the SUBACK. */
 const CONNECT_TIMEOUT_MS = 30_000;
 /**
- * RabbitMQ never acknowledges some messages that came while one of its nodes was dying. The next
- * connection sends them again.
+ * RabbitMQ never acknowledges some messages that arrive while one of its nodes is failing. After
+ * this timeout, a new connection sends them again.
  */
 const ACKNOWLEDGE_TIMEOUT_MS = 120_000;
-/** The slowest lines carry 100 bytes a second. */
+/** The slowest links carry 100 bytes a second. */
 const SEND_MS_PER_BYTE = 10;
-/** Time to send the last messages on `leave`. */
+/** `leave` allows this much time to send the last messages. */
 const LEAVE_TIMEOUT_MS = 1_000;
 const TOO_LARGE = `the broker sent a packet of more than ${PACKET_MAX_BYTES} bytes`;
-/** CONNACK "bad user name or password". */
+/** This is the CONNACK return code for "bad user name or password". */
 const BAD_PASSWORD = 4;
-/** CONNACK "identifier rejected". */
+/** This is the CONNACK return code for "identifier rejected". */
 const ID_REJECTED = 2;
 const CLONED = "the hub refuses this site for now, because two machines connect with its keys; switch the copy off";
 
@@ -99,7 +99,7 @@ export class MqttConnection implements Connection {
     const payload = Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength);
     client.publish(topic, payload, { qos: 1, retain }, (error) => {
       if (error) {
-        // The connection ends. `end` rejects the message with the reason.
+        // This closes the connection, and `end` then rejects the message with the reason.
         this.transport?.stream.destroy();
         return;
       }
@@ -142,7 +142,7 @@ export class MqttConnection implements Connection {
       will: { topic: topicOf(fleet, site, "presence"), payload: Buffer.from(will), qos: 1, retain: true },
     });
     this.client = client;
-    // mqtt.js keeps a packet of any length in memory until it is complete, so this limits the size.
+    // mqtt.js buffers a packet of any length until it is complete, so the size is limited here.
     const checkSize = packetSizeLimit();
     stream.on("data", (chunk: Buffer) => {
       if (this.endReason === null && checkSize(chunk, PACKET_MAX_BYTES) !== undefined) this.drop(TOO_LARGE);

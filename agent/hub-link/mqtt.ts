@@ -6,40 +6,43 @@ import type { HubEndpoint } from "./transport.ts";
 
 export interface MqttOptions extends ReconnectOptions, Omit<HubEndpoint, "url" | "onWebServer"> {
   /**
-   * `mqtt://host:port`, or `mqtts://host:port`: then MQTT over WebSocket is tried, too. Several are
-   * tried in turn.
+   * The address is `mqtt://host:port` or `mqtts://host:port`. With `mqtts`, MQTT over WebSocket is
+   * tried too. Several addresses are tried one after the other.
    */
   url: string | readonly string[];
-  /** Returns the certificates to trust at this one of the addresses. */
+  /** Returns the certificates to trust for this address. */
   beforeAttempt?(url: string): Pick<HubEndpoint, "ca" | "hubCa">;
-  /** Proves who connects. The number rises with each connection. */
+  /** Returns the password that proves the site's identity. `number` rises with each connection. */
   password?(number: number): string;
   /** The last number that an earlier link has used. */
   lastNumber?: number;
-  /** The server does not have the certificate of the hub. */
+  /** This is called if the server does not present the hub's certificate. */
   onUntrusted?(problem: string): void;
   /** The broker publishes this frame on `presence` when the connection ends. */
   will: Uint8Array;
   /**
-   * Sends a ping after this time without traffic. The connection is dead after half of it without
-   * an answer.
+   * The client sends a ping after this time without traffic. The connection counts as dead if no
+   * answer arrives within half of this time.
    */
   keepaliveSeconds: number;
 }
 
 /** Proxies cut connections that are idle for a minute. */
 const WEB_SOCKET_KEEPALIVE_SECONDS = 45;
-/** An agent on trial has used higher numbers with the same boot nonce. */
+/**
+ * After a refused password, the number jumps by this much, because an agent on trial may have used
+ * higher numbers with the same boot nonce.
+ */
 const RAISE = 1_000_000;
 /**
- * After a connection over a WebSocket, so many attempts at that hub try nothing else. A hub that
- * starts again would spend a handshake on each other one, and refuse it.
+ * After a successful WebSocket connection, this many attempts at that hub use only the WebSocket. A
+ * hub that is restarting would waste a TLS handshake on each other attempt, and then refuse it.
  */
 const WEB_SOCKET_ATTEMPTS = 8;
 
 /**
- * `close` sends no DISCONNECT, so that the broker publishes the will. Throws `config` for a bad
- * URL.
+ * `close` sends no DISCONNECT, so that the broker publishes the will. Throws `config` for an
+ * invalid URL.
  */
 export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
   const urls = [options.url].flat().flatMap((hub) => addressesOf(hub).map((url) => ({ hub, url })));
@@ -50,7 +53,8 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
     options,
     (on) => {
       let wasUp = false;
-      // Programs of 0.2.0 take the number from the clock, and its hub compares those of all starts.
+      // The number is at least the current time. Agents of 0.2.0 take it from the clock, and a hub
+      // of 0.2.0 compares it across all starts of an agent.
       number = Math.max(number + 1, options.clock.now());
       const { hub = "", url = "" } = urls[current] ?? {};
       const isKnownWebSocket = url === lastUp.url && url.startsWith("wss:");
@@ -60,7 +64,8 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
       const keepaliveSeconds = url.startsWith("wss:")
         ? Math.min(options.keepaliveSeconds, WEB_SOCKET_KEEPALIVE_SECONDS)
         : options.keepaliveSeconds;
-      // Skips MQTT without a WebSocket: a web server logs it, and its error hides the real one.
+      // If a web server answers, MQTT without a WebSocket is skipped. The server would log the
+      // attempt, and its error would hide the real error.
       const onWebServer = () => void (step = 2);
       const attempt = { ...options, ...options.beforeAttempt?.(hub), url, password, keepaliveSeconds, onWebServer };
       return new MqttConnection(attempt, {
@@ -84,7 +89,7 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
   );
 }
 
-/** Firewalls of shops let through what looks like the web, so a WebSocket comes first. */
+/** Firewalls in shops usually let web traffic through, so the WebSocket is tried first. */
 function addressesOf(address: string): string[] {
   const url = URL.parse(address);
   if (url === null || !/^mqtts?:$/.test(url.protocol) || url.hostname === "") {

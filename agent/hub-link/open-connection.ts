@@ -11,17 +11,23 @@ import type { HubSession } from "./hub-session.ts";
 import type { Link } from "./link.ts";
 import { mqttLink } from "./mqtt.ts";
 
-/** `ca`: PEM of the certificates that the root pins; empty: those that Node trusts. */
+/**
+ * `ca` contains the certificates that the root pins, in PEM. If it is empty, Node's default
+ * authorities are trusted.
+ */
 type Hub = RootDocument["hubs"][number];
 
 export interface HubAddress {
-  /** In the order in which they are tried. */
+  /** The hubs are tried in this order. */
   hubs: readonly [Hub, ...Hub[]];
-  /** Of the first hub in the root. Every hub of the root accepts a password with this name. */
+  /**
+   * The URL of the root's first hub, preferring hubs with TLS. Every hub of the root accepts a
+   * password that was made for this name.
+   */
   name: string;
 }
 
-/** undefined where the site uses no hub: then the agent runs without one. */
+/** Returns undefined if the site uses no hub. */
 export function hubAddress(
   { adopt, hub }: Pick<AgentConfig, "adopt" | "hub">,
   hubs: RootDocument["hubs"],
@@ -34,19 +40,26 @@ export function hubAddress(
   return first && { hubs: [first, ...others], name: listed[0]?.url ?? "-" };
 }
 
-/** The present content of `hub.caFile`. Throws `config` where the file cannot be read now. */
+/**
+ * Returns a function that reads the current content of `hub.caFile`. Throws `config` if the file
+ * cannot be read now.
+ */
 export function followOwnCa({ hub }: Pick<AgentConfig, "hub">): () => string | undefined {
   const files = { caFile: hub?.caFile };
   const read = followFiles(files, () => readCredentials(files).ca);
   let ca = read();
   return () => {
-    // A file is empty while it is written. That must not make the site trust public authorities.
+    // The file is empty while it is being written, which must not make the site trust the public
+    // authorities.
     ca = read() || ca;
     return ca;
   };
 }
 
-/** Where the hubs with TLS answer everything but MQTT. `ownCa` replaces the pins of the root. */
+/**
+ * Returns the HTTPS addresses of the hubs that use TLS. `ownCa` replaces the certificates that the
+ * root pins.
+ */
 export function hubWebAddresses(address: HubAddress | undefined, ownCa: string | undefined): HubWebAddress[] {
   return (address?.hubs ?? []).flatMap((hub) => {
     const url = webAddressOf(hub);
@@ -54,7 +67,10 @@ export function hubWebAddresses(address: HubAddress | undefined, ownCa: string |
   });
 }
 
-/** The hub wants rising numbers in all passwords with one boot nonce, so all links share this. */
+/**
+ * The hub requires rising numbers in all passwords with the same boot nonce, so all links share
+ * this counter.
+ */
 export interface PasswordCounter {
   readonly boot: string;
   number: number;
@@ -70,9 +86,12 @@ interface HubConnectionDeps {
 
 export interface HubConnectionEvents {
   onUp(url: string): void;
-  /** Also after each failed attempt. */
+  /** This is also called after each failed attempt. */
   onDown(reason: string): void;
-  /** The server at this `https://host:port` does not have the certificate of the hub. */
+  /**
+   * This is called if the server at this `https://host:port` does not present the hub's
+   * certificate.
+   */
   onUntrusted(webAddress: string): void;
 }
 

@@ -12,9 +12,9 @@ export interface Connection {
   publish(topic: string, frame: Uint8Array, retain: boolean): Promise<void>;
   readonly bytes: { up: number; down: number };
   readonly proxyIssuer?: string | undefined;
-  /** The hub has said that it takes `up/file` here. */
+  /** This is true if the hub has announced that it accepts `up/file` on this connection. */
   readonly offersFiles?: boolean;
-  /** Ends it at once. `onEnd` follows with this reason. */
+  /** Closes the connection at once. `onEnd` is then called with this reason. */
   drop(reason: string): void;
   /**
    * Sends pending data, then ends the connection without a DISCONNECT, so that the broker publishes
@@ -27,8 +27,8 @@ export interface ConnectionEvents {
   onUp(): void;
   onMessage(topic: string, frame: Uint8Array): void;
   /**
-   * Called exactly once, as the last event, and not before `open` returns. `mustWait`: the hub is
-   * there, and does not want this site now.
+   * This is called exactly once, as the last event, and not before `open` returns. `mustWait` means
+   * that the hub is reachable, but refuses this site for now.
    */
   onEnd(reason: string, mustWait?: boolean): void;
 }
@@ -41,14 +41,17 @@ export interface ReconnectOptions {
   backoff: ReconnectDelays;
 }
 
-/** Bytes that MQTT adds to topic and payload: the length of the topic, and the packet id. */
+/**
+ * MQTT adds these bytes to topic and payload, for the length of the topic and for the packet id.
+ */
 const OVERHEAD = 2 + 2;
-/** A site that must wait does so for this many of its longest delays. */
+/** A site that the hub refuses for now waits this many times its longest delay. */
 const LONG_WAIT = 10;
 
 /**
- * Keeps one connection open until `close`. `onDisconnect` gets the reason of each end, also of a
- * failed attempt. Ignores unknown topics, which a newer hub may use.
+ * Keeps one connection open until `close` is called. `onDisconnect` gets the reason whenever a
+ * connection ends or an attempt fails. Unknown topics are ignored, because a newer hub may use
+ * them.
  */
 export function keepConnected(
   options: ReconnectOptions,
@@ -83,8 +86,8 @@ export function keepConnected(
       if (kind === "down/file") files?.onAnswer(frame);
       else events.onMessage(kind, frame, topic);
     } catch (error) {
-      // The process must not end here: after a restart, the broker would send the same retained
-      // frame.
+      // The process must not crash here, because the broker would send the same retained frame
+      // after a restart.
       current?.drop(`cannot process the message on ${topic}: ${messageOf(error)}`);
     }
   }

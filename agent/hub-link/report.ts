@@ -31,20 +31,23 @@ export interface ReportInput {
   assignment: readonly [number, number] | null;
   root: number;
   record: number;
-  /** Number of the newest head; null where there is none yet. */
+  /** The number of the newest head, or null if there is none yet. */
   head: number | null;
-  /** RFC 3339: since when the sources may withhold updates; null where nothing suggests it. */
+  /**
+   * The time (RFC 3339) since which the sources may be withholding updates, or null if nothing
+   * suggests that.
+   */
   staleSince: string | null;
   now: number;
   synced: boolean;
-  /** null where updates are not on hold. */
+  /** This is null if updates are not on hold. */
   holdReason: string | null;
   suspended?: readonly ReportedSuspension[];
   bundles: readonly BundleReportInput[];
   refused: readonly { bundle: string; digest: string; code: ErrorCode }[];
   prepared: readonly PreparedRevision[];
   images?: readonly BundleImageState[];
-  /** Also of bundles that do not run yet. */
+  /** Includes the decisions about bundles that do not run yet. */
   decisions?: readonly BundleDecision[];
 }
 
@@ -73,7 +76,10 @@ export interface BundleReportInput {
 
 export type UnnumberedReport = Omit<Report, "number">;
 
-/** Neither time nor other values end these. They are in `refused`, too, which all hubs read. */
+/**
+ * Neither time nor other values resolve these reasons. Such versions are also listed in `refused`,
+ * which hubs of all versions read.
+ */
 const FINAL_REASONS: ReadonlySet<BlockReason> = new Set(["scope", "rollback", "no-return", "below-floor", "claimed"]);
 
 export function buildReport(input: ReportInput): UnnumberedReport {
@@ -152,13 +158,16 @@ export function withoutHealth(items: readonly ReportItem[], problem: AgentProble
   });
 }
 
-/** `failedBefore`: the failure of the desired revision, which matters more than the last one. */
+/**
+ * `failedBefore` is the failure of the desired revision. It is reported in preference to the latest
+ * failure.
+ */
 function itemOf(
   { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn, awaitedNode }: BundleReportInput,
   failedBefore: FailedEntry | undefined,
 ): ReportItem {
   const { running, previous } = bundleState;
-  // A retry has not failed yet.
+  // While a revision is being retried, its earlier failure is not reported.
   const isMoving = bundleState.state === "applying" || bundleState.state === "verifying";
   // Without its content, a version has no objects to count. "0 of 0" would be read as healthy.
   const isCounted = summary.total > 0 || summary.verdict.health === "healthy";
@@ -191,7 +200,10 @@ function failedOf({ digest, values, record, code }: FailedEntry): NonNullable<Re
   return { digest: shortenDigest(digest), ...(values === "" ? {} : { values }), record, code };
 }
 
-/** A report is due after a change, and `everyMs` after the last one. `at`, `now`: monotonic, ms. */
+/**
+ * A report is due after a change, and `everyMs` after the last report. `at` and `now` are monotonic
+ * times in ms.
+ */
 export function isReportDue(
   current: UnnumberedReport,
   last: { report: UnnumberedReport; at: number } | null,
@@ -201,7 +213,7 @@ export function isReportDue(
   return last === null || now - last.at >= everyMs || !isSameReport(current, last.report);
 }
 
-/** Ignores how much time has passed. */
+/** Ignores the fields that change only because time passes. */
 function isSameReport(a: UnnumberedReport, b: UnnumberedReport): boolean {
   const areSame = (item: ReportItem, other: ReportItem | undefined) =>
     other !== undefined && item.healthyFor > 0 === other.healthyFor > 0 && equalJson(item, other, ["healthyFor"]);

@@ -21,16 +21,16 @@ export interface ObservedBundle {
   observed: ObservedObjects | null;
 }
 
-/** Namespaces with workloads, whose Pods are part of the answer. */
+/** Returns the namespaces with workloads, whose Pods are part of the answer to the hub. */
 export function workloadNamespaces(bundles: Iterable<ObservedBundle>): ReadonlySet<string> {
   const objects = [...bundles].flatMap(({ observed }) => observed?.health ?? []);
   return new Set(objects.map(([object]) => workloadNamespace(object)).filter((namespace) => namespace !== null));
 }
 
 /**
- * The answer to the question of the hub for the objects, at most `maxBytes` long. Objects that
- * are not as they should be come first, so that only healthy ones are left out, if possible. Pods
- * get the rest of the space, in the same order.
+ * Builds the answer to the hub's question about objects, which is at most `maxBytes` long.
+ * Unhealthy and drifted objects come first, so that only healthy objects are left out, if possible.
+ * Pods get the remaining space, in the same order.
  */
 export function siteObjects(
   bundles: Iterable<ObservedBundle>,

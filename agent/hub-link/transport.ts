@@ -12,34 +12,40 @@ import { serverError } from "../../shared/http/verified-connection.ts";
 import { FILES_HEADER } from "../../shared/messages/mirror-file.ts";
 import { ISSUER_MAX_LENGTH, PACKET_MAX_BYTES, WEB_SOCKET_ALPN } from "../../shared/messages/protocol.ts";
 
-/** How bytes reach the hub. */
+/** The byte stream to the hub. */
 export interface Transport {
   stream: Duplex;
-  /** The TCP connection under it, which counts every byte. */
+  /** The underlying TCP connection, which counts every byte. */
   socket: Pick<Socket, "bytesRead" | "bytesWritten">;
-  /** Who issued the certificate, where it is not that of the hub. */
+  /** The issuer of the server's certificate, if that is not the hub's own certificate. */
   proxyIssuer?: string | undefined;
-  /** The hub takes `up/file` on this connection. */
+  /** This is true if the hub accepts `up/file` on this connection. */
   offersFiles?: boolean;
 }
 
 export interface HubEndpoint {
-  /** `mqtt://host:port`, `mqtts://host:port`, `wss://host:port/mqtt`. */
+  /** The URL is `mqtt://host:port`, `mqtts://host:port` or `wss://host:port/mqtt`. */
   url: string;
-  /** PEM. The keys of these certificates are then the only ones that are trusted. */
+  /** If these PEM certificates are given, only their keys are trusted. */
   ca?: string;
-  /** What the root has in place of `ca`, where the site trusts a proxy that opens TLS. */
+  /**
+   * The certificates that the root pins for the hub. They are given if `ca` replaces them, for
+   * example for a proxy that inspects TLS.
+   */
   hubCa?: string | undefined;
   proxy?: ProxyEnv;
-  /** The trusted server at a `wss:` address has answered in HTTP, and knows the path of the hub. */
+  /**
+   * This is called if the trusted server at a `wss:` address has answered in HTTP, and knows the
+   * hub's path.
+   */
   onWebServer?(): void;
 }
 
 const PROXY_TIMEOUT_MS = 30_000;
 
 /**
- * Opens a connection and checks that the hub is the one that the root means, before the caller
- * sends anything. Rejects `unreachable`; `signature` where the server is another one.
+ * Opens a connection, and verifies the server's certificate before the caller sends anything.
+ * Rejects with `unreachable`, or with `signature` if the server is not the hub.
  */
 export async function openTransport(endpoint: HubEndpoint, signal: AbortSignal): Promise<Transport> {
   const url = new URL(endpoint.url);
@@ -71,7 +77,7 @@ async function openWebSocket(
   { ca = "", hubCa, proxy = {}, onWebServer }: HubEndpoint,
   signal: AbortSignal,
 ): Promise<Transport> {
-  // Loaded only where it is used: it costs a small machine memory.
+  // The module is loaded only when it is needed, to save memory on small machines.
   const { createWebSocketStream, WebSocket } = await import("ws");
   signal.throwIfAborted();
   const secure = { rejectUnauthorized: false, ALPNProtocols: WEB_SOCKET_ALPN };
@@ -85,16 +91,16 @@ async function openWebSocket(
   });
   const upgraded = new Promise<IncomingMessage>((resolve) => webSocket.once("upgrade", resolve));
   const stream = createWebSocketStream(webSocket, {
-    // The parts of a packet are sent in one message, and not each in its own.
+    // The parts of an MQTT packet are joined into one WebSocket message.
     writev: (parts, done) => sendJoined(webSocket, Buffer.concat(parts.map(({ chunk }) => chunk as Buffer)), done),
   });
-  // The stream only ends its readable side.
+  // By itself, the stream would end only its readable side.
   webSocket.once("close", () => stream.destroy());
   webSocket.once("unexpected-response", (_request, { socket, statusCode }) => {
     const untrusted = serverError(socket as TLSSocket, ca, hostOf(url));
     if (untrusted === null && statusCode !== 404) onWebServer?.();
     const message = `something else than a hub answers, with status ${statusCode}`;
-    // `destroy` would replace this error with one of its own.
+    // The error is emitted directly, because `destroy` would replace it with an error of its own.
     stream.emit(
       "error",
       untrusted === null
@@ -110,7 +116,9 @@ async function openWebSocket(
   return { stream, socket, proxyIssuer, offersFiles: headers[FILES_HEADER] === "1" };
 }
 
-/** The hub takes no message that is much longer than a packet. */
+/**
+ * Splits long data, because the hub accepts no WebSocket message that is much longer than a packet.
+ */
 function sendJoined(webSocket: WebSocketType, bytes: Buffer, done: (error?: Error | null) => void): void {
   let start = 0;
   for (; bytes.length - start > PACKET_MAX_BYTES; start += PACKET_MAX_BYTES)
@@ -118,19 +126,22 @@ function sendJoined(webSocket: WebSocketType, bytes: Buffer, done: (error?: Erro
   webSocket.send(bytes.subarray(start), done);
 }
 
-/** Until `event`; an error or the signal ends it. */
+/** Waits for `event`. Rejects after an error, when the stream closes, or when the signal aborts. */
 function opened(stream: Duplex, event: string, signal: AbortSignal, emitter: NodeJS.EventEmitter = stream) {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const abort = () => stream.destroy(new AppError("unreachable", "given up"));
   signal.addEventListener("abort", abort, { once: true });
   emitter.once(event, resolve);
-  // Stays: an error that nothing hears would end the process.
+  // This listener is never removed, because an error without a listener would end the process.
   stream.on("error", (error) => reject(plainAnswerError(error) ?? error));
   stream.once("close", () => reject(new AppError("unreachable", "the other side closed the connection")));
   return promise.finally(() => signal.removeEventListener("abort", abort));
 }
 
-/** Returns who issued the certificate, where it is that of a proxy. */
+/**
+ * Throws unless the server is trusted. Returns the issuer of the certificate if it belongs to a
+ * proxy.
+ */
 function requireHub(
   socket: TLSSocket,
   { ca, hubCa }: { ca: string; hubCa: string | undefined },

@@ -4,7 +4,7 @@ import { type ApplyPlan, describeWaiting } from "../plan/apply-plan.ts";
 import type { Blocked } from "../target/blocked.ts";
 import type { Decision } from "../target/decide.ts";
 
-/** The decision, if it keeps a desired version from starting. */
+/** Returns the decision if it keeps a desired version from starting, and otherwise null. */
 export function blockOf(decision: Decision | null): (Blocked & { reason: BlockReason }) | null {
   if (decision?.do !== "stay") return null;
   const { reason } = decision;
@@ -12,8 +12,8 @@ export function blockOf(decision: Decision | null): (Blocked & { reason: BlockRe
 }
 
 /**
- * The most important reason: a refused target, the plan, health, why no update starts, or an object
- * that is left over.
+ * Returns the most important reason why a bundle waits. In order, these are a refused target, the
+ * plan, health, a blocked update, and an object that is left over.
  */
 export function waitingReason(
   evaluation: { plan: ApplyPlan; summary: HealthSummary; awaitedNode?: string | null } | null,

@@ -8,7 +8,7 @@ import type { Kube } from "../kube/kube.ts";
 import { workloadOf } from "../observe/observe-pod.ts";
 import { currentPodStatus } from "../observe/pod-status.ts";
 
-/** The hub waits 20 s for the whole answer. */
+/** This must be less than the 20 s that the hub waits for the whole answer. */
 const TIMEOUT_MS = 10_000;
 const WORKLOAD = /^(?:apps\/v1 (?:Deployment|StatefulSet|DaemonSet|ReplicaSet)|batch\/v1 Job) ([^/]+)\//;
 
@@ -19,13 +19,13 @@ interface PodDeps {
 }
 
 export interface WorkloadPods {
-  /** By the name of the workload. */
+  /** The key is the name of the workload. */
   pods: ReadonlyMap<string, readonly SitePod[]>;
-  /** By namespace: why its Pods could not be listed. */
+  /** Says, for a namespace, why its Pods could not be listed. */
   problems: ReadonlyMap<string, string>;
 }
 
-/** `shop` for `apps/v1 Deployment shop/till`; null for an object that has no Pods. */
+/** Returns `shop` for `apps/v1 Deployment shop/till`, and null for a kind that has no Pods. */
 export function workloadNamespace(object: string): string | null {
   return WORKLOAD.exec(object)?.[1] ?? null;
 }

@@ -14,7 +14,7 @@ import type { BackupReading, SiteBackup } from "./site-backup.ts";
 
 export const SECRET = { apiVersion: "v1", kind: "Secret", namespace: "skerry-system", name: "skerry-site" };
 export const BACKUP_LABEL = "skerry.dev/keep";
-/** A web address that the installer leaves for a site whose hub has moved. */
+/** In this annotation, the installer leaves the new web address of a hub that has moved. */
 export const HUB_ANNOTATION = "skerry.dev/hub";
 const BACKUP_LABEL_VALUE = "site";
 const KEY = "report.key";
@@ -28,7 +28,7 @@ const MAX_UNPACKED_BYTES = 32 * MAX_BYTES;
 const marksDocument = z.strictObject({
   fleet: dnsLabel,
   site: siteId,
-  /** By bundle. */
+  /** The key is the name of the bundle. */
   marks: z.record(dnsLabel, z.strictObject({ pair: versionOrder, floor: versionOrder })),
 });
 
@@ -59,13 +59,13 @@ export function toSecret(
       [MARKS]: base64(document),
       ...(reportKey === null ? {} : { [KEY]: base64(reportKey) }),
       ...(boxKey === null ? {} : { [BOX]: base64(boxKey) }),
-      // Keys and marks must always fit.
+      // The roots are left out if they are too large, because keys and marks must always fit.
       ...(packed && packed.length < MAX_BYTES / 2 && { [ROOTS]: packed.toString("base64") }),
     },
   } satisfies AsJson<V1Secret>;
 }
 
-/** The site that the backup is of; null where there is none, or where it cannot be read. */
+/** Returns the site that the backup belongs to, or null if the backup is missing or unreadable. */
 export function ownerOf(object: KubeObject | null): Owner | null {
   const data = object?.["data"];
   const text = isJsonObject(data) ? data[MARKS] : undefined;
@@ -77,7 +77,7 @@ export function ownerOf(object: KubeObject | null): Owner | null {
   }
 }
 
-/** Never throws: a damaged backup must not stop the agent. */
+/** Never throws, because a damaged backup must not stop the agent. */
 export function parseSecret(object: KubeObject | null, owner: Owner): BackupReading {
   if (object === null) return { found: "nothing" };
   const version = String(object.metadata["resourceVersion"] ?? "");
@@ -121,7 +121,7 @@ function parseRoots(packed: Buffer): SiteBackup["roots"] {
   return validate(trustMessage, JSON.parse(text), ROOTS).roots;
 }
 
-/** Returns the text unchanged. Throws where it is not a valid key. */
+/** The returned function decodes the bytes, and throws if the text is not a valid key. */
 function checkedText(parse: (text: string) => unknown): (bytes: Buffer) => string {
   return (bytes) => {
     const text = bytes.toString("utf8");

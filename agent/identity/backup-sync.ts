@@ -9,15 +9,15 @@ import { type BackupReading, type BackupStorage, EMPTY_BACKUP, isOutdated, type 
 
 const RETRY: Backoff = { firstMs: 500, maxMs: 60_000, jitter: "none" };
 /**
- * After so many writes by others, wait. Two agents on one cluster would otherwise overwrite each
- * other without a pause.
+ * After this many attempts, the agent backs off. Otherwise two agents in one cluster would
+ * overwrite each other's backup without a pause.
  */
 const MAX_ATTEMPTS = 5;
 /** Errors that a person must fix. */
 const NEEDS_PERSON: ReadonlySet<KubeErrorClass> = new Set(["forbidden", "quota", "policy", "manifest", "immutable"]);
 /**
- * An API server that just started refuses valid permissions for a moment, so the first failures are
- * not reported.
+ * An API server that has just started refuses valid permissions for a moment, so the first failures
+ * are not reported.
  */
 const REPORTED_AFTER_FAILURES = 3;
 
@@ -27,12 +27,15 @@ export interface BackupSyncDeps {
   clock: Clock;
   journal: Journal;
   log: Log;
-  /** Contents of the key files. */
+  /** The contents of the two key files. */
   reportKey: string;
   boxKey: string;
-  /** The backup was read for the first time. */
+  /** This is called when the backup has been read for the first time. */
   onChange(): void;
-  /** The disk has no roots, and the backup has these. They are not verified. */
+  /**
+   * This is called if the disk has no roots and the backup has some. These roots are not verified
+   * yet.
+   */
   onRoots(message: TrustMessage): void;
 }
 
@@ -42,14 +45,23 @@ export interface BackupSyncDeps {
  */
 export class BackupSync {
   private readonly deps: BackupSyncDeps;
-  /** As last read or written; null: must be read. */
+  /** The backup as it was last read or written. Null means that it must be read. */
   private cluster: { kept: SiteBackup; version: string | null } | null = null;
-  /** The version that the watch reported then. Only a different one is a change. */
+  /**
+   * The resource version that the watch reported at the last read or write. Only a different
+   * version indicates a change.
+   */
   private lastWatchedVersion = "";
-  /** The roots of the backup, as last read. They stay there while the disk has none. */
+  /**
+   * The roots in the backup, as they were last read. They stay in the backup while the disk has
+   * none.
+   */
   private keptRoots: SiteBackup["roots"];
   private wasRead = false;
-  /** The Secret belongs to another site. It is not touched until it is replaced. */
+  /**
+   * This is true if the Secret belongs to another site. The agent leaves it alone until it is
+   * replaced.
+   */
   private isForeign = false;
   private running: Promise<void> | null = null;
   private failures = 0;
@@ -66,7 +78,7 @@ export class BackupSync {
     return this.wasRead || this.deps.store.versionMarks().size > 0;
   }
 
-  /** Sends no request where disk and backup are equal. */
+  /** Sends no request if the disk and the backup are equal. */
   sync(): void {
     if (this.isStopped || this.running !== null || this.cancelRetry !== null || this.isInSync()) return;
     this.running = this.syncUntilDone().finally(() => {
@@ -126,7 +138,7 @@ export class BackupSync {
   }
 
   /**
-   * Writes only over the version that was read, so that higher marks written by another agent are
+   * Overwrites only the resource version that was read, so that higher marks from another agent are
    * not lost.
    */
   private async syncOnce(): Promise<void> {
@@ -148,8 +160,8 @@ export class BackupSync {
     this.isForeign = reading.found === "foreign";
     if (reading.found === "damaged" || reading.found === "foreign") this.reportOnce("record", reading.message);
     const version = reading.found === "nothing" ? null : reading.version;
-    // A damaged backup counts as empty, so that it is written again. Its readable marks are used
-    // all the same.
+    // A damaged backup counts as empty, so that it is written again. Its readable marks are still
+    // used.
     const cluster = { kept: reading.found === "kept" ? reading.kept : EMPTY_BACKUP, version };
     this.cluster = cluster;
     this.lastWatchedVersion = storage.watchedVersion();

@@ -6,15 +6,15 @@ import type { LiveState } from "../observe/live-state.ts";
 import { type Owner, parseSecret, SECRET, toSecret } from "./backup-secret.ts";
 import type { BackupStorage } from "./site-backup.ts";
 
-/** Differs from the field manager of bundles, which never own the backup. */
+/** This differs from the field manager of bundles, because no bundle may own the backup. */
 const BACKUP_FIELD_MANAGER = "skerry-keep";
 const APPLY_OPTIONS = { manager: BACKUP_FIELD_MANAGER, force: true, dryRun: false };
 
 export const BACKUP_SELECTION: Selection = { namespace: SECRET.namespace, name: SECRET.name };
 
 /**
- * Stores the backup in one Secret. Creates the namespace, which is missing where the agent runs
- * outside of the cluster.
+ * Stores the backup in one Secret. Creates the namespace if it is missing, which happens when the
+ * agent runs outside of the cluster.
  */
 export function kubeBackup(
   owner: Owner,

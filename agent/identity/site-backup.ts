@@ -7,11 +7,14 @@ import type { VersionMarks } from "../store/store.ts";
  * The data of a site that is also stored in its cluster, so that it survives the loss of the disk.
  */
 export interface SiteBackup {
-  /** Content of the key file; null where it cannot be read. */
+  /** The content of the key file, or null if it cannot be read. */
   reportKey: string | null;
   boxKey: string | null;
   versionMarks: ReadonlyMap<string, VersionMarks>;
-  /** From the pinned root on, not verified. They name the hubs. */
+  /**
+   * The unverified roots, starting with the pinned root. They are backed up because they name the
+   * hubs.
+   */
   roots?: readonly RelayedDocument[];
 }
 
@@ -23,21 +26,26 @@ export type BackupReading =
   /** The backup of another site. It is never overwritten. */
   | { found: "foreign"; version: string; message: string };
 
-/** Port. Throws `KubeError`, and does not retry. */
+/** The methods throw `KubeError`, and do not retry. */
 export interface BackupStorage {
   read(): Promise<BackupReading>;
   /**
-   * `version` is the one that was read; null where there was none. Returns the new one, or null
-   * after a conflict.
+   * `version` is the resource version that was read, or null if there was no backup. Returns the
+   * new version, or null after a conflict.
    */
   write(backup: SiteBackup, version: string | null): Promise<string | null>;
-  /** The current version: `gone` after a deletion, `unseen` until the watch has listed it. */
+  /**
+   * Returns the current resource version. Returns `gone` after a deletion, and `unseen` until the
+   * watch has listed the Secret.
+   */
   watchedVersion(): string;
 }
 
 export const EMPTY_BACKUP: SiteBackup = { reportKey: null, boxKey: null, versionMarks: new Map() };
 
-/** Whether the disk has other keys, other roots or higher version marks than the cluster. */
+/**
+ * Returns true if the disk has other keys, other roots or higher version marks than the cluster.
+ */
 export function isOutdated(cluster: SiteBackup, disk: SiteBackup): boolean {
   if (cluster.reportKey !== disk.reportKey || cluster.boxKey !== disk.boxKey) return true;
   if (disk.roots !== undefined && !equalJson(disk.roots, cluster.roots)) return true;

@@ -16,7 +16,7 @@ import type { BackupReading, BackupStorage, SiteBackup } from "./site-backup.ts"
 const RETRY_MS = 2_000;
 
 export interface SiteKey {
-  /** An OpenSSH line, or an age recipient. */
+  /** The public key, as an OpenSSH line or an age recipient. */
   publicLine: string;
   /** The content of the key file. */
   privateText: string;
@@ -30,11 +30,11 @@ export type BoxKey = SiteKey & { identity: AgeIdentity };
 
 interface SiteKeyKind<K> {
   name: string;
-  /** The log field with the public key. */
+  /** The name of the log field for the public key. */
   logField: "reportKey" | "box";
   fromBackup(backup: SiteBackup): string | null;
   generate(): string;
-  /** Throws where the text is not such a key. */
+  /** Throws if the text is not a key of this kind. */
   parse(text: string): K & { publicLine: string };
 }
 
@@ -67,9 +67,9 @@ export const BOX_KEY: SiteKeyKind<{ identity: AgeIdentity }> = {
 };
 
 /**
- * Reads a key from disk, else from the backup in the cluster, else creates it. Waits until the
- * backup can be read, because the site record names the old key. Throws `config` where the file
- * has an invalid key that the backup cannot replace.
+ * Reads a key from disk. If the disk has none, it restores the key from the backup in the cluster,
+ * or else creates one. It waits until the backup can be read, because the site record names the old
+ * key. Throws `config` if the file has an invalid key that the backup cannot replace.
  */
 export async function openSiteKey<K>(
   kind: SiteKeyKind<K>,

@@ -26,33 +26,43 @@ export interface DownloadDeps {
   store: ImageStore;
   /** Opens a file of a mirror. */
   open: OpenFile;
-  /** Bytes that the download may still add to the disk. */
+  /** Returns how many bytes the download may still write to the disk. */
   freeSpace(): number;
-  /** In bytes of the layers that the site lacked, as their manifest has them. */
+  /**
+   * Both numbers are bytes of the layers that the site lacked, using the sizes in the image
+   * manifest.
+   */
   onProgress(done: number, total: number): void;
-  /** The whole layer is downloaded in its place. */
+  /** This is called if a delta cannot be used. The whole layer is then downloaded instead. */
   onBadDelta(error: AppError): void;
-  /** For a runtime that does not take the layers of a twin: uses no delta, and no rebuilt layer. */
+  /**
+   * If this is true, the download uses no deltas and no rebuilt layers. That is needed for a
+   * runtime that does not accept the layers of a twin.
+   */
   isWhole?: boolean;
 }
 
-/** No document signs the size of an unpacked layer. gzip packs at most 1,032 bytes into one. */
+/**
+ * No signed document has the size of an unpacked layer, but gzip compresses at most 1,032 bytes
+ * into one.
+ */
 const MOST_EXPANSION = 1032;
-/** Of a rebuilt layer, compared with the registry's. */
+/** A rebuilt layer may be at most this many times as large as the registry's layer. */
 const MOST_GROWTH = 3;
 const ZSTD_LAYER = "application/vnd.oci.image.layer.v1.tar+zstd";
 
 /**
- * Brings an image from a mirror into the store, and verifies all of it against its digest. Where
- * it fails or is killed, the next call goes on from there. Returns null where the mirror does not
- * have the image. Throws the errors of a source, `digest`, `image` and `storage`.
+ * Downloads an image from a mirror into the store, and verifies all of it against its digest. After
+ * a failure or a kill, the next call resumes the download. Returns null if the mirror does not have
+ * the image. Throws the errors of a source, and `digest`, `image` and `storage`.
  */
 export async function downloadImage(wanted: WantedImage, deps: DownloadDeps): Promise<StoredImage | null> {
   try {
     const known = deps.store.completeImage(wanted);
     return known === null || (known.twin !== null && deps.isWhole) ? await new Download(wanted, deps).run() : known;
   } catch (cause) {
-    // The first files may have come from another mirror.
+    // The first files may have come from another mirror, so this mirror may not have the image at
+    // all.
     const isLacking = cause instanceof AppError && cause.code === "not-found";
     if (isLacking && !(await hasImage(deps.open, wanted.digest))) return null;
     if (cause instanceof AppError || (cause as NodeJS.ErrnoException).syscall === undefined) throw cause;
@@ -61,7 +71,10 @@ export async function downloadImage(wanted: WantedImage, deps: DownloadDeps): Pr
   }
 }
 
-/** A publisher writes the file of this digest last. Throws the errors of a source. */
+/**
+ * It is enough to look for the file of this digest, because a publisher writes it last. Throws the
+ * errors of a source.
+ */
 export async function hasImage(open: OpenFile, digest: string): Promise<boolean> {
   const file = await open(imagePath.blob(digest), DOCUMENT_MAX_BYTES);
   if (file !== null) await readAll(file);
@@ -98,7 +111,8 @@ class Download {
     this.total = lacking.reduce((sum, { size }) => sum + size, 0);
     this.deps.onProgress(0, this.total);
 
-    // All downloads come first, so that a link that is often cut repeats no work of the processor.
+    // All downloads come before any layer is rebuilt, so that an unreliable link does not make the
+    // site repeat CPU-heavy work.
     const older = others.filter((image) => image.repository === repository);
     const bases = new Map<Layer, StoredLayer | null>();
     for (const layer of lacking) {
@@ -116,7 +130,7 @@ class Download {
     return complete;
   }
 
-  /** An index, manifest or config. Null where the mirror does not have it. */
+  /** Returns an image index, manifest or config, or null if the mirror does not have it. */
   private async document(digest: string): Promise<Uint8Array | null> {
     const { store } = this.deps;
     if (await store.verify(digest)) return readFile(store.blobFile(digest));
@@ -130,12 +144,15 @@ class Download {
     return bytes;
   }
 
-  /** Returns the base of the delta that it has downloaded; null for the whole layer. */
+  /**
+   * Downloads a delta and returns its base. Returns null if it downloaded the whole layer instead.
+   */
   private async fetchLayer(layer: Layer, candidates: readonly StoredLayer[]): Promise<StoredLayer | null> {
     const { store } = this.deps;
     const isBegun = (file: string): boolean => existsSync(file) || existsSync(`${file}.part`);
     const usable = isBegun(this.file(layer.digest)) ? [] : candidates.filter(({ stored }) => store.has(stored.digest));
-    // The closest in size is the most likely to be similar.
+    // A delta whose download has begun comes first. Otherwise, the layer that is closest in size is
+    // the most likely to be similar.
     const distance = (base: Layer): number =>
       isBegun(this.file(layer.digest, base)) ? -1 : Math.abs(base.size - layer.size);
     const bases = new Map(usable.toSorted((a, b) => distance(a) - distance(b)).map((base) => [base.digest, base]));
@@ -161,7 +178,7 @@ class Download {
     if (existsSync(file) || (await this.deps.store.verify(digest))) return;
     try {
       if (sizeOf(part) < size && !(await this.append(imagePath.blob(digest), part, layer))) this.missing(digest);
-      // A file that is still being copied to the mirror is short.
+      // A file is too short while it is still being copied to the mirror.
       if (sizeOf(part) < size) this.missing(digest);
       if ((await digestOfFile(part)) !== digest) throw this.changed(digest);
     } catch (error) {
@@ -171,7 +188,7 @@ class Download {
     await rename(part, file);
   }
 
-  /** Downloads the rest of a file. Returns false where the mirror does not have it. */
+  /** Downloads the rest of a file. Returns false if the mirror does not have the file. */
   private async append(path: string, part: string, { size }: Layer): Promise<boolean> {
     let received = sizeOf(part);
     this.requireFreeSpace(size - received);
@@ -206,7 +223,7 @@ class Download {
     const baseFile = this.deps.store.blobFile(base.stored.digest);
     const isSeekable = base.stored.digest !== base.digest;
     const removeDrafts = () => Promise.all([copy, rebuilt].map((file) => rm(file, { force: true })));
-    // Those of a killed agent would take the room.
+    // Drafts that a killed agent left behind would use up the free space.
     await removeDrafts();
     this.requireFreeSpace(layer.size + (isSeekable ? 0 : base.size));
     try {
@@ -225,10 +242,13 @@ class Download {
     }
   }
 
-  /** Throws again what says nothing about the delta, such as a cut link. */
+  /**
+   * Discards a delta that cannot be used. Rethrows errors that say nothing about the delta, such as
+   * a broken connection.
+   */
   private async giveUpDelta(layer: Layer, base: Layer, error: unknown): Promise<void> {
     if (!isRefusal(error)) throw error;
-    // With this file, a later call does not try the delta again.
+    // This file stops a later call from trying the delta again.
     await writeFile(`${this.file(layer.digest)}.part`, "", { flag: "a" });
     for (const end of ["", ".part"]) await rm(`${this.file(layer.digest, base)}${end}`, { force: true });
     const message = `a delta for ${this.wanted.repository} cannot be used: ${error.message}`;
@@ -253,7 +273,7 @@ class Download {
     });
   }
 
-  /** With `base`: the file of the delta from it. */
+  /** If `base` is given, this returns the path of the delta from that layer. */
   private file(digest: string, base?: Layer): string {
     return join(this.folder, base === undefined ? hexOf(digest) : `${hexOf(digest)}-from-${hexOf(base.digest)}`);
   }
@@ -274,7 +294,10 @@ class Download {
   }
 }
 
-/** With both digests, so that the image of one bundle cannot misname a layer of another. */
+/**
+ * The id contains both digests, so that the image of one bundle cannot mislabel a layer of another
+ * bundle's image.
+ */
 function idOf({ digest, diffId }: Layer): string {
   return `${digest} ${diffId}`;
 }

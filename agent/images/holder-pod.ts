@@ -8,27 +8,33 @@ import type { RegistryLogin, WorkloadImages } from "./needed-images.ts";
 import { type ClusterNode, MIRROR_PORT, mayRunOn } from "./nodes.ts";
 
 /**
- * A holder is a Pod that makes the kubelet pull images, and keeps them in use, so that garbage
- * collection leaves them. It runs no code of these images: each container runs a `sleep` of the
- * agent. It keeps the agent's image, too.
+ * A holder is a Pod that makes the kubelet pull images, and keeps them in use so that garbage
+ * collection does not delete them. It runs no code from these images, because each container runs a
+ * `sleep` program that the agent provides. It keeps the agent's image too.
  */
 
 /**
- * `agent-first`: the programs are in a ConfigMap. A first container from the agent's image ends at
- * once, which shows that Pods start there: during a long pull, the kubelet reports nothing.
- * `agent-last`: the same for a node that cannot pull the agent's image. Nothing waits for that.
- * `busybox`: without a ConfigMap, the first container copies busybox into an emptyDir.
+ * With `agent-first`, the programs are in a ConfigMap. An init container from the agent's image
+ * exits at once, which shows that Pods can start on the node. That is needed because the kubelet
+ * reports nothing during a long pull.
+ *
+ * `agent-last` is the same for a node that cannot pull the agent's image, so no container waits for
+ * that image. `busybox` needs no ConfigMap, because the init container copies busybox into an
+ * emptyDir.
  */
 export type HolderForm = "agent-first" | "agent-last" | "busybox";
 
-/** Its value is the name of the bundle. */
+/** The value of this label is the name of the bundle. */
 export const HOLDER_LABEL = "skerry.dev/holder";
 
-/** The images as the agent named them. A webhook may point the containers to a mirror. */
+/**
+ * This annotation lists the images as the agent named them, because a webhook may point the
+ * containers to a mirror.
+ */
 const IMAGES_ANNOTATION = "skerry.dev/images";
 
 export interface Holder {
-  /** Follows from all other fields, so versions with the same images share a holder. */
+  /** The name is derived from the other fields, so versions with the same images share a holder. */
   name: string;
   bundle: string;
   namespace: string;
@@ -37,11 +43,11 @@ export interface Holder {
   login: RegistryLogin;
   agentImage: string;
   form: HolderForm;
-  /** By image: its twin, which brings the layers that the agent has rebuilt from deltas. */
+  /** Maps an image to its twin, which brings the layers that the agent has rebuilt from deltas. */
   twins?: ReadonlyMap<string, string>;
 }
 
-/** One for each node, namespace and login. */
+/** Returns one holder for each combination of node, namespace and registry login. */
 export function holdersFor(
   bundle: string,
   workloads: readonly WorkloadImages[],
@@ -69,21 +75,22 @@ export function holdersFor(
   });
 }
 
-/** The containers of a Pod cannot change, so this is another holder. */
+/** The containers of a Pod cannot change, so a holder with twins gets another name. */
 export function withTwins(holder: Holder, twins: ReadonlyMap<string, string>): Holder {
   if (twins.size === 0) return holder;
   const hash = sha256Hex(Buffer.from(JSON.stringify([holder.name, ...twins])));
   return { ...holder, twins, name: holder.name.replace(/\w{12}$/, hash.slice(0, 12)) };
 }
 
-/** It passes Pod Security `restricted`. */
+/** The Pod meets the Pod Security Standard `restricted`. */
 export function holderPod(holder: Holder): KubeObject {
   const { name, bundle, namespace, node, images, login, agentImage, form, twins } = holder;
   const container = (own: Pick<Container, "name" | "image" | "command">): Container => ({
     ...own,
     imagePullPolicy: "IfNotPresent",
     workingDir: "/",
-    // A LimitRange would add requests, for which the kubelet would evict other Pods.
+    // Without these zeros, a LimitRange would add requests, and the kubelet would evict other Pods
+    // to meet them.
     resources: { requests: { cpu: "0", memory: "0" } },
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ["ALL"] } },
     volumeMounts: [{ name: "skerry", mountPath: "/.skerry" }],
@@ -94,7 +101,7 @@ export function holderPod(holder: Holder): KubeObject {
   ];
   const copy = ["/usr/bin/busybox", "cp", "-f", "/usr/bin/busybox", "/.skerry/sleep"];
   const ofAgent = (command: string[]) => [container({ name: "image-0", image: agentImage, command })];
-  // In memory, so that it starts on a full disk, too.
+  // The emptyDir is in memory, so that the Pod also starts on a full disk.
   const volume: Omit<AsJson<V1Volume>, "name"> = form === "busybox"
     ? { emptyDir: { medium: "Memory" } }
     : { configMap: { name, defaultMode: 0o555 } };
@@ -116,7 +123,8 @@ export function holderPod(holder: Holder): KubeObject {
     spec: {
       nodeName: node.name,
       tolerations: [{ operator: "Exists" }],
-      // Under disk pressure the kubelet evicts all other Pods, and then deletes their images.
+      // Under disk pressure, the kubelet evicts Pods that are not critical, and then deletes their
+      // images.
       priorityClassName: "system-cluster-critical",
       serviceAccountName: login.account,
       automountServiceAccountToken: false,
@@ -147,8 +155,8 @@ export function holderPod(holder: Holder): KubeObject {
 }
 
 /**
- * Its programs, and copies of the version's pull secrets. Kubernetes deletes them with the Pod of
- * this UID.
+ * Returns the ConfigMap with the holder's programs, and copies of the version's pull secrets.
+ * Kubernetes deletes them together with the Pod that has this UID.
  */
 export function holderParts({ name, namespace, node, login, form }: Holder, uid: string): KubeObject[] {
   const ownerReferences = [{ apiVersion: "v1", kind: "Pod", name, uid }] satisfies AsJson<V1OwnerReference>[];
@@ -173,11 +181,14 @@ export function holderParts({ name, namespace, node, login, form }: Holder, uid:
 /** Why the kubelet could not pull an image. */
 export interface PullError {
   message: string;
-  /** The registry has answered, so a better link would not help. */
+  /** This is true if the registry has refused the pull, so a better connection would not help. */
   isRefusal: boolean;
-  /** containerd has reported the answer of the agent, and not that of the registry. */
+  /** This is true if containerd has reported the agent's answer instead of the registry's. */
   isHidden?: true;
-  /** A "not found" that another pull must confirm, with the kubelet's last state. */
+  /**
+   * This is set for a "not found" that another pull must confirm. The value is the kubelet's last
+   * state.
+   */
   unconfirmed?: "failed" | "backoff";
 }
 
@@ -186,20 +197,23 @@ export interface LiveHolder {
   namespace: string;
   uid: string;
   node: string;
-  /** When this process first saw the Pod: monotonic, ms. */
+  /** The monotonic time, in ms, when this process first saw the Pod. */
   seenAt: number;
   isDeleting: boolean;
-  /** Why the Pod has ended, as after a shutdown of its node; null where it has not. */
+  /**
+   * This says why the Pod has ended, for example after a shutdown of its node. It is null if the
+   * Pod has not ended.
+   */
   ended: string | null;
-  /** The pulls have begun. */
+  /** This is true once the pulls have begun. */
   hasStarted: boolean;
-  /** The agent's image, where the node has failed to pull it, and not succeeded since. */
+  /** Names the agent's image if the node has failed to pull it, and has not succeeded since. */
   lacksAgentImage: string | null;
-  /** Images whose twins it is still going to pull. */
+  /** The images whose twins the Pod has yet to pull. */
   twinsDue: readonly string[];
-  /** Those that are on the node. */
+  /** The holder's images that are on the node. */
   pulled: readonly string[];
-  /** By image. */
+  /** The key is the image. */
   errors: ReadonlyMap<string, PullError>;
 }
 
@@ -207,10 +221,16 @@ export interface LiveHolder {
 const AFTER_PULL = /^(?:CreateContainer|RunContainerError|CrashLoopBackOff)/;
 const REFUSED =
   /: not found|NotFound|manifest unknown|denied|unauthorized|forbidden|no basic auth|no match for platform|InvalidImageName/i;
-/** The agent lacks a file, and containerd does not report why the registry failed, too. */
+/**
+ * This message means that the agent lacks a file. containerd then does not report why the registry
+ * failed as well.
+ */
 const LACKING_AT_AGENT = new RegExp(`:${MIRROR_PORT}/v2/\\S+ (?:EOF|410 Gone)`);
 
-/** `before`: the same Pod at the last look. Between pulls, older kubelets only say "Back-off". */
+/**
+ * `before` is the previous observation of the same Pod. It is needed because older kubelets say
+ * only "Back-off" between two pulls.
+ */
 export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now: number): LiveHolder {
   const [spec, status] = [objectAt(pod, "spec"), objectAt(pod, "status")];
   const statuses = [...objectsAt(status, "initContainerStatuses"), ...objectsAt(status, "containerStatuses")];
@@ -246,7 +266,8 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
     seenAt: before?.seenAt ?? now,
     isDeleting,
     ended: hasEnded ? String(status["message"] ?? status["phase"]) : null,
-    // Another holder has come as far as a pull on this node, or this one would not have this form.
+    // The form `agent-last` is used only after another holder has got as far as a pull on this
+    // node.
     hasStarted:
       isAgentLast ||
       condition(status, "Initialized")?.["status"] === "True" ||
@@ -259,8 +280,8 @@ export function liveHolder(pod: KubeObject, before: LiveHolder | undefined, now:
 }
 
 /**
- * Where the request for the manifest of a digest fails, containerd asks for it as a blob. If the
- * link returns in between, it reports "not found" for an image that the registry has.
+ * If the request for the manifest of a digest fails, containerd requests it as a blob. If the
+ * connection returns in between, containerd reports "not found" for an image that the registry has.
  */
 function nextError(image: string, reason: string, text: string, before: PullError | undefined): PullError {
   const isBackoff = reason === "ImagePullBackOff";
@@ -271,7 +292,10 @@ function nextError(image: string, reason: string, text: string, before: PullErro
   return { ...error, isRefusal: false, unconfirmed: isBackoff ? "backoff" : "failed" };
 }
 
-/** The cause comes last, after the name of the image in quotes, up to four times. */
+/**
+ * The kubelet's message quotes the name of the image up to four times, and the cause comes after
+ * the last of them.
+ */
 function pullError(reason: string, text: string): PullError {
   const message = text.replace(/^.*(?:image|reference) "[^"]*"(?:: |$)/s, "").replaceAll(/@?sha256:[0-9a-f]{64}/g, "");
   if (LACKING_AT_AGENT.test(message))
@@ -280,6 +304,7 @@ function pullError(reason: string, text: string): PullError {
       isRefusal: false,
       isHidden: true,
     };
-  // A port that changes with each try would cause a new report each time.
+  // The local port is removed, because it changes with each attempt and would cause a new report
+  // each time.
   return { message: message.replaceAll(/:\d+->/g, "->"), isRefusal: REFUSED.test(`${reason} ${message}`) };
 }

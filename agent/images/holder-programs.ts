@@ -1,13 +1,13 @@
 /**
- * The two programs that a holder runs in the images of an application: `sleep` waits for ever, and
- * `true` exits with 0. They are written in machine code, because they must need no library and fit
- * into a ConfigMap. An emptyDir with a copy of busybox would make `kubectl drain` refuse the Pod.
+ * A holder runs two programs in the images of an application. `sleep` waits for ever, and `true`
+ * exits with 0. They are written in machine code, because they must need no library and fit into a
+ * ConfigMap. An emptyDir with a copy of busybox would make `kubectl drain` refuse the Pod.
  */
 
 interface Platform {
-  /** `e_machine` of ELF. */
+  /** The value of `e_machine` in the ELF header. */
   machine: number;
-  /** Instructions, as their bytes in hexadecimal. */
+  /** Each instruction is written as its bytes in hexadecimal. */
   sleep: readonly string[];
   true: readonly string[];
 }
@@ -51,7 +51,7 @@ export function hasPrograms(platform: string): boolean {
   return PLATFORMS.has(platform);
 }
 
-/** By name, in base64. Empty for another platform. */
+/** Returns the programs by name, in base64. The result is empty for an unsupported platform. */
 export function holderPrograms(platform: string): Record<string, string> {
   const found = PLATFORMS.get(platform);
   if (found === undefined) return {};
@@ -63,7 +63,7 @@ export function holderPrograms(platform: string): Record<string, string> {
 const ADDRESS = 0x40_0000;
 const [HEADER_BYTES, SEGMENT_BYTES] = [64, 56];
 
-/** A static program for 64 bits, little-endian, with the fields of elf(5). */
+/** Builds a static, 64-bit, little-endian executable with the fields of elf(5). */
 function elfFile(machine: number, code: Buffer): Buffer {
   const codeAt = HEADER_BYTES + 2 * SEGMENT_BYTES;
   const size = codeAt + code.length;

@@ -12,15 +12,18 @@ import type { TransferLimit } from "./transfer-limit.ts";
 
 /** An image of a current, previous or next version, for the platform of a node. */
 export interface ImageRequest {
-  /** With its digest. */
+  /** The image reference, including its digest. */
   image: string;
   platform: string;
-  /** A node lacks it. The others are downloaded for a rollback, and as the base of a delta. */
+  /**
+   * This is true if a node lacks the image. Other images are downloaded for a rollback, and as the
+   * base of a delta.
+   */
   isNeeded: boolean;
   isEmergency: boolean;
   /**
-   * A holder is about to pull its twin. Until then, other Pods on that node ask for the original
-   * layers.
+   * This is true if a holder is about to pull the image's twin. Until then, other Pods on that node
+   * ask for the original layers.
    */
   isTwinDue?: boolean;
 }
@@ -30,40 +33,53 @@ export interface ImageDownloaderDeps extends Pick<DownloadDeps, "store" | "freeS
   limit: TransferLimit;
   clock: Clock;
   log: Log;
-  /** A download has ended. */
+  /** This is called when a download has ended. */
   onChange(): void;
 }
 
 interface Download extends WantedImage, Pick<ImageRequest, "isNeeded" | "isEmergency" | "isTwinDue"> {
-  /** Null until a mirror has shown that it has the image. */
+  /** This is null until a mirror has shown that it has the image. */
   progress: { done: number; total: number } | null;
-  /** Of the last attempt. */
+  /** The error of the last attempt. */
   error: unknown;
   attempts: number;
-  /** Those that a long pause followed. A link that was down must not make it longer. */
+  /**
+   * Counts only the attempts that were followed by a long pause, so that a network outage does not
+   * make that pause longer.
+   */
   longPauses: number;
-  /** Monotonic, ms. */
+  /** A monotonic time in ms. */
   retryAt: number;
-  /** How often a runtime has asked for a layer that the site has only as it was rebuilt. */
+  /**
+   * Counts how often a runtime has asked for a layer that the site has only in its rebuilt form.
+   */
   askedForOriginal: number;
 }
 
 const RETRY: Backoff = { firstMs: 2_000, maxMs: 60_000, jitter: "none" };
-/** Nothing waits for these attempts, or each costs a whole layer. */
+/** This backoff is for attempts that nothing waits for, or that each cost a whole layer. */
 const SLOW_RETRY: Backoff = { firstMs: 600_000, maxMs: 86_400_000, jitter: "none" };
-/** For a moment after a start, or after a stick, the agent does not know all that it needs. */
+/**
+ * Unwanted images stay this long. For a moment after a start, or after a copy from a USB drive, the
+ * agent does not know all the images that it needs.
+ */
 const KEEP_UNWANTED_MS = 600_000;
-/** A Pod of the application can ask before the holder has pulled the twin. */
+/**
+ * The first requests for an original layer are tolerated, because a Pod of the application can ask
+ * before the holder has pulled the twin.
+ */
 const MOST_ASKS_FOR_ORIGINAL = 3;
 
-/** Downloads the wanted images from the mirrors of the site, one at a time, and deletes others. */
+/**
+ * Downloads the wanted images from the site's mirrors, one at a time, and deletes all other images.
+ */
 export class ImageDownloader {
   private readonly deps: ImageDownloaderDeps;
   private downloads = new Map<string, Download>();
   /** When each stored image was last wanted, by its name in the store. */
   private readonly wantedAt = new Map<string, number>();
   private running: Promise<unknown> | null = null;
-  /** A copy from a folder waits for the running download to give way. */
+  /** This is true while a copy from a folder waits for the running download to stop. */
   private isInterrupted = false;
   private isStopped = false;
 
@@ -71,7 +87,7 @@ export class ImageDownloader {
     this.deps = deps;
   }
 
-  /** Replaces all that was wanted before. Each call starts the next attempt that is due. */
+  /** Replaces the list of wanted images. Each call starts the next attempt that is due. */
   want(requests: readonly ImageRequest[]): void {
     const before = this.downloads;
     this.downloads = new Map();
@@ -102,7 +118,7 @@ export class ImageDownloader {
     return isLeftToRegistry(download) ? { at: "registry" } : { at: "mirror", state: waitingState(download) };
   }
 
-  /** A runtime has asked for a file that the store does not have. */
+  /** Call this when a runtime has asked for a file that the store does not have. */
   onLacking(digest: string): void {
     for (const download of this.downloads.values()) {
       const layers = this.deps.store.completeImage(download)?.layers ?? [];
@@ -113,7 +129,10 @@ export class ImageDownloader {
     }
   }
 
-  /** Copies those of the images that a folder has, before they are wanted. Throws as a download. */
+  /**
+   * Copies the requested images that a folder has, before they are wanted. Throws the same errors
+   * as a download.
+   */
   async copyFrom({ imageFile }: Source, requests: readonly Pick<ImageRequest, "image" | "platform">[]): Promise<void> {
     if (imageFile === undefined) return;
     while (this.running !== null) {
@@ -129,13 +148,14 @@ export class ImageDownloader {
           if (!(error instanceof AppError) || error.code !== "image") throw error;
         });
       }
-      // At the end, because a slow stick can take longer than an unwanted image is kept.
+      // The time is recorded at the end, because a slow USB drive can take longer than an unwanted
+      // image is kept.
       for (const wanted of images) this.wantedAt.set(nameOf(wanted), this.deps.clock.monotonic());
     };
     await this.run(copyAll());
   }
 
-  /** Does not wait: a download may end at any point. */
+  /** Does not wait for the running download, which can safely be interrupted at any point. */
   stop(): void {
     this.isStopped = true;
   }
@@ -173,12 +193,13 @@ export class ImageDownloader {
     store.keepOnly(names.filter((name) => now - (this.wantedAt.get(name) ?? now) < KEEP_UNWANTED_MS));
   }
 
-  /** Asks each mirror in turn. */
+  /** Asks one mirror after the other. */
   private async attempt(download: Download): Promise<void> {
     const { sources, clock, log } = this.deps;
     const errors: unknown[] = [];
     const onProgress = (done: number, total: number): void => {
-      // Bytes that an earlier attempt had, and gave up, are no progress.
+      // Bytes that an earlier attempt had already downloaded, and then discarded, do not count as
+      // progress.
       if (done > (download.progress?.done ?? -1))
         Object.assign(download, { progress: { done, total }, error: null, attempts: 0 });
     };
@@ -211,7 +232,10 @@ export class ImageDownloader {
     return { store, freeSpace, open, onBadDelta, onProgress: () => {} };
   }
 
-  /** Within the limits, and only as long as nothing else is more urgent. */
+  /**
+   * Wraps `open`, so that the download keeps the transfer limits, and stops when another download
+   * is more urgent.
+   */
   private overLink(open: OpenFile, download: Download): OpenFile {
     const { limit, clock } = this.deps;
     const isPreempted = (): boolean => {
@@ -261,24 +285,29 @@ function needsOriginal({ askedForOriginal }: Download): boolean {
   return askedForOriginal >= MOST_ASKS_FOR_ORIGINAL;
 }
 
-/** The mirror has the image, but not whole or not as it is signed. */
+/**
+ * Returns true if the mirror has the image, but it is incomplete or differs from what was signed.
+ */
 function isFaultOfMirror(error: unknown): boolean {
   return isRefusal(error) || (error instanceof AppError && error.code === "not-found");
 }
 
-/** No mirror has the image, or none has answered yet. Any other error, such as a limit, holds. */
+/**
+ * Returns true if no mirror has the image, or none has answered yet. After any other error, such as
+ * a transfer limit, the node keeps waiting for the agent.
+ */
 function isLeftToRegistry({ attempts, progress, error }: Download): boolean {
   const isUnreachable = error instanceof AppError && error.code === "unreachable";
   return attempts > 0 && (error === null || (isUnreachable && progress === null));
 }
 
-/** A wrong certificate, as that of a network's login page, says nothing about the mirror. */
+/** A wrong certificate, for example that of a captive portal, says nothing about the mirror. */
 function throwAsLinkError(error: unknown): never {
   if (!(error instanceof AppError) || error.code !== "signature") throw error;
   throw new AppError("unreachable", error.message, { where: error.where, cause: error });
 }
 
-/** In steps of 5 percent, because each change is a report. */
+/** Progress is shown in steps of 5 percent, because each change causes a report. */
 function waitingState(download: Download): ImageState {
   const { repository, progress, error } = download;
   if (isFaultOfMirror(error)) return { state: "refused", message: `from the mirror: ${formatError(error)}` };

@@ -35,13 +35,16 @@ import type { SiteMirror } from "./site-mirror.ts";
 
 /** A revision whose images should be on the nodes. */
 export interface WantedImages {
-  /** Names the revision. */
+  /** Identifies the revision. */
   key: string;
   bundle: string;
   workloads: readonly WorkloadImages[];
-  /** It has not started. Its images go when the disk is too full. */
+  /**
+   * This is true if the revision has not started. Its images are given up when the disk is too
+   * full.
+   */
   isNext: boolean;
-  /** Its download has no limits. */
+  /** If this is true, the transfer limits do not apply to the download. */
   isEmergency?: boolean;
 }
 
@@ -56,12 +59,19 @@ export interface ImageKeeperDeps {
 
 const POD = { apiVersion: "v1", kind: "Pod" };
 const APPLY = { manager: FIELD_MANAGER, force: true, dryRun: false };
-/** The API server does not work. Any other error concerns the holder only. */
+/**
+ * These errors mean that the API server does not work. Any other error concerns only the holder.
+ */
 const TEMPORARY: ReadonlySet<KubeErrorClass> = new Set(["unreachable", "throttled", "expired"]);
-/** Doubles each time, because a download that fills the disk makes the kubelet evict Pods. */
+/**
+ * The pause doubles each time, because a download that fills the disk makes the kubelet evict Pods.
+ */
 const FULL_DISK_PAUSE_MS = 3_600_000;
 
-/** Creates and deletes holders. It stores nothing: each pass starts from what the cluster has. */
+/**
+ * Creates and deletes holder Pods. It stores nothing, so each pass starts from the state of the
+ * cluster.
+ */
 export class ImageKeeper {
   private readonly deps: ImageKeeperDeps;
   private live: LiveHolder[] = [];
@@ -69,7 +79,7 @@ export class ImageKeeper {
   private complete = new Set<string>();
   /** Namespaces in which a holder can have a ConfigMap. */
   private readonly withConfigMaps = new Set<string>();
-  /** By name of the holder that was deleted under disk pressure. */
+  /** The key is the name of a holder that was deleted under disk pressure. */
   private readonly pauses = new Map<string, { until: number; ms: number }>();
 
   constructor(deps: ImageKeeperDeps) {
@@ -77,8 +87,8 @@ export class ImageKeeper {
   }
 
   /**
-   * One pass. Returns the states by key, and throws where the API server does not answer.
-   * `namespaces`: where an earlier process may have left holders.
+   * Makes one pass, and returns the state of each revision by its key. Throws if the API server
+   * does not answer. `namespaces` are those in which an earlier process may have left holders.
    */
   async sync(wanted: readonly WantedImages[], namespaces: readonly string[]): Promise<Map<string, ImageState>> {
     const cluster = await this.readCluster().catch(unprotected);
@@ -116,7 +126,7 @@ export class ImageKeeper {
     for (const { name, namespace, uid } of surplusHolders(active, this.live)) {
       await this.deps.kube.remove({ ...POD, namespace, name }, { uid, propagation: "Background" }).catch(unprotected);
     }
-    // A node that is down does not hold an update back, unless all are down.
+    // A node that is down does not delay an update, unless all nodes are down.
     const counts = ({ node }: Holder): boolean => node.isReady || !nodes.some(({ isReady }) => isReady);
     return new Map(
       revisions.map((revision) => [
@@ -163,7 +173,9 @@ export class ImageKeeper {
     return closed;
   }
 
-  /** A dry run, because an admission policy can refuse it as well as RBAC. */
+  /**
+   * Uses a dry run, because an admission policy can refuse the ConfigMap even if RBAC allows it.
+   */
   private async tryConfigMap(namespace: string): Promise<void> {
     const configMap = {
       apiVersion: "v1",
@@ -207,7 +219,10 @@ export class ImageKeeper {
     return withTwins(holder, new Map(twins));
   }
 
-  /** While the agent downloads an image, a holder would pull it from the registry, too. */
+  /**
+   * A holder must wait while the agent downloads one of its images, or it would pull that image
+   * from the registry too.
+   */
   private checkMirror(holder: Holder, kept: ReadonlySet<string>): ImageState | null {
     if (kept.has(holder.name)) return null;
     const sources = missingImages(holder, this.live).map((image) => this.sourceOf(holder, image));
@@ -215,7 +230,10 @@ export class ImageKeeper {
     return states.length === 0 ? null : worstOf(states);
   }
 
-  /** Null where the holder may run. `kept`: names of the holders of versions that have started. */
+  /**
+   * Returns null if the holder may run. `kept` has the names of the holders of versions that have
+   * started.
+   */
   private checkDisk(holder: Holder, kept: ReadonlySet<string>): ImageState | null {
     const { name, node } = holder;
     const keeping = this.live.filter((pod) => kept.has(pod.name));
@@ -235,7 +253,7 @@ export class ImageKeeper {
     const { kube, clock, mirror, registries } = this.deps;
     const existing = this.live.find(({ name }) => name === holder.name);
     const uid = existing?.uid ?? String((await kube.apply(holderPod(holder), APPLY)).object.metadata["uid"]);
-    // A Pod needs its ConfigMap again after a reboot, and someone may have deleted it.
+    // A Pod needs its ConfigMap again after a reboot, and someone may have deleted the ConfigMap.
     if (existing?.hasStarted === false && holder.node.isReady) this.complete.delete(uid);
     for (const part of this.complete.has(uid) ? [] : holderParts(holder, uid)) {
       await kube.apply(part, APPLY).catch((error: unknown) => {
@@ -254,7 +272,7 @@ export class ImageKeeper {
   }
 }
 
-/** For a request that the API server refused. Throws any other error again. */
+/** Turns a request that the API server refused into an image state. Rethrows any other error. */
 function unprotected(error: unknown): ImageState {
   if (!(error instanceof KubeError) || TEMPORARY.has(error.errorClass) || error.status === 503) throw error;
   const fix =

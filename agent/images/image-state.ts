@@ -3,8 +3,8 @@ import { listFirst } from "../../shared/list-first.ts";
 import type { Holder, LiveHolder } from "./holder-pod.ts";
 
 /**
- * The images of a version at this site. `unprotected`: no holder can run, so the version starts
- * without one, and its own Pods pull the images.
+ * The state of a version's images at this site. `unprotected` means that no holder can run, so the
+ * version starts without one, and its own Pods pull the images.
  */
 export interface ImageState {
   state: "refused" | "downloading" | "unprotected" | "present";
@@ -12,8 +12,8 @@ export interface ImageState {
 }
 
 /**
- * Where a node gets an image. `mirror`: it waits until the agent has it. `twin`: an image that the
- * node must pull first.
+ * This says where a node gets an image. With `mirror`, the node waits until the agent has
+ * downloaded the image. `twin` is an image that the node must pull first.
  */
 export type MirroredImage =
   | { at: "registry" }
@@ -21,10 +21,10 @@ export type MirroredImage =
   | { at: "agent"; twin: string | null };
 
 export const NOT_ASKED = "does not ask the agent for images";
-/** It needs no hub, and changes nothing but the node. */
+/** This command needs no hub, and changes only the node. */
 export const SET_UP_NODE = "sudo skerry-agent install --images --if-missing";
 
-/** `names`: at least one. */
+/** `names` must have at least one entry. */
 export function describeNotAsking(names: readonly string[]): string {
   return names.length === 1
     ? `node ${names[0]} ${NOT_ASKED}`
@@ -35,29 +35,33 @@ export const PRESENT: ImageState = { state: "present", message: "" };
 const WORST_FIRST: readonly ImageState["state"][] = ["refused", "downloading", "unprotected"];
 
 /**
- * By whether the agent reaches the registry. That is a guess about the node, so it fails no site.
+ * The key says whether the agent can reach the registry. That is only a guess about the node, so
+ * these causes never make a site fail.
  */
 const HIDDEN_CAUSES: ReadonlyMap<boolean | null, string> = new Map([
   [true, "the registry answers, and probably refuses the login: check the pull secret"],
   [false, "the registry does not answer, and the agent lacks the image"],
 ]);
 
-/** A version that repairs the network of the Pods must not wait for a Pod for ever. */
+/**
+ * A version stops waiting for a holder that has not started within this time, because the version
+ * itself may repair the Pod network.
+ */
 const START_WITHIN_MS = 600_000;
 
-/** Whether the version has to wait. */
+/** Returns true if the version has to wait for its images. */
 export function isMissing({ state }: ImageState): boolean {
   return state === "downloading" || state === "refused";
 }
 
-/** The state of a version from the states of its holders. */
+/** Combines the states of a version's holders into the state of the version. */
 export function worstOf(states: readonly ImageState[]): ImageState {
   return WORST_FIRST.flatMap((worst) => states.filter(({ state }) => state === worst))[0] ?? PRESENT;
 }
 
 /**
- * `live`: all holders of the cluster. `now`: monotonic, ms. `isReachable`: of an image's registry;
- * null if unknown.
+ * `live` lists all holders in the cluster, and `now` is a monotonic time in ms. `isReachable` says
+ * whether the registry of an image answers, and returns null if that is unknown.
  */
 export function holderState(
   holder: Holder,
@@ -87,7 +91,7 @@ export function holderState(
   };
 }
 
-/** For a node that fails to pull an image which the agent has. */
+/** Returns the state for a node that fails to pull an image although the agent has it. */
 export function bypassState({ node }: Holder): ImageState {
   return {
     state: "downloading",
@@ -95,7 +99,7 @@ export function bypassState({ node }: Holder): ImageState {
   };
 }
 
-/** The images of a holder that no holder has on its node. */
+/** Returns the holder's images that no holder has pulled on its node. */
 export function missingImages({ images, node }: Holder, live: readonly LiveHolder[]): string[] {
   return images.filter((image) => !live.some((pod) => pod.node === node.name && pod.pulled.includes(image)));
 }
@@ -110,7 +114,10 @@ function whyNotStarted(
   return ended ?? (now - seenAt > START_WITHIN_MS ? "see `kubectl describe pod`" : null);
 }
 
-/** Holders to delete. One that is replaced stays until its successor has the same images. */
+/**
+ * Returns the holders to delete. A replaced holder stays until its successor has pulled the same
+ * images.
+ */
 export function surplusHolders(wanted: readonly Holder[], live: readonly LiveHolder[]): LiveHolder[] {
   const staying = live.filter((pod) => pod.ended === null && wanted.some(({ name }) => name === pod.name));
   const isStillNeeded = ({ node, pulled }: LiveHolder): boolean =>
@@ -120,7 +127,10 @@ export function surplusHolders(wanted: readonly Holder[], live: readonly LiveHol
   return live.filter((pod) => !pod.isDeleting && !staying.includes(pod) && !isStillNeeded(pod));
 }
 
-/** A holder must not use up a quota that the application needs. It requests no CPU or memory. */
+/**
+ * Returns true if the quota would count holders, which must not use up a quota that the application
+ * needs. Holders request no CPU or memory, so quotas for requests do not matter.
+ */
 export function countsHolders(quota: KubeObject): boolean {
   const spec = objectAt(quota, "spec");
   const hasScope = "scopeSelector" in spec;
@@ -131,7 +141,7 @@ export function countsConfigMaps(quota: KubeObject): boolean {
   return Object.keys(objectAt(objectAt(quota, "spec"), "hard")).some((resource) => resource.endsWith("configmaps"));
 }
 
-/** With the start of its digest only. */
+/** Shortens the digest to its first eight characters. */
 function shortName(image: string): string {
   return image.replace(/(@sha256:.{8}).*$/, "$1");
 }

@@ -14,7 +14,10 @@ export interface ImageKey {
   platform: string;
 }
 
-/** `stored` is the layer itself, or a seekable one with its content, rebuilt from a delta. */
+/**
+ * `stored` is either the layer itself, or a seekable layer with the same content that was rebuilt
+ * from a delta.
+ */
 const storedLayer = z.extend(descriptor, { diffId: imageDigest, stored: descriptor });
 export type StoredLayer = z.infer<typeof storedLayer>;
 
@@ -22,21 +25,22 @@ export const storedImage = z.object({
   digest: imageDigest,
   platform: z.string(),
   repository: z.string(),
-  /** Index, manifest and config. */
+  /** The digests of the index, the manifest and the config. */
   documents: z.array(imageDigest),
   layers: z.array(storedLayer),
   /**
-   * A site cannot make the registry's bytes of a rebuilt layer again. So such an image has a twin:
-   * a manifest with the same config and the stored layers. A runtime that has pulled the twin asks
-   * for no layer of the image itself. Null where all layers are the original ones.
+   * A site cannot reproduce the registry's bytes of a rebuilt layer. So such an image has a twin,
+   * which is a manifest with the same config and the stored layers. A runtime that has pulled the
+   * twin asks for no layer of the image itself. The field is null if all layers are the original
+   * ones.
    */
   twin: z.nullable(imageDigest),
 });
 export type StoredImage = z.infer<typeof storedImage>;
 
 /**
- * The images of a site, in one folder. `blobs/` has verified files by their digest, `images/` says
- * which belong together, and `partial/` has a folder for each download.
+ * Stores the images of a site in one folder. `blobs/` has verified files by their digest, `images/`
+ * says which files belong to an image, and `partial/` has a folder for each download.
  */
 export class ImageStore {
   readonly folder: string;
@@ -46,12 +50,12 @@ export class ImageStore {
     this.folder = folder;
   }
 
-  /** Also those of which a file is missing. */
+  /** Includes images of which a file is missing. */
   images(): StoredImage[] {
     return this.list("images").flatMap((name) => this.readImage(name) ?? []);
   }
 
-  /** Null where a file of it is missing. */
+  /** Returns null if a file of the image is missing. */
   completeImage(key: ImageKey): StoredImage | null {
     const image = this.readImage(nameOf(key));
     return image !== null && blobsOf(image).every((digest) => this.has(digest)) ? image : null;
@@ -65,7 +69,7 @@ export class ImageStore {
     return join(this.folder, "blobs", hexOf(digest));
   }
 
-  /** Reads the whole file. A damaged one is deleted, so that it is downloaded again. */
+  /** Hashes the whole file. A damaged file is deleted, so that it is downloaded again. */
   async verify(digest: string): Promise<boolean> {
     const file = this.blobFile(digest);
     const found = await digestOfFile(file).catch((error: NodeJS.ErrnoException) => {
@@ -77,17 +81,18 @@ export class ImageStore {
     return false;
   }
 
-  /** Where a download keeps its files until `add`. */
+  /** Returns the folder in which a download keeps its files until `add` is called. */
   partialFolder(key: ImageKey): string {
     const folder = join(this.folder, "partial", nameOf(key));
     mkdirSync(folder, { recursive: true });
     return folder;
   }
 
-  /** The partial folder must have the new blobs: verified, synced and named by `hexOf`. */
+  /** The new blobs must be in the partial folder, verified, synced to disk and named by `hexOf`. */
   add(image: StoredImage): void {
     const partial = this.partialFolder(image);
-    // First, so that `keepOnly` never takes a blob of this image for a leftover.
+    // The image is announced first, so that `keepOnly` never mistakes one of its blobs for a
+    // leftover.
     this.announce(image);
     for (const digest of blobsOf(image))
       if (!this.has(digest)) renameSync(join(partial, hexOf(digest)), this.blobFile(digest));
@@ -95,23 +100,23 @@ export class ImageStore {
     rmSync(partial, { recursive: true });
   }
 
-  /** The image counts as soon as all its blobs are there. */
+  /** Records the image. It counts as complete as soon as all its blobs are there. */
   announce(image: StoredImage): void {
     for (const folder of ["images", "blobs"]) mkdirSync(join(this.folder, folder), { recursive: true });
     writeDurably(join(this.folder, "images", nameOf(image)), JSON.stringify(image));
   }
 
-  /** Takes a blob of an announced image from a file on the same disk, which stays. */
+  /** Hard-links a file on the same disk as a blob of an announced image. */
   link(digest: string, file: string): void {
     if (!this.has(digest)) linkSync(file, this.blobFile(digest));
   }
 
-  /** Of all images and downloads, as `nameOf` makes them. */
+  /** Returns the names of all images and downloads, as `nameOf` builds them. */
   names(): string[] {
     return [...new Set([...this.list("images"), ...this.list("partial")])];
   }
 
-  /** Deletes all other images and downloads. Not during a download. */
+  /** Deletes all other images and downloads. It must not run during a download. */
   keepOnly(kept: readonly string[]): void {
     const keep = (folder: string, names: readonly string[]): void => {
       for (const name of this.list(folder))
@@ -126,7 +131,7 @@ export class ImageStore {
     return existsSync(join(this.folder, folder)) ? readdirSync(join(this.folder, folder)) : [];
   }
 
-  /** Null where it is missing or damaged. The next download writes it again. */
+  /** Returns null if the file is missing or damaged. The next download writes it again. */
   private readImage(name: string): StoredImage | null {
     try {
       const image = storedImage.parse(JSON.parse(readFileSync(join(this.folder, "images", name), "utf8")));
@@ -141,7 +146,7 @@ export function nameOf({ digest, platform }: ImageKey): string {
   return `${hexOf(digest)}-${platform.replaceAll(/\W/g, "-")}`;
 }
 
-/** Index, manifest and twin. */
+/** Returns the digests of the index, the manifest and the twin. */
 export function manifestsOf({ documents, twin }: StoredImage): string[] {
   return [...documents.slice(0, -1), ...(twin === null ? [] : [twin])];
 }

@@ -14,7 +14,7 @@ export interface WorkloadImages {
 export interface RegistryLogin {
   /** A service account of the cluster, which may add pull secrets. */
   account: string;
-  /** Names of pull secrets of the cluster. */
+  /** The names of pull secrets that are expected to exist in the cluster. */
   secrets: readonly string[];
   /** Pull secrets that come with the version. The cluster does not have them yet. */
   bundled: readonly RenderedObject[];
@@ -37,7 +37,7 @@ export function neededImages({ objects }: Pick<RenderedBundle, "objects">): Work
   });
 }
 
-/** As in Kubernetes, the pull secrets of the service account count where the Pod names none. */
+/** As in Kubernetes, the pull secrets of the service account apply if the Pod names none. */
 function loginOf(spec: JsonObject, namespace: string, objects: readonly RenderedObject[]): RegistryLogin {
   const find = (kind: string, name: string): RenderedObject | undefined =>
     objects.find(

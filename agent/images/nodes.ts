@@ -2,7 +2,10 @@ import { NO_AGENT_LABEL } from "../../shared/kubernetes/agent-failover.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition } from "../observe/conditions.ts";
 
-/** On a node whose containerd asks the agent for images. The value is its folder `certs.d`. */
+/**
+ * This annotation marks a node whose containerd asks the agent for images. Its value is the node's
+ * `certs.d` folder.
+ */
 export const MIRROR_ANNOTATION = "skerry.dev/image-mirror";
 export const MIRROR_PORT = 9465;
 
@@ -10,11 +13,14 @@ export interface ClusterNode {
   name: string;
   uid: string;
   labels: JsonObject;
-  /** Those that keep Pods away for good. A node that is cordoned or under pressure comes back. */
+  /**
+   * The taints that keep Pods away permanently. The taints of a node that is cordoned or under
+   * pressure are temporary, and are left out.
+   */
   taints: readonly JsonObject[];
   isReady: boolean;
   hasDiskPressure: boolean;
-  /** Such as `linux/arm64`. */
+  /** An example is `linux/arm64`. */
   platform: string;
   asksAgent: boolean;
 }
@@ -36,12 +42,15 @@ export function clusterNode(node: KubeObject): ClusterNode {
   };
 }
 
-/** The Pods of the agent and of its copies tolerate none of a node's lasting taints. */
+/** The Pods of the agent and of its copies tolerate no permanent taint. */
 export function isPlaceForAgent({ labels, taints }: ClusterNode): boolean {
   return taints.length === 0 && !(NO_AGENT_LABEL in labels);
 }
 
-/** Whether the scheduler may put a Pod with this spec on the node. Other Pods do not count. */
+/**
+ * Returns true if the scheduler may put a Pod with this spec on the node. Other Pods are not
+ * considered.
+ */
 export function mayRunOn(spec: JsonObject, { name, labels, taints }: ClusterNode): boolean {
   if (spec["nodeName"]) return spec["nodeName"] === name;
   const affinity = objectAt(objectAt(spec, "affinity"), "nodeAffinity");

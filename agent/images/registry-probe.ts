@@ -3,17 +3,18 @@ import { HttpClient } from "../../shared/http/http-client.ts";
 import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import type { Clock } from "../../shared/ports.ts";
 
-/** The kubelet's longest pause between two pulls. */
+/** A result is kept for as long as the kubelet's longest pause between two pulls. */
 const VALID_MS = 300_000;
 
 /**
- * Tells a registry that cannot be reached from one that refuses a login. containerd 2 reports
- * neither after it has asked the agent. The probe sends no login, and reads no content.
+ * Distinguishes a registry that is unreachable from a registry that refuses a login. containerd 2
+ * reports neither after it has asked the agent. The probe sends no credentials, and reads no
+ * content.
  */
 export class RegistryProbe {
   private readonly clock: Pick<Clock, "monotonic">;
   private readonly proxy: ProxyEnv;
-  /** By host. */
+  /** The key is the host of the registry. */
   private readonly results = new Map<string, { isReachable: boolean | null; until: number }>();
 
   constructor(clock: Pick<Clock, "monotonic">, proxy: ProxyEnv) {
@@ -22,8 +23,8 @@ export class RegistryProbe {
   }
 
   /**
-   * The last result for the registry of an image; null before the first. Starts a probe that is
-   * due.
+   * Returns the last result for the image's registry, or null before the first result. Starts a new
+   * probe if one is due.
    */
   isReachable(image: string): boolean | null {
     const [, host = "docker.io"] = /^([^/]*[.:][^/]*|localhost)\//.exec(image) ?? [];
@@ -45,7 +46,8 @@ async function answers(host: string, proxy: ProxyEnv): Promise<boolean> {
     await client.request({ method: "HEAD", url, maxBytes: 0, expects: [401, 403] });
     return true;
   } catch (error) {
-    // The node may trust an authority that the agent does not know.
+    // An untrusted certificate counts as an answer, because the node may trust an authority that
+    // the agent does not know.
     return error instanceof AppError && error.message.includes("certificate is not trusted");
   } finally {
     client?.close();

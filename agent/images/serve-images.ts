@@ -11,21 +11,27 @@ export interface ImageServerDeps {
   store: ImageStore;
   clock: Pick<Clock, "monotonic">;
   log: Log;
-  /** Told of each digest that a runtime asks for. */
+  /** This is called for each digest that a runtime asks for. */
   onRequest(digest: string, isStored: boolean): void;
 }
 
 const PATH = /^\/v2\/.+\/(manifests|blobs)\/(sha256:[0-9a-f]{64})(?:\?|$)/;
-/** A runtime may give up while a slow machine reads a large layer. Its next request is faster. */
+/**
+ * A verification is cached for this time. A runtime may give up while a slow machine hashes a large
+ * layer, and its next request is then faster.
+ */
 const VERIFIED_FOR_MS = 600_000;
 
 /**
- * The part of a registry that a container runtime needs for a pull by digest. It lists nothing and
- * knows no tags. For a file that it lacks, the runtime asks the image's own registry.
+ * Implements the part of a registry that a container runtime needs to pull by digest. It has no
+ * listings and no tags. If it lacks a file, the runtime asks the image's own registry.
  */
 export function imageServer({ store, clock, log, onRequest }: ImageServerDeps): Server {
   const checks = new Map<string, { until: number; isIntact: Promise<boolean> }>();
-  /** A runtime that gets a damaged file asks no other registry. */
+  /**
+   * Files are verified before they are served, because a runtime that gets a damaged file asks no
+   * other registry.
+   */
   const isIntact = async (digest: string): Promise<boolean> => {
     const now = clock.monotonic();
     for (const [known, { until }] of checks) if (until <= now) checks.delete(known);
@@ -47,7 +53,8 @@ export function imageServer({ store, clock, log, onRequest }: ImageServerDeps): 
     const isStored = await isIntact(digest);
     onRequest(digest, isStored);
     if (!isStored) return answerLacking(request, response);
-    // After a failed request for a manifest, containerd asks for it as a blob, and needs its type.
+    // After a failed request for a manifest, containerd requests it as a blob, and still needs its
+    // media type.
     const isManifest = store.images().flatMap(manifestsOf).includes(digest);
     if (kind === "manifests" && !isManifest) return answerLacking(request, response);
     const file = store.blobFile(digest);
@@ -69,10 +76,12 @@ export function imageServer({ store, clock, log, onRequest }: ImageServerDeps): 
 }
 
 /**
- * containerd reports the error of one host only, and "not found" must be the registry's own word:
- * it fails a site, while a cut link does not. For a GET, containerd reports the first host. For a
- * HEAD, version 1 passes over a 404, and version 2 prefers any status to a failed connection
- * (`remotes/docker` of its sources). `holder-pod.ts` knows these answers in a Pod's status.
+ * containerd reports the error of only one host. A "not found" must come from the registry itself,
+ * because it makes the site fail, while a broken connection does not.
+ *
+ * For a GET, containerd reports the error of the first host. For a HEAD, version 1 skips a 404, and
+ * version 2 prefers any status to a failed connection (see `remotes/docker` in its source).
+ * `holder-pod.ts` recognises these answers in a Pod's status.
  */
 function answerLacking({ method, headers }: IncomingMessage, response: ServerResponse): void {
   const [, major] = /^containerd\/v?(\d+)/.exec(headers["user-agent"] ?? "") ?? [];

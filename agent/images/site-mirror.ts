@@ -21,7 +21,7 @@ export interface SiteMirrorDeps {
   kube: Pick<Kube, "list">;
   clock: Clock;
   log: Log;
-  /** The state of an image may have changed. */
+  /** This is called when the state of an image may have changed. */
   onChange(): void;
 }
 
@@ -33,8 +33,8 @@ export function imageStoreIn(dataDir: string): ImageStore {
 }
 
 /**
- * The agent as a registry mirror of its nodes. It downloads nothing and opens no port until a node
- * is set up for it.
+ * Makes the agent a registry mirror for its nodes. It downloads nothing and opens no port until a
+ * node is set up to use it.
  */
 export class SiteMirror {
   private readonly deps: SiteMirrorDeps;
@@ -73,14 +73,14 @@ export class SiteMirror {
     return this.downloader.stateOf(request);
   }
 
-  /** `image` has a digest. */
+  /** `image` must include a digest. */
   wasAskedFor(image: string): boolean {
     return this.asked.has(image.slice(image.lastIndexOf("@") + 1));
   }
 
   /**
-   * Copies those of the images that a folder has, for the nodes that are set up. Returns the names
-   * of the other nodes, which will not get them.
+   * Copies the wanted images that a folder has, for the nodes that are set up. Returns the names of
+   * the other nodes, which will not get the images.
    */
   async copyFrom(folder: Source, wanted: readonly string[]): Promise<string[]> {
     const { imageFile } = folder;
@@ -89,7 +89,7 @@ export class SiteMirror {
       const digest = pinnedDigest(image);
       if (imageFile !== undefined && digest !== null && (await hasImage(imageFile, digest))) images.push(image);
     }
-    // A folder without images needs no API server, and no right to list the nodes.
+    // A folder without images needs no API server, and no permission to list the nodes.
     if (images.length === 0) return [];
     const { objects } = await this.deps.kube.list({ apiVersion: "v1", kind: "Node" }, {});
     const nodes = objects.map(clusterNode);

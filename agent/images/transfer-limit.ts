@@ -6,10 +6,10 @@ import type { Clock } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
 
 export interface TransferLimitDeps {
-  /** Infinite where there is no limit. */
+  /** A limit is Infinity if it is not set. */
   bytesPerSecond: number;
   bytesPerDay: number;
-  /** Has the bytes of the day, so that a restart brings no new budget. */
+  /** This file records the bytes used today, so that a restart does not reset the budget. */
   file: string;
   clock: Clock;
 }
@@ -31,8 +31,8 @@ export class TransferLimit {
   }
 
   /**
-   * Throws `busy` where the budget is used up. Any other date brings a new one, so a clock that
-   * goes back locks no site out.
+   * Throws `busy` if the budget is used up. Any change of the date resets the budget, so that a
+   * clock that goes back cannot block downloads.
    */
   requireBudget(): void {
     const { bytesPerDay, clock } = this.deps;
@@ -42,7 +42,9 @@ export class TransferLimit {
     throw new AppError("busy", "the budget `images.perDay` is used up; the download goes on at 00:00 UTC");
   }
 
-  /** Passes the chunks on at the rate. Those of an emergency only count. */
+  /**
+   * Passes the chunks on at the limited rate. In an emergency, chunks are counted but not delayed.
+   */
   async *limited(chunks: AsyncIterable<Uint8Array>, isEmergency: () => boolean): AsyncGenerator<Uint8Array> {
     const { bytesPerSecond, bytesPerDay, clock } = this.deps;
     let dueAt = clock.monotonic();

@@ -24,15 +24,18 @@ import type { AsJson, Metadata, PodSpec } from "../kube/api-types.ts";
 
 export const AGENT_NAME = "skerry-agent";
 const JOIN_SECRET = "skerry-join";
-/** A new value starts the pod again: the agent reads its files at its start only. */
+/**
+ * A new value of this annotation restarts the Pod. That is needed because the agent reads its files
+ * only at its start.
+ */
 export const FILES_ANNOTATION = "skerry.dev/files";
 export const RIGHTS_ANNOTATION = "skerry.dev/rights";
 
-/** What the agent finds at its start. */
+/** The files and variables that the agent finds at its start. */
 export interface AgentFiles {
-  /** In `/etc/skerry`: `agent.yaml`, and others that it names. */
+  /** The files in `/etc/skerry`, which are `agent.yaml` and the files that it names. */
   config: Readonly<Record<string, string>>;
-  /** Also there. It has a secret. */
+  /** The join file is in `/etc/skerry` too. It contains a secret. */
   joinFile: string | null;
   /** Variables such as HTTPS_PROXY. */
   proxy: Readonly<Record<string, string>>;
@@ -52,7 +55,7 @@ export function fileObjects({ config, joinFile, proxy }: AgentFiles): KubeObject
     }) satisfies AsJson<V1ConfigMap>;
   const objects = [configMap(AGENT_NAME, config), configMap("skerry-proxy", proxy)];
   if (joinFile === null) return objects;
-  // `stringData` would not be the same object after a second apply.
+  // The Secret uses `data`, because with `stringData` a second apply would count as a change.
   const data = { "join.yaml": Buffer.from(joinFile).toString("base64") };
   return [
     ...objects,
@@ -60,7 +63,7 @@ export function fileObjects({ config, joinFile, proxy }: AgentFiles): KubeObject
   ];
 }
 
-/** `volume`: the name of one that already has the data. */
+/** `volume` is the name of a PersistentVolume that already has the data. */
 export function claimObject(volume: string | null): KubeObject {
   const storage: AsJson<V1PersistentVolumeClaimSpec> = {
     accessModes: ["ReadWriteOnce"],
@@ -76,7 +79,7 @@ export function claimObject(volume: string | null): KubeObject {
   } satisfies AsJson<V1PersistentVolumeClaim>;
 }
 
-/** `rights`: what a person at the site has chosen, in place of what the root says. */
+/** `rights` is what a person at the site has chosen. It overrides what the root says. */
 export function accountObject(rights?: AgentRights): KubeObject {
   const chosen: Metadata = rights === undefined ? {} : { annotations: { [RIGHTS_ANNOTATION]: rights } };
   return {
@@ -105,7 +108,7 @@ export function dnsObject(address: string): KubeObject {
   } satisfies AsJson<V1ConfigMap>;
 }
 
-/** `podSpec`: more fields for its Pod. */
+/** `podSpec` has additional fields for the Deployment's Pod. */
 export function deploymentObject(image: string, files: string | null, podSpec: Partial<PodSpec>): KubeObject {
   const deployment = agentDeployment({ name: AGENT_NAME, image });
   const spec = objectAt(deployment, "spec") as AsJson<V1DeploymentSpec>;
@@ -123,7 +126,7 @@ export function deploymentObject(image: string, files: string | null, podSpec: P
   };
 }
 
-/** Downloads an image, and starts only if the image has an agent. */
+/** This Pod pulls an image, and starts only if the image contains an agent. */
 export function checkPodObject(image: string, podSpec: Partial<PodSpec>): KubeObject {
   return {
     apiVersion: "v1",
@@ -131,7 +134,7 @@ export function checkPodObject(image: string, podSpec: Partial<PodSpec>): KubeOb
     metadata: metadataOf("skerry-image-check"),
     spec: {
       ...podSpec,
-      // For its pull secrets.
+      // The Pod needs the pull secrets of this service account.
       serviceAccountName: AGENT_NAME,
       automountServiceAccountToken: false,
       priorityClassName: "system-cluster-critical",

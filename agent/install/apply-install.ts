@@ -8,15 +8,18 @@ import type { InstallPlan } from "./plan-install.ts";
 import { pause, pollUntil } from "./poll.ts";
 import { agentPods } from "./read-present.ts";
 
-/** Owns the fields of the objects, next to the bundles of the agent. */
+/** This manager owns the fields that the installer sets. Bundles use another field manager. */
 const FIELD_MANAGER = "skerry-install";
 const DELETION_MS = 300_000;
-/** A new namespace has no service account yet, and a new role does not count yet. */
+/**
+ * Applies are retried, because a new namespace has no service account at first, and a new role
+ * takes a moment to come into effect.
+ */
 const RETRIED_TIMES = 20;
 
 /**
- * The steps of a plan after its check. Repeating them changes nothing. Returns a line for each
- * change. Throws `kube`.
+ * Runs the steps of a plan that follow the image check. They are idempotent. Returns a line for
+ * each change. Throws `kube`.
  */
 export async function applyInstall(kube: Kube, plan: InstallPlan, clock: Clock): Promise<string[]> {
   const claim = plan.volume === "replace" ? await kube.get(refOf(claimObject(null))) : null;
@@ -35,7 +38,7 @@ export async function applyObjects(kube: Kube, objects: readonly KubeObject[], c
   const changed: string[] = [];
   for (const object of objects) {
     const before = await kube.get(refOf(object));
-    // An apply without fields counts as a change each time.
+    // An apply without any fields would count as a change each time.
     if (before !== null && object.kind === "Namespace" && Object.keys(object.metadata).length === 1) continue;
     const { object: after } = await applyWithRetries(kube, object, clock);
     const isSame = before?.metadata["resourceVersion"] === after.metadata["resourceVersion"];
@@ -61,7 +64,10 @@ export async function removeObject(kube: Kube, object: KubeObject | null, graceS
   await kube.remove(refOf(object), { uid: String(object.metadata["uid"]), propagation: "Background", graceSeconds });
 }
 
-/** Two agents must never use one database, and a claim stays as long as a Pod has it. */
+/**
+ * Waits until the old Pods are gone. Two agents must never use one database, and Kubernetes keeps a
+ * volume claim as long as a Pod uses it.
+ */
 async function waitForVolume(kube: Kube, deletedClaim: KubeObject | null, clock: Clock): Promise<void> {
   const isFree = await pollUntil(clock, DELETION_MS, async () => {
     const pods = await agentPods(kube);
@@ -76,7 +82,7 @@ async function waitForVolume(kube: Kube, deletedClaim: KubeObject | null, clock:
   });
 }
 
-/** False where the Lease is right. */
+/** Returns false if the Lease already names this Deployment. */
 async function setActing(kube: Kube, acting: string): Promise<boolean> {
   for (;;) {
     const lease = await readActingLease(kube);

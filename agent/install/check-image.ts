@@ -5,10 +5,13 @@ import { podReason } from "../observe/pod-status.ts";
 import { applyObjects, removeObject } from "./apply-install.ts";
 import { pollUntil } from "./poll.ts";
 
-/** Runs the Pod of `checkPodObject`. Returns why it does not start, or null. Throws `KubeError`. */
+/**
+ * Runs the Pod that `checkPodObject` builds. Returns why the Pod does not start, or null. Throws
+ * `KubeError`.
+ */
 export async function checkImage(kube: Kube, pod: KubeObject, clock: Clock, withinMs: number): Promise<string | null> {
   const ref = refOf(pod);
-  // An installer that was killed has left its Pod.
+  // An installer that was killed may have left its Pod behind.
   await removeObject(kube, await kube.get(ref), 0);
   await applyObjects(kube, [pod], clock);
   let problem: string | null = null;

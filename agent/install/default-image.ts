@@ -1,4 +1,4 @@
-/** The image of this version. A release sets it; a build of one's own has none. */
+/** A release build sets this to the image of its version. Other builds leave it unset. */
 declare const SKERRY_AGENT_IMAGE: string | undefined;
 
 export const DEFAULT_IMAGE: string | null =

@@ -12,8 +12,8 @@ import { listNodes, readFolder, removePodsOfDeadNodes } from "./set-up-failover.
 const STEP_MS = 120_000;
 
 /**
- * Stops the agent, and empties its folder on each node: Kubernetes never deletes such a folder, and
- * it may have the keys of the site. Returns a line for each node. Throws `KubeError`.
+ * Stops the agent, and empties its folder on each node. Kubernetes never deletes such a folder, and
+ * it may contain the keys of the site. Returns a line for each node. Throws `KubeError`.
  */
 export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
   const folder = await readFolder(kube);
@@ -29,7 +29,8 @@ export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
   await pollUntil(clock, STEP_MS, async () => {
     const pods = await inNamespace(PODS);
     await removePodsOfDeadNodes(kube, pods);
-    // Until it has ended, an agent may apply the Deployment of its bundle again.
+    // The workloads are deleted in each round, because an agent can apply the Deployment of its
+    // bundle again until it has ended.
     const workloads = await listWorkloads();
     for (const workload of workloads) await removeObject(kube, workload);
     return workloads.length === 0 && !pods.some(({ metadata }) => /^skerry-(?:agent|copy)-/.test(metadata.name));

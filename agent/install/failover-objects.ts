@@ -43,7 +43,10 @@ export const SHARED_VOLUME: ObjectRef = {
 export const FAILOVER_CONFIG: ObjectRef = { apiVersion: "v1", kind: "ConfigMap", namespace, name: FAILOVER };
 export const COPY_DAEMON_SET: ObjectRef = { apiVersion: "apps/v1", kind: "DaemonSet", namespace, name: COPY_NAME };
 
-/** The rights come first: from its next start on, the agent does not act without them. */
+/**
+ * The RBAC objects come before the ConfigMap. Once the ConfigMap exists, an agent that starts
+ * cannot act without these permissions.
+ */
 export function failoverObjects(folder: string): KubeObject[] {
   const apiVersion = `${RBAC}/v1`;
   const metadata = { name: FAILOVER, namespace } satisfies Metadata;
@@ -51,7 +54,7 @@ export function failoverObjects(folder: string): KubeObject[] {
   const rules = [
     { apiGroups: ["coordination.k8s.io"], resources: ["leases"], resourceNames: [CLAIM_LEASE.name], verbs: write },
     { apiGroups: [""], resources: ["secrets"], resourceNames: [STATE_SECRET.name], verbs: [...write, "list", "watch"] },
-    // The addresses of the copies.
+    // The Pods are listed to find the addresses of the copies.
     { apiGroups: [""], resources: ["pods"], verbs: ["list"] },
   ] satisfies AsJson<V1PolicyRule>[];
   const subjects = [{ kind: "ServiceAccount", name: AGENT_NAME, namespace }] satisfies AsJson<RbacV1Subject>[];
@@ -73,7 +76,10 @@ export function failoverObjects(folder: string): KubeObject[] {
   ];
 }
 
-/** One volume, which is another folder on each node. So every Deployment of the agent fits it. */
+/**
+ * This one volume is a separate folder on each node, so every Deployment of the agent can use it
+ * anywhere.
+ */
 export function sharedVolume(folder: string): KubeObject {
   return {
     apiVersion: "v1",
@@ -90,7 +96,7 @@ export function sharedVolume(folder: string): KubeObject {
   } satisfies AsJson<V1PersistentVolume>;
 }
 
-/** Null for a volume that is no folder of a node. */
+/** Returns null if the volume is not a folder on a node. */
 export function folderOf(volume: KubeObject | null): string | null {
   const spec = objectAt(volume ?? {}, "spec");
   const path = objectAt(spec, "local")["path"] ?? objectAt(spec, "hostPath")["path"];
@@ -101,7 +107,7 @@ export function podSpecOf(workload: KubeObject): JsonObject {
   return objectAt(objectAt(objectAt(workload, "spec"), "template"), "spec");
 }
 
-/** It has the image of the agent, which is thereby on each node before it is needed. */
+/** The DaemonSet uses the agent's image, so that the image is on each node before it is needed. */
 export function copyDaemonSet(folder: string, agent: KubeObject): KubeObject {
   const labels = { app: COPY_NAME };
   const readinessProbe = {
@@ -124,14 +130,14 @@ export function copyDaemonSet(folder: string, agent: KubeObject): KubeObject {
     metadata: { name: COPY_NAME, namespace },
     spec: {
       selector: { matchLabels: labels },
-      // A dead node must not hold the others back.
+      // A dead node must not block the update of the other nodes.
       updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: "100%" } },
       template: { metadata: { labels }, spec: { ...spec, affinity } },
     },
   } satisfies AsJson<V1DaemonSet>;
 }
 
-/** Empties the folder on one node. `like`: the spec of a Pod with the image of the agent. */
+/** This Pod empties the folder on one node. `like` is the spec of a Pod with the agent's image. */
 export function erasePod(folder: string, like: JsonObject, node: string, number: number): KubeObject {
   const script = `for (const name of fs.readdirSync("${DATA_DIR}")) fs.rmSync("${DATA_DIR}/" + name, { recursive: true })`;
   return {

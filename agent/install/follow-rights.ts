@@ -11,8 +11,8 @@ const NAME = "skerry-agent-follow";
 const MANAGE = ["get", "list", "watch", "create", "patch", "delete"];
 
 /**
- * Lets the agent grant itself the rights that a later root asks for. A program that may do that may
- * do everything in the cluster.
+ * These objects let the agent grant itself the permissions that a later root asks for. That makes
+ * the agent as powerful as cluster-admin.
  */
 export function followRights(): KubeObject[] {
   const apiVersion = `${RBAC}/v1`;

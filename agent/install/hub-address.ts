@@ -8,7 +8,10 @@ import type { BackupReading } from "../identity/site-backup.ts";
 import type { AsJson } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 
-/** What tells the agent of a site where its hub is now; none where its root names this address. */
+/**
+ * Returns the objects that tell the agent the new address of its hub. Returns none if the site's
+ * root already names this address.
+ */
 export async function hubAddressObjects(kube: Pick<Kube, "get">, hub: string): Promise<KubeObject[]> {
   const secret = await kube.get(SECRET);
   const owner = ownerOf(secret);
@@ -24,7 +27,7 @@ export async function hubAddressObjects(kube: Pick<Kube, "get">, hub: string): P
   ];
 }
 
-/** Older agents store no roots, and a damaged one must not stop a repair. */
+/** Older agents store no roots in the backup, and a damaged root must not stop a repair. */
 function knownHubs(backup: BackupReading): (string | null)[] {
   const newest = "kept" in backup ? backup.kept.roots?.at(-1) : undefined;
   try {

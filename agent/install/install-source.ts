@@ -15,7 +15,7 @@ import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { requestRoots } from "../sources/request-roots.ts";
 import type { AgentFiles } from "./agent-objects.ts";
 
-/** What people say about the fleet: a join file, or the rest. */
+/** The installer needs either `join` or all of the other options. */
 export interface SourceOptions {
   join?: string;
   hub?: string;
@@ -26,18 +26,21 @@ export interface SourceOptions {
 
 export interface InstallSource {
   hub: string;
-  /** null without a join file. */
+  /** This is null without a join file. */
   batch: string | null;
   /** The site that the machine asks to be. */
   site: string | null;
   files: AgentFiles;
-  /** The newest one. */
+  /** The newest root that the hub has. */
   root: TrustedRoot;
-  /** Names or patterns. The agent gets rights for these. */
+  /** The names or patterns of the bundles for which the agent gets permissions. */
   bundles: readonly string[];
 }
 
-/** In a pod. The page is behind a Service, and the kubelet probes it. */
+/**
+ * These settings apply in a Pod. The status page listens on all addresses, because a Service and
+ * the kubelet's probes must reach it.
+ */
 const IN_POD = { dataDir: "/var/lib/skerry", page: { listen: "0.0.0.0:9464" } };
 
 /** Throws `usage`, what `readYaml` throws, and what `fetchRoot` throws. */
@@ -104,7 +107,7 @@ async function withoutJoinFile({ hub, fleet, root, site }: SourceOptions, proxy:
   };
 }
 
-/** Of the installer: the agent is behind the same proxy. */
+/** Returns the installer's own proxy variables, because the agent is behind the same proxy. */
 export function proxyVariables(env: ProxyEnv): Record<string, string> {
   const names = ["HTTPS_PROXY", "HTTP_PROXY", "NO_PROXY"];
   return Object.fromEntries(
@@ -115,7 +118,7 @@ export function proxyVariables(env: ProxyEnv): Record<string, string> {
   );
 }
 
-/** JSON is YAML, too. */
+/** The values are written as JSON, which is valid YAML. */
 function yaml(config: object): string {
   return Object.entries(config)
     .map(([key, value]) => `${key}: ${JSON.stringify(value)}\n`)
@@ -125,8 +128,8 @@ function yaml(config: object): string {
 const SILENCE_MS = 30_000;
 
 /**
- * The newest root that the hub has, verified from the one with this digest on. So the server itself
- * needs no proof, and its certificate may be one that only this root names.
+ * Fetches the hub's newest root, and verifies the chain from the root with this digest. So the
+ * server's certificate need not be trusted, and may be one that only the root names.
  */
 async function fetchRoot(hub: string, digest: string, proxy: ProxyEnv): Promise<TrustedRoot> {
   const client = new HttpClient({ url: hub, pins: null, proxy, idleTimeoutMs: SILENCE_MS });

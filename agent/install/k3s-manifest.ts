@@ -15,12 +15,20 @@ import type { KubeObject, ObjectRef } from "../../shared/kubernetes/kube-object.
 import type { AsJson, Container, Metadata, PodSpec } from "../kube/api-types.ts";
 
 const NAME = "skerry-install";
-/** Bundles may start Pods in the namespace of the agent, so they could use an account there. */
+/**
+ * The installer does not run in the agent's namespace. Bundles may start Pods there, and could then
+ * use the installer's service account.
+ */
 const NAMESPACE = "kube-system";
 const JOIN_FOLDER = "/etc/skerry-install";
-/** The first start may have no network for weeks. */
+/**
+ * The Job retries without limit, because the machine may have no network for weeks after its first
+ * start.
+ */
 const RETRIES = 2 ** 31 - 1;
-/** In a copied image, the Pod may first be sent to the old node. */
+/**
+ * On a machine that was cloned from a disk image, the Pod may first be scheduled to the old node.
+ */
 const DEAD_NODE = {
   key: "node.kubernetes.io/unreachable",
   operator: "Exists",
@@ -28,7 +36,7 @@ const DEAD_NODE = {
   tolerationSeconds: 0,
 } satisfies AsJson<V1Toleration>;
 
-/** Set where the installer runs in the Job. */
+/** This variable is set when the installer runs in the Job. */
 export const JOB_VARIABLE = "SKERRY_INSTALL_JOB";
 export const INSTALLER_BINDING: ObjectRef = {
   apiVersion: "rbac.authorization.k8s.io/v1",
@@ -43,10 +51,12 @@ export const INSTALLER_OBJECTS: readonly ObjectRef[] = [
 ];
 
 /**
- * For the auto-deploy folder of k3s. k3s applies that folder again at each start, so it must not
- * contain the agent, which upgrades itself. It has a Job that installs an agent where there is
- * none, and then deletes itself with its rights. So it runs at each start of k3s, and again and
- * again while k3s cannot apply another file of the folder.
+ * Builds the manifest for the auto-deploy folder of k3s. k3s applies that folder again at each
+ * start, so the manifest must not contain the agent, which upgrades itself.
+ *
+ * Instead, a Job installs an agent if there is none, and then deletes itself and its permissions.
+ * The Job runs at each start of k3s, and repeatedly while k3s cannot apply another file of the
+ * folder.
  */
 export function k3sManifest({
   joinFile,
@@ -72,7 +82,7 @@ export function k3sManifest({
     env: [
       { name: JOB_VARIABLE, value: "1" },
       { name: "SKERRY_NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } },
-      // The address of a proxy can contain a password.
+      // These values come from the Secret, because the address of a proxy can contain a password.
       ...Object.keys(proxy).map(
         (name): AsJson<V1EnvVar> => ({ name, valueFrom: { secretKeyRef: { name: NAME, key: name } } }),
       ),

@@ -4,14 +4,14 @@ import { AppError } from "../../shared/errors.ts";
 import { MIRROR_PORT } from "../images/nodes.ts";
 
 /**
- * The texts of a node's files that make containerd ask the agent for images first. All else in them
- * stays. `address`: of the agent; null removes it.
+ * These functions edit the texts of a node's files, so that containerd asks the agent for images
+ * first. Everything else in the files stays. `address` is the agent's address, and null removes it.
  */
 
 const MARK = "# Images from the Skerry agent. `skerry-agent install --images` writes these three lines.";
 const ADDED_MARK = " `skerry-agent install --images` added this registry.";
 const TABLE = /^\s*\[+\s*[\w"']+[^,]*\]\s*(?:#.*)?$/;
-/** k3s writes it from `registries.yaml`, with `/v2` and without the mark. */
+/** k3s generates this table from `registries.yaml`, with `/v2` and without the marker comment. */
 const TABLE_OF_K3S = new RegExp(`^\\s*\\[host\\."http://[^/"]+:${MIRROR_PORT}/v2"`);
 
 /** What Skerry reads of a `registries.yaml`. */
@@ -20,14 +20,14 @@ interface Registries {
   configs?: Record<string, { auth?: unknown; tls?: unknown } | null> | null;
 }
 
-/** A `hosts.toml` of containerd, which asks the hosts in the order of their tables. */
+/** Edits a `hosts.toml` of containerd, which asks the hosts in the order of their tables. */
 export function withMirrorHost(text: string, address: string | null): string {
   const lines = withoutTableOfK3s(text.split("\n"));
   const own = lines.indexOf(MARK);
   if (own !== -1) lines.splice(own, 3);
   if (address === null) return lines.join("\n");
   const table = [MARK, `[host."${address}"]`, 'capabilities = ["pull", "resolve"]'];
-  // Keys of the registry itself stand before the first table.
+  // The keys of the registry itself must stay before the first table.
   const first = lines.findIndex((line) => TABLE.test(line));
   const end = lines.at(-1) === "" ? lines.length - 1 : lines.length;
   return lines.toSpliced(first === -1 ? end : first, 0, ...table).join("\n");
@@ -41,7 +41,10 @@ function withoutTableOfK3s(lines: readonly string[]): string[] {
   });
 }
 
-/** containerd reads certificates by their names only from a folder without a `hosts.toml`. */
+/**
+ * containerd finds certificates by their file names only in a folder without a `hosts.toml`, so a
+ * new `hosts.toml` must list them.
+ */
 export function certificateKeys(files: readonly string[]): string {
   const authorities = files.filter((file) => file.endsWith(".crt"));
   const pairs = files.filter((file) => file.endsWith(".cert")).map((file) => [file, file.replace(/cert$/, "key")]);
@@ -51,8 +54,8 @@ export function certificateKeys(files: readonly string[]): string {
 }
 
 /**
- * The `registries.yaml` of k3s. At each start, k3s writes the `hosts.toml` of each registry that it
- * names again. Throws `config` where the text is not such a file.
+ * Edits the `registries.yaml` of k3s. At each start, k3s rewrites the `hosts.toml` of each registry
+ * that this file names. Throws `config` if the text is not valid.
  */
 export function withMirrorEndpoints(text: string, address: string | null, where: string): string {
   const document = parseDocument(text, { merge: true });
@@ -88,7 +91,7 @@ function addEndpoints(document: Document, address: string): void {
   const registries = registriesOf(document);
   for (const registry of registriesWithFile(registries)) {
     const mirror = registries.mirrors?.[registry];
-    // An alias gets a copy of its value, so that nothing else changes with it.
+    // A YAML alias is replaced by a copy of its value, so that the edit changes nothing else.
     const keep = (path: string[], isKind: (node: unknown) => boolean, value: unknown): void => {
       if (!isKind(document.getIn(path))) document.setIn(path, document.createNode(value));
     };
@@ -104,8 +107,9 @@ function addEndpoints(document: Document, address: string): void {
 }
 
 /**
- * The keys of `mirrors` that get the agent (`getHostConfigs` in the sources of k3s). k3s writes no
- * file for an entry without settings, so that registry uses the wildcard, and must go on doing so.
+ * Returns the keys of `mirrors` that get the agent as an endpoint (see `getHostConfigs` in the
+ * source of k3s). k3s writes no file for an entry without settings. Such a registry uses the
+ * wildcard, and must continue to do so.
  */
 function registriesWithFile({ mirrors, configs }: Registries): string[] {
   const hasConfig = (name: string): boolean => Boolean(configs?.[name]?.auth ?? configs?.[name]?.tls);
@@ -113,6 +117,7 @@ function registriesWithFile({ mirrors, configs }: Registries): string[] {
   // The embedded mirror of k3s adds its own endpoint to an empty entry.
   const listed = Object.keys(mirrors ?? {}).filter((name) => name === "*" || hasFile(name) || !hasFile("*"));
   const others = Object.keys(configs ?? {}).filter((name) => hasConfig(name) && !listed.includes(name));
-  // For a mirror `*`, k3s drops the settings of `*`. For the name of its folder, it keeps them.
+  // k3s drops the settings in `configs` for `*` if the mirror is named `*`, but keeps them if it is
+  // named `_default`, like its folder.
   return [...new Set([...listed, ...others.map((name) => (name === "*" ? "_default" : name))])];
 }

@@ -29,26 +29,32 @@ import {
   serviceObject,
 } from "./agent-objects.ts";
 
-/** `lost`: the claim is being deleted, or its volume or the node of that is gone. */
+/**
+ * `lost` means that the volume claim is being deleted, or that its volume or the volume's node is
+ * gone.
+ */
 export type Volume = { state: "none" | "usable" | "lost" } | { state: "node-down"; node: string };
 
-/** What the cluster has of an agent. */
+/** The parts of an agent's installation that exist in the cluster. */
 export interface Present {
-  /** Of all agents. */
+  /** The Deployments of all agents. */
   deployments: readonly KubeObject[];
   pods: readonly KubeObject[];
-  /** The service account and the files that exist, each as `formatRef` writes it. */
+  /**
+   * The service accounts, ConfigMaps and Secrets in the agent's namespace, each named as by
+   * `formatRef`.
+   */
   objects: readonly string[];
   volume: Volume;
-  /** The site that the agent is; null where it is none yet. */
+  /** The id of the site, or null if the agent is not a site yet. */
   site: string | null;
-  /** What its own configuration says, where it never joined. */
+  /** What the agent's own configuration says, if the site was set up without joining. */
   configured: { fleet: string; site: string; root: string } | null;
   /** The Deployment that the Lease names. */
   acting: string | null;
   /** The address of the cluster's DNS server. */
   dns: string | null;
-  /** Of an earlier `--rights`. */
+  /** The value of `--rights` in an earlier installation. */
   chosenRights?: AgentRights | undefined;
 }
 
@@ -67,28 +73,39 @@ export interface Wanted {
   files: AgentFiles;
   image: string;
   rights: readonly KubeObject[];
-  /** Of `--rights`, now or earlier. */
+  /** The value of `--rights` in this or an earlier installation. */
   chosenRights?: AgentRights | undefined;
 }
 
-/** The steps, in their order. */
+/** The fields are in the order of their steps. */
 export interface InstallPlan {
-  /** Rights and service account. They do not disturb an agent that runs. */
+  /** The RBAC objects and the service account. Applying them does not disturb a running agent. */
   prepare: readonly KubeObject[];
-  /** A Pod that must start before an agent is stopped. */
+  /** This Pod tests the new image. It must start before a running agent is stopped. */
   check: KubeObject | null;
-  /** Deployments. */
+  /** The Deployments to delete. */
   remove: readonly KubeObject[];
-  /** `move`: the data gets a claim, after its agent has ended. `replace`: the claim is deleted. */
+  /**
+   * With `move`, the existing data gets a volume claim after its agent has ended. With `replace`,
+   * the volume claim is deleted and created again.
+   */
   volume: "keep" | "move" | "replace";
-  /** The Deployment for the Lease. That of a bundle stays as it is. */
+  /**
+   * The Deployment that the Lease will name. If a bundle created that Deployment, it stays as it
+   * is.
+   */
   acting: string;
   apply: readonly KubeObject[];
-  /** The Deployment with the image that works now, for the case that the new one does not. */
+  /**
+   * The Deployment with the image that works now. It is applied if the new image does not come up.
+   */
   fallback: KubeObject | null;
 }
 
-/** For `--if-missing`. The agent in a copied image does not count: it can never start. */
+/**
+ * Decides for `--if-missing`. An agent in a cloned disk image does not count, because it can never
+ * start.
+ */
 export function isInstalled(present: Present): boolean {
   return present.deployments.length > 0 && (present.site !== null || !needsNewVolume(present));
 }
@@ -117,7 +134,8 @@ export function planInstall(present: Present, { files, image, rights, chosenRigh
     check: isNewImage
       ? checkPodObject(image, { ...login, ...(node !== null && ({ nodeName: node } satisfies Partial<PodSpec>)) })
       : null,
-    // A new Deployment has no wrong edits, and its Pod does not wait for a backoff.
+    // A Deployment that is created again has no manual edits, and its Pod does not wait for a
+    // backoff.
     remove: isKept ? [] : deployments,
     volume,
     acting,
@@ -126,16 +144,22 @@ export function planInstall(present: Present, { files, image, rights, chosenRigh
   };
 }
 
-/** The one in the Lease, if it is up. Where the Lease names none that exists: the only one. */
+/**
+ * Returns the Deployment that the Lease names, if it is up. If the Lease names no existing
+ * Deployment, a single Deployment counts instead.
+ */
 function workingDeployment(present: Present): KubeObject | null {
   const { deployments, acting } = present;
   const named = deployments.find(({ metadata }) => metadata.name === acting);
   const found = named ?? (deployments.length === 1 ? deployments[0] : undefined);
-  // The token of a Pod ends with its service account.
+  // The token of a Pod becomes invalid when its service account is deleted.
   return found !== undefined && isUp(found) && has(present, accountObject()) && !needsNewVolume(present) ? found : null;
 }
 
-/** A download on a slow link must not start again with each run of the installer. */
+/**
+ * A Pod that is still starting is kept, so that an image pull on a slow link does not start again
+ * with each run of the installer.
+ */
 function isStarting(present: Present, files: AgentFiles): boolean {
   const pods = present.pods.filter(isOfFirstDeployment).map(podStatus);
   const isComplete = [accountObject(), ...fileObjects(files)].every((object) => has(present, object));
@@ -143,12 +167,12 @@ function isStarting(present: Present, files: AgentFiles): boolean {
   return present.deployments.length === 1 && isComplete && isPending;
 }
 
-/** A node that is down may come back, but a machine that is no site yet has nothing to lose. */
+/** A node that is down may come back, but a machine that is not a site yet has no data to lose. */
 function needsNewVolume({ volume, site }: Present): boolean {
   return volume.state === "lost" || (volume.state === "node-down" && site === null);
 }
 
-/** `node`: where the data is, if that is known. */
+/** `node` is the node with the data, if that is known. */
 function planVolume(
   present: Present,
   folder: string | null,
@@ -182,7 +206,7 @@ function imageOf(template: JsonObject): string {
   return String(objectsAt(objectAt(template, "spec"), "containers")[0]?.["image"] ?? "");
 }
 
-/** Version 0.1.0 has its data in a folder of the node. */
+/** Version 0.1.0 keeps its data in a folder of the node. */
 function dataFolder(template: JsonObject): string | null {
   const data = objectsAt(objectAt(template, "spec"), "volumes").find(({ name }) => name === "data");
   const { path } = objectAt(data ?? {}, "hostPath");
@@ -194,7 +218,10 @@ function annotationOf(template: JsonObject): string | null {
   return typeof hash === "string" ? hash : null;
 }
 
-/** So that the agent keeps its data, and every later version finds it through the claim. */
+/**
+ * Wraps the existing folder in a volume, so that the agent keeps its data, and every later version
+ * finds the data through the volume claim.
+ */
 function volumeAt(path: string, node: string | null): KubeObject {
   const here = {
     key: "kubernetes.io/hostname",

@@ -3,7 +3,7 @@ import { sleep } from "../../shared/process/sleep.ts";
 
 const POLL_MS = 500;
 
-/** Repeats a check until it returns true. False where the time is over first. */
+/** Repeats a check until it returns true. Returns false after a timeout. */
 export async function pollUntil(clock: Clock, withinMs: number, isDone: () => Promise<boolean>): Promise<boolean> {
   const end = clock.monotonic() + withinMs;
   while (!(await isDone())) {

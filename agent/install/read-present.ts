@@ -21,7 +21,7 @@ export async function readPresent(kube: Kube, clock: Clock): Promise<Present> {
     kube.get({ apiVersion: "v1", kind, namespace, name: AGENT_NAME });
   const all = async (kind: string, apiVersion = "v1"): Promise<KubeObject[]> =>
     (await kube.list({ apiVersion, kind }, { namespace })).objects;
-  // First, because it may wait.
+  // The volume is read first, because that may take a while.
   const volume = await readVolume(kube, await own("PersistentVolumeClaim"), clock);
   const configured = configuredSite(await own("ConfigMap"));
   const objects = await Promise.all([all("ServiceAccount"), all("ConfigMap"), all("Secret")]);
@@ -44,7 +44,7 @@ export async function agentPods(kube: Pick<Kube, "list">): Promise<KubeObject[]>
   return (await kube.list(PODS, { namespace: AGENT_NAMESPACE, labels: `app=${AGENT_NAME}` })).objects;
 }
 
-/** Distributions give the Service different names, but the same label. */
+/** Distributions give the DNS Service different names, but the same label. */
 async function dnsAddress(kube: Kube): Promise<string | null> {
   const selection = { namespace: "kube-system", labels: "k8s-app=kube-dns" };
   const { objects } = await kube.list({ apiVersion: "v1", kind: "Service" }, selection);

@@ -8,7 +8,7 @@ import { pollUntil } from "./poll.ts";
 /** Kubernetes notices a dead node after 50 s. */
 const HEARTBEAT_MS = 120_000;
 
-/** Whether a Pod can use the volume of this claim. Throws `KubeError`. */
+/** Finds out whether a Pod can use the volume of this claim. Throws `KubeError`. */
 export async function readVolume(kube: Kube, claim: KubeObject | null, clock: Clock): Promise<Volume> {
   if (claim === null) return { state: "none" };
   if (claim.metadata["deletionTimestamp"] !== undefined || objectAt(claim, "status")["phase"] === "Lost")
@@ -28,7 +28,10 @@ export async function readVolume(kube: Kube, claim: KubeObject | null, clock: Cl
   return isUsable ? { state: "usable" } : { state: "node-down", node: node.name };
 }
 
-/** In a copied image, the old node looks ready at first. Only its next heartbeat proves it. */
+/**
+ * On a machine that was cloned from a disk image, the old node looks ready at first. Only a new
+ * heartbeat proves that a node is alive.
+ */
 async function isAlive(kube: Kube, { name }: ClusterNode, clock: Clock): Promise<boolean> {
   const lease = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", namespace: "kube-node-lease", name };
   const heartbeat = async (): Promise<unknown> => (await kube.get(lease))?.metadata["resourceVersion"];

@@ -5,8 +5,9 @@ import { removeObject } from "./apply-install.ts";
 import { INSTALLER_BINDING, INSTALLER_OBJECTS } from "./k3s-manifest.ts";
 
 /**
- * The last step of the Job for k3s. Without its binding it can delete nothing, so the binding
- * becomes the owner of the other objects, and Kubernetes deletes them. Throws `KubeError`.
+ * This is the last step of the Job for k3s. Without its ClusterRoleBinding the Job can delete
+ * nothing. So the binding becomes the owner of the other objects, and Kubernetes deletes them with
+ * it. Throws `KubeError`.
  */
 export async function removeInstaller(kube: Kube): Promise<void> {
   const binding = await kube.get(INSTALLER_BINDING);

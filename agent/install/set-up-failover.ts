@@ -26,15 +26,21 @@ import { pollUntil } from "./poll.ts";
 import { agentPods } from "./read-present.ts";
 
 const CLAIM = refOf(claimObject(null));
-/** Another one than that of the installer, which would drop its own fields of the same objects. */
+/**
+ * The installer's own field manager cannot be used, because an apply would then drop the fields
+ * that it has set on the same objects.
+ */
 const APPLY = { manager: "skerry-failover", force: true, dryRun: false };
-/** Keeps the agent at its data until the cluster has its state. */
+/**
+ * This value of the no-agent label keeps the agent on the node with its data, until its state is
+ * stored in the cluster.
+ */
 const UNTIL_SET_UP = "installing";
 const DELETION_MS = 300_000;
 
 /**
- * Lets the agent move between the nodes of a site that has several. Each step can be repeated.
- * Returns lines for a person. Throws `kube`.
+ * Lets the agent move between the nodes of a site that has several. Each step is idempotent.
+ * Returns lines to show to the user. Throws `kube`.
  */
 export async function setUpFailover(kube: Kube, clock: Clock, withinMs: number): Promise<string[]> {
   const acting = agentDeploymentRef((await readActingLease(kube))?.holder ?? AGENT_NAME);
@@ -47,7 +53,8 @@ export async function setUpFailover(kube: Kube, clock: Clock, withinMs: number):
     if (folder === null || nodes.length < 2) return [];
     const obstacle = await obstacleOf(kube, agent);
     if (obstacle !== null) return [`The agent cannot move to another node yet: ${obstacle}`];
-    // No agent has a claim yet, so the first one need not wait for the end of one.
+    // No agent holds the failover Lease yet. It is created as released, so that the first agent
+    // need not wait for it to expire.
     if ((await readFailoverLease(kube)).version === null) await writeFailoverLease(kube, RELEASED, null);
     lines.push(...(await applyObjects(kube, failoverObjects(folder), clock)));
   }
@@ -63,14 +70,14 @@ export async function setUpFailover(kube: Kube, clock: Clock, withinMs: number):
 }
 
 /**
- * Restores what an agent needs to start at a site that is set up, or partly so. Returns a line for
- * each change. Throws `kube`.
+ * Restores what an agent needs to start at a site where failover is set up, fully or in part.
+ * Returns a line for each change. Throws `kube`.
  */
 export async function repairFailover(kube: Kube, clock: Clock): Promise<string[]> {
   const folder = await readFolder(kube);
   if (folder === null) return [];
   const lines = await applyObjects(kube, failoverObjects(folder), clock);
-  // A Deployment starts no new version while the Pod of an old one exists.
+  // A Deployment starts no Pod of a new version while the Pod of an old version exists.
   await removePodsOfDeadNodes(
     kube,
     (await agentPods(kube)).filter((pod) => !isStaying(pod)),
@@ -81,14 +88,14 @@ export async function repairFailover(kube: Kube, clock: Clock): Promise<string[]
   if (claim !== null && isStaying(claim) && isShared && isStaying(volume)) return lines;
   if (volume !== null && !isShared) await releaseOwnVolume(kube, volume);
   await removeClaim(kube, claim, clock);
-  // A volume that had another claim is never bound again.
+  // Kubernetes never binds a volume again that belonged to another volume claim.
   for (const old of [volume, await kube.get(SHARED_VOLUME)]) await removeObject(kube, old);
   await untilGone(clock, "volume", async () => (await kube.get(SHARED_VOLUME)) === null);
   const changes = await applyObjects(kube, [sharedVolume(folder), claimObject(SHARED_VOLUME.name)], clock);
   return [...lines, ...(claim === null ? [] : [`deleted ${formatRef(CLAIM)}`]), ...changes];
 }
 
-/** The agent's folder on each node; null where the site is not set up. */
+/** Returns the agent's folder on each node, or null if failover is not set up. */
 export async function readFolder(kube: Kube): Promise<string | null> {
   const folder = objectAt((await kube.get(FAILOVER_CONFIG)) ?? {}, "data")[FAILOVER_VARIABLE];
   if (typeof folder === "string") return folder;
@@ -96,7 +103,10 @@ export async function readFolder(kube: Kube): Promise<string | null> {
   return volume?.metadata.name === SHARED_VOLUME.name ? folderOf(volume) : null;
 }
 
-/** Such a node never confirms the end of its Pods. The claim stops an agent that still runs. */
+/**
+ * A dead node never confirms that its Pods have ended. If an agent still runs there, the failover
+ * Lease stops it.
+ */
 export async function removePodsOfDeadNodes(kube: Kube, pods: readonly KubeObject[]): Promise<void> {
   const dead = new Set((await listNodes(kube)).flatMap(({ name, isReady }) => (isReady ? [] : name)));
   for (const pod of pods) if (dead.has(String(objectAt(pod, "spec")["nodeName"]))) await removeObject(kube, pod, 0);
@@ -111,7 +121,10 @@ export async function listNodes(kube: Kube): Promise<ClusterNode[]> {
   }
 }
 
-/** The agent must start once more, on the same node. */
+/**
+ * Returns why failover cannot be set up now, or null. The setup needs one more start of the agent
+ * on the same node.
+ */
 async function obstacleOf(kube: Kube, agent: KubeObject): Promise<string | null> {
   const sources = objectsAt(objectsAt(podSpecOf(agent), "containers")[0] ?? {}, "envFrom");
   if (!sources.some((source) => objectAt(source, "configMapRef")["name"] === FAILOVER))
@@ -130,13 +143,16 @@ async function obstacleOf(kube: Kube, agent: KubeObject): Promise<string | null>
   return isCordoned ? `its node is cordoned. Run \`kubectl uncordon ${name}\`, and this command again.` : null;
 }
 
-/** Afterwards, the folder outlives the volume, and the agent can start only on its node. */
+/**
+ * Makes the folder outlive its volume, and labels the other nodes so that the agent can start only
+ * on the node with the data.
+ */
 async function releaseOwnVolume(kube: Kube, volume: KubeObject): Promise<void> {
   const { required = {} } = objectAt(objectAt(volume, "spec"), "nodeAffinity");
   const pod = { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } } };
   const nodes = await listNodes(kube);
   const others = nodes.filter((node) => !mayRunOn(pod, { ...node, taints: [] }));
-  // Where the node with the data was deleted, any other one will do.
+  // If the node with the data was deleted, the agent may start on any other node.
   for (const node of others.length < nodes.length ? others : []) {
     if (NO_AGENT_LABEL in node.labels) continue;
     const metadata = { name: node.name, labels: { [NO_AGENT_LABEL]: UNTIL_SET_UP } } satisfies Metadata;
@@ -150,7 +166,10 @@ async function releaseOwnVolume(kube: Kube, volume: KubeObject): Promise<void> {
   );
 }
 
-/** A claim stays as long as a Pod on a node has it. New Pods get no node meanwhile. */
+/**
+ * A volume claim stays as long as a scheduled Pod uses it. New Pods are not scheduled in the
+ * meantime.
+ */
 async function removeClaim(kube: Kube, claim: KubeObject | null, clock: Clock): Promise<void> {
   await removeObject(kube, claim);
   await untilGone(clock, "claim", async () => {

@@ -18,7 +18,7 @@ import { applyObjects } from "./apply-install.ts";
 export const K3S_HOSTS = "/var/lib/rancher/k3s/agent/etc/containerd/certs.d";
 export const K3S_REGISTRIES = "/etc/rancher/k3s/registries.yaml";
 
-/** Only the nodes and Pods of the cluster reach its address. */
+/** Only the nodes and Pods of the cluster can reach the address of this Service. */
 const SERVICE: KubeObject = {
   apiVersion: "v1",
   kind: "Service",
@@ -27,8 +27,9 @@ const SERVICE: KubeObject = {
 } satisfies AsJson<V1Service>;
 
 /**
- * Makes containerd of this machine ask the agent for images first. It needs no restart. `hosts`:
- * containerd's `config_path`. Returns a line for each change. Throws `usage`, `config` and `kube`.
+ * Makes containerd on this machine ask the agent for images first. containerd needs no restart.
+ * `hosts` is its `config_path`. Returns a line for each change. Throws `usage`, `config` and
+ * `kube`.
  */
 export async function setUpNode(kube: Kube, hosts: string, clock: Clock): Promise<string[]> {
   const { node, names } = await ownNode(kube);
@@ -46,7 +47,7 @@ export async function setUpNode(kube: Kube, hosts: string, clock: Clock): Promis
   const service = await applyObjects(kube, [SERVICE], clock);
   const ip = String(objectAt((await kube.get(refOf(SERVICE))) ?? {}, "spec")["clusterIP"]);
   const files = await writeNodeFiles(hosts, K3S_REGISTRIES, `http://${isIPv6(ip) ? `[${ip}]` : ip}:${MIRROR_PORT}`);
-  // Last, because from now on the agent counts on the files.
+  // The annotation comes last, because it tells the agent that the files are in place.
   return [
     ...service,
     ...files,
@@ -54,7 +55,10 @@ export async function setUpNode(kube: Kube, hosts: string, clock: Clock): Promis
   ];
 }
 
-/** Lines that name the nodes which are not set up. None at a site where no node is. */
+/**
+ * Returns lines that name the nodes which are not set up. Returns none if no node of the site is
+ * set up.
+ */
 export async function remindOfNodes(kube: Pick<Kube, "list">): Promise<string[]> {
   const { names, setUp } = await ownNode(kube);
   const others = names.filter((name) => !setUp.includes(name));
@@ -65,7 +69,10 @@ export async function remindOfNodes(kube: Pick<Kube, "list">): Promise<string[]>
   ];
 }
 
-/** Without the Service, each pull would wait for its address. Returns a line for each change. */
+/**
+ * Undoes `setUpNode`. Otherwise, once the Service is gone, each pull would wait for its address.
+ * Returns a line for each change.
+ */
 export async function resetNode(kube: Kube, clock: Clock): Promise<string[]> {
   const { node, setUp } = await ownNode(kube);
   const hosts = objectAt(node?.metadata ?? {}, "annotations")[MIRROR_ANNOTATION];
@@ -77,9 +84,13 @@ export async function resetNode(kube: Kube, clock: Clock): Promise<string[]> {
   return [...files, ...(await applyObjects(kube, [annotated(node, {})], clock)), ...reminders];
 }
 
-/** `address`: of the agent; null removes it. Returns a line for each change. Throws `config`. */
+/**
+ * `address` is the agent's address, and null removes it. Returns a line for each change. Throws
+ * `config`.
+ */
 export async function writeNodeFiles(hosts: string, registries: string, address: string | null): Promise<string[]> {
-  // The agent itself never loads the library that keeps comments.
+  // The import is dynamic, so that the running agent never loads the YAML library that preserves
+  // comments.
   const { certificateKeys, withMirrorEndpoints, withMirrorHost } = await import("./node-mirror.ts");
   const changes: string[] = [];
   const edit = (file: string, change: (text: string) => string, missing = ""): void => {
@@ -110,7 +121,7 @@ function ownName(): string {
   return process.env["SKERRY_NODE"] ?? hostname().toLowerCase();
 }
 
-/** `setUp`: the names of the nodes that ask the agent. */
+/** `setUp` has the names of the nodes that ask the agent for images. */
 async function ownNode(
   kube: Pick<Kube, "list">,
 ): Promise<{ node: KubeObject | undefined; names: string[]; setUp: string[] }> {

@@ -12,8 +12,8 @@ import type { Kube } from "../kube/kube.ts";
 import { openHubMirror } from "../sources/open-hub-mirror.ts";
 
 /**
- * The bundles in the signed record of the site that runs in this cluster. They may be more than its
- * join file names. The hub gives the record for the site's key. Throws `AppError`.
+ * Returns the bundles in the signed record of this cluster's site, which may be more than its join
+ * file names. The request to the hub is signed with the site's report key. Throws `AppError`.
  */
 export async function siteBundles(kube: Pick<Kube, "get">, root: TrustedRoot, proxy: ProxyEnv): Promise<string[]> {
   const secret = await kube.get(SECRET);

@@ -11,12 +11,15 @@ import { pause } from "./poll.ts";
 import { PODS } from "./read-present.ts";
 
 const RBAC = "rbac.authorization.k8s.io/v1";
-/** Of `install`, `install --rights follow` and `install --k3s`. */
+/**
+ * `install`, `install --rights follow` and `install --k3s` create cluster-wide objects with these
+ * names.
+ */
 const CLUSTER_NAMES = [AGENT_NAME, `${AGENT_NAME}-follow`, "skerry-install"];
 
 /**
- * Deletes the agent with its keys and data, and its rights. What its bundles installed stays.
- * Returns what it deleted. Throws `KubeError`.
+ * Deletes the agent with its keys, its data and its permissions. What its bundles installed stays.
+ * Returns the deleted objects. Throws `KubeError`.
  */
 export async function uninstallAgent(kube: Kube, clock: Clock): Promise<string[]> {
   const clusterWide = ["ClusterRoleBinding", "ClusterRole"].flatMap((kind) =>
@@ -30,7 +33,8 @@ export async function uninstallAgent(kube: Kube, clock: Clock): Promise<string[]
   const namespace = { apiVersion: "v1", kind: "Namespace", namespace: "", name: AGENT_NAMESPACE };
   const volume = { apiVersion: "v1", kind: "PersistentVolume", namespace: "", name: AGENT_NAME };
   const deleted: string[] = [];
-  // The Job for k3s would install it again. The agent goes before its rights and its holder Pods.
+  // The Job for k3s is deleted first, because it would install the agent again. The agent is
+  // deleted before its permissions and its holder Pods.
   for (const ref of [
     ...INSTALLER_OBJECTS,
     namespace,
@@ -47,7 +51,7 @@ export async function uninstallAgent(kube: Kube, clock: Clock): Promise<string[]
   return deleted;
 }
 
-/** False where there is none. */
+/** Returns false if the object does not exist. */
 async function removeAndWait(kube: Kube, ref: ObjectRef, clock: Clock): Promise<boolean> {
   for (let found = false; ; found = true) {
     const object = await kube.get(ref);
@@ -55,7 +59,7 @@ async function removeAndWait(kube: Kube, ref: ObjectRef, clock: Clock): Promise<
     try {
       await removeObject(kube, object);
     } catch (error) {
-      // A namespace that is being deleted refuses another request.
+      // The API server refuses a second request to delete a namespace that is terminating.
       if (!(error instanceof KubeError) || !/^(?:conflict|terminating)$/.test(error.errorClass)) throw error;
     }
     await pause(clock);

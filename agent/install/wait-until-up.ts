@@ -11,8 +11,8 @@ import { agentPods } from "./read-present.ts";
 const MAX_RESTARTS = 2;
 
 /**
- * Returns null when the agent is ready, or why it is not: after this time, or when it crashes again
- * and again. Throws `KubeError`.
+ * Returns null when the agent is ready. Returns why it is not ready after `withinMs`, or as soon as
+ * it crashes repeatedly. Throws `KubeError`.
  */
 export async function waitUntilUp(
   kube: Pick<Kube, "get" | "list">,
@@ -36,7 +36,7 @@ export async function waitUntilUp(
     if (now !== problem) onProblem(now);
     problem = now;
     if (failing === undefined) return false;
-    // Only new restarts count: this may still be the Pod from before the install.
+    // Only new restarts count, because this may still be the Pod from before the installation.
     const { name, restarts } = podStatus(failing);
     const before = restartsBefore.get(name) ?? restarts;
     restartsBefore.set(name, before);

@@ -20,13 +20,14 @@ export interface Expected {
   rootDigest: string;
   reportKey: string;
   box: string;
-  /** The only site that it may become. */
+  /** The only site that the machine may become. */
   site?: string | undefined;
 }
 
 /**
- * The hub only relays what the owners signed: the chain of roots from the pinned one, and a site
- * record that names the keys of this machine. Throws a refusal.
+ * Verifies the hub's answer. The hub only relays what the owners have signed, which is the chain of
+ * roots from the pinned root, and a site record that names the keys of this machine. Throws a
+ * refusal.
  */
 export function verifyAcceptance({ roots, record }: TrustMessage, expected: Expected): VerifiedAnswer {
   const { newRoots, refused } = extendRootChain(new Map(), roots.map(fromRelay), expected.rootDigest);
@@ -45,7 +46,7 @@ export function verifyAcceptance({ roots, record }: TrustMessage, expected: Expe
   };
 }
 
-/** Repeating it changes nothing. */
+/** This function is idempotent. */
 export function storeAcceptance(store: AgentStore, { roots, record, document }: VerifiedAnswer): void {
   store.transaction("join.accept", () => {
     for (const { root, document: signed } of roots) store.saveRoot(root.document.number, signed);

@@ -9,14 +9,15 @@ import { writeDurably } from "../../shared/files/write-durably.ts";
 const acceptedSite = z.strictObject({
   fleet: dnsLabel,
   site: siteId,
-  /** Digest of the root that the site began with: a newer join file may have another one. */
+  /** The digest of the root that the site began with. A newer join file may name another root. */
   root: sha256,
 });
 export type AcceptedSite = z.infer<typeof acceptedSite>;
 
 /**
- * Which site this machine became when the operator accepted it. null before that, and where the
- * file is damaged: then the agent learns it from the backup in the cluster.
+ * Returns which site this machine became when the operator accepted it. Returns null before that,
+ * and if the file is damaged. In that case the agent learns its site from the backup in the
+ * cluster.
  */
 export function readAcceptedSite(dataDir: string): AcceptedSite | null {
   const file = fileIn(dataDir);
@@ -33,7 +34,7 @@ export function saveAcceptedSite(dataDir: string, accepted: AcceptedSite): void 
   writeDurably(fileIn(dataDir), JSON.stringify(accepted));
 }
 
-/** A person who may not read the file must not be told that the machine is no site. */
+/** A user who may not read the file must not be told that the machine is not a site. */
 function isReadable(file: string): boolean {
   try {
     accessSync(file, constants.R_OK);

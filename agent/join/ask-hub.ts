@@ -3,16 +3,16 @@ import { AppError } from "../../shared/errors.ts";
 import { type HttpClient, readBody } from "../../shared/http/http-client.ts";
 import { type JoinRequest, joinAnswer } from "../../shared/messages/join.ts";
 
-/** Roots, record and head, with their signatures. */
+/** The answer contains the roots, the site record and the head, with their signatures. */
 const ANSWER_MAX_BYTES = 32 * 1024 * 1024;
 const REDIRECTS = [301, 302, 303, 307, 308];
 
-/** The part of a problem (RFC 9457) that is for people. */
+/** These fields of an RFC 9457 problem are meant for people. */
 const problem = z.looseObject({ detail: z.string(), fix: z.optional(z.string()) });
 
 /**
- * Sends `POST /join`. Throws what `HttpClient` throws; `sender` where the hub refuses, with its own
- * words; `malformed` where no hub answers.
+ * Sends `POST /join`. Throws what `HttpClient` throws. Also throws `sender` with the hub's own
+ * message if the hub refuses, and `malformed` if the answer does not come from a hub.
  */
 export async function askToJoin(
   client: Pick<HttpClient, "request">,

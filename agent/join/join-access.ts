@@ -1,18 +1,21 @@
 import { readCredentials } from "../../shared/http/credential-files.ts";
 import { type JoiningConfig, readJoinFile } from "./read-config.ts";
 
-/** How a machine asks to become a site. Without a join file, it has neither batch nor secret. */
+/**
+ * What a machine needs to ask to become a site. Without a join file, it has neither a batch nor a
+ * secret.
+ */
 export interface JoinAccess {
   url: string;
-  /** PEM; empty: the public authorities count. */
+  /** The trusted certificates in PEM. If this is empty, the public authorities are trusted. */
   pins: string;
   batch?: string;
   secret?: string;
-  /** The only site that it may become. */
+  /** The only site that the machine may become. */
   site?: string | undefined;
 }
 
-/** Throws as `readJoinFile`. */
+/** Throws the same errors as `readJoinFile`. */
 export function joinAccess({ join, wanted }: Pick<JoiningConfig, "join" | "wanted">): JoinAccess {
   if (typeof join !== "string") {
     return { url: join.url, pins: readCredentials({ caFile: join.caFile }).ca ?? "", site: wanted };

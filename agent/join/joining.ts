@@ -26,7 +26,10 @@ import type { Machine } from "./machine.ts";
 import { openKeys, openMachineKeys } from "./machine-keys.ts";
 import { acceptedConfig, type JoiningConfig } from "./read-config.ts";
 
-/** After a `waiting`: an installer may stand next to the machine. */
+/**
+ * After the answer `waiting`, the machine asks again within this time, because a technician may be
+ * standing next to it.
+ */
 const WAITING_MAX_MS = 60_000;
 const FIRST_RETRY_MS = 2_000;
 const KUBE_RETRY_MS = 5_000;
@@ -49,7 +52,7 @@ export class Joining {
   private readonly deps: JoiningDeps;
   private readonly access: JoinAccess;
   private state: ExplainedFailure | { message: string; fix: null } = { message: "starting", fix: null };
-  /** It has asked the hub, or knows why it cannot. */
+  /** This is true once the machine has asked the hub, or knows why it cannot ask. */
   hasTried = false;
   private words: string | null = null;
   private isStopped = false;
@@ -66,7 +69,7 @@ export class Joining {
     return { hub: this.access.url, hostname, serial, ...this.state, words: this.words };
   }
 
-  /** Asks now, without waiting for the next time. */
+  /** Asks the hub at once, without waiting for the next attempt. */
   readonly askNow = () => this.endWait();
 
   stop(): void {
@@ -75,13 +78,15 @@ export class Joining {
   }
 
   /**
-   * The configuration of the accepted site; null after `stop`. A kill at any point changes nothing.
+   * Returns the configuration of the accepted site, or null after `stop`. The agent can safely be
+   * killed at any point.
    */
   async run(): Promise<AgentConfig | null> {
     const { config, deps } = this;
     const before = await this.readBackup();
     const pinned = before && firstRootDigest(before.backup, config.root.digest);
-    // Its sources have everything else. The hub alone has an address only where there is a root.
+    // A site with a backup gets everything else from its sources. But if the hub is its only
+    // source, it needs a root to know the hub's address.
     const needsHub = pinned === null && config.sources.every(({ mirror }) => mirror === "hub");
     if (before !== null && !needsHub) return this.finish(before.site, pinned ?? config.root.digest);
     const limits = { baseMs: FIRST_RETRY_MS, maxMs: durationMs(config.reconnect.atMost) };
@@ -97,7 +102,9 @@ export class Joining {
     return null;
   }
 
-  /** null while the operator has not accepted the machine, or where the hub cannot be asked. */
+  /**
+   * Returns null while the operator has not accepted the machine, or if the hub cannot be asked.
+   */
   private async ask(backup: BackupReading | null): Promise<AgentConfig | null> {
     const { config, deps, access } = this;
     const { pins, secret } = access;
@@ -147,7 +154,8 @@ export class Joining {
       ...(access.site !== undefined && { site: access.site }),
     };
     if (access.secret === undefined && access.site !== undefined) {
-      // Its list of words takes memory that a site does not need.
+      // The import is dynamic, because the word list takes memory that an accepted site does not
+      // need.
       const { joinWords } = await import("../../shared/crypto/join-words.ts");
       this.words = joinWords({ ...statement, site: access.site });
     }
@@ -155,8 +163,8 @@ export class Joining {
   }
 
   /**
-   * A site that lost its disk is still that site. Waits for the API server, because new keys would
-   * need a new site record.
+   * A site that has lost its disk is still the same site. This method waits for the API server,
+   * because new keys would need a new site record.
    */
   private async readBackup(): Promise<{ site: string; backup: BackupReading } | null> {
     const { config, deps } = this;
@@ -205,8 +213,8 @@ export class Joining {
 }
 
 /**
- * The root that the site began with: its join file may be newer. null unless the roots of the
- * backup lead to the one of the join file.
+ * Returns the digest of the root that the site began with, because its join file may be newer.
+ * Returns null unless the roots in the backup lead to the root of the join file.
  */
 function firstRootDigest(backup: BackupReading, ofJoinFile: string): string | null {
   const roots = "kept" in backup ? (backup.kept.roots ?? []).map(fromRelay) : [];

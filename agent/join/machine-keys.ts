@@ -17,7 +17,7 @@ export interface SiteKeys {
   boxKey: BoxKey;
 }
 
-/** `backup`: what the cluster has of the keys. */
+/** `backup` is the backup of the keys in the cluster. */
 export async function openKeys(dataDir: string, backup: BackupReading, deps: Deps): Promise<SiteKeys> {
   const storage = { read: async () => backup };
   return {
@@ -27,15 +27,15 @@ export async function openKeys(dataDir: string, backup: BackupReading, deps: Dep
 }
 
 /**
- * The keys of a machine that is no site yet. A disk may be copied to other machines after its first
- * start: there, the keys are made again. `machine`: the id of this one.
+ * Opens the keys of a machine that is not a site yet. `machine` is the id of this machine. A disk
+ * may be cloned to other machines after its first start, and each clone then creates new keys.
  */
 export async function openMachineKeys(dataDir: string, machine: string, deps: Deps): Promise<SiteKeys> {
   const owner = join(dataDir, "machine");
   const isSame = existsSync(owner) && readTextFile(owner, "cannot read whose keys these are") === machine;
   if (!isSame) {
-    // In this order: a kill in between must not leave the keys of another machine as if they were
-    // ours.
+    // The keys are deleted first. Otherwise, after a kill in between, the keys of another machine
+    // would pass for the keys of this machine.
     for (const name of ["report.key", "box.key"]) rmSync(join(dataDir, name), { force: true });
     writeDurably(owner, machine);
   }

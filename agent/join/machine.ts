@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 
 export interface Machine {
-  /** Differs between two machines, also where both started from one image. */
+  /** The id differs between two machines, even if both started from the same disk image. */
   id: string;
   hostname: string;
   /** The serial number in the firmware. */
@@ -15,9 +15,9 @@ const DMI = "sys/class/dmi/id";
 const MAX_TEXT = 128;
 
 /**
- * What tells this machine from others that started from the same image, with the same database and
- * volumes. A pod sees the hardware of its node, but not its `machine-id`. Only root may read most
- * of these files. `root`: the folder of the file system.
+ * Reads what distinguishes this machine from others that started from the same disk image, with the
+ * same database and volumes. A Pod sees the hardware of its node, but not the node's `machine-id`.
+ * Only the root user may read most of these files. `root` is the top folder of the file system.
  */
 export function readMachine(root = "/", env: Readonly<Record<string, string | undefined>> = process.env): Machine {
   const read = (...path: string[]) => readLine(join(root, ...path));
@@ -28,13 +28,13 @@ export function readMachine(root = "/", env: Readonly<Record<string, string | un
   const parts = [...uuids, serial, ...diskSerials(root)];
   return {
     id: sha256Hex(parts.join("\n")),
-    // The name of a pod says nothing to people.
+    // The node's name is preferred, because the name of a Pod means nothing to people.
     hostname: printable(env["SKERRY_NODE"] || hostname()),
     ...(serial !== "" && { serial }),
   };
 }
 
-/** Of built-in disks: a USB stick may come and go. */
+/** Only built-in disks count, because a USB drive may come and go. */
 function diskSerials(root: string): string[] {
   const disks = filesIn(join(root, "sys/block")).filter((name) => /^(?:nvme|mmcblk)\d+(?:n\d+)?$/.test(name));
   return disks.toSorted().map((name) => {
@@ -55,7 +55,7 @@ function readLine(file: string): string {
   return printable(readText(file).replaceAll("\0", ""));
 }
 
-/** As the hub takes it: people read it in terminals. */
+/** The hub accepts only printable ASCII here, because people read these texts in terminals. */
 function printable(text: string): string {
   return text
     .trim()
@@ -63,7 +63,7 @@ function printable(text: string): string {
     .slice(0, MAX_TEXT);
 }
 
-/** Empty where the file is missing or not readable. */
+/** Returns an empty string if the file is missing or unreadable. */
 function readText(file: string): string {
   try {
     return readFileSync(file, "utf8");

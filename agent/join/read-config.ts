@@ -8,10 +8,10 @@ import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
 import { type AgentConfig, config, configWithJoinFile, readConfig, resolvePaths } from "../config.ts";
 import { type AcceptedSite, readAcceptedSite } from "./accepted-site.ts";
 
-/** The configuration of a machine that is no site yet. */
+/** The configuration of a machine that is not a site yet. */
 export type JoiningConfig = Omit<AgentConfig, "site" | "join"> & {
   join: NonNullable<AgentConfig["join"]>;
-  /** The site that it wants to be. */
+  /** The site that the machine asks to become. */
   wanted?: string;
 };
 
@@ -19,10 +19,12 @@ export function isJoining(read: AgentConfig | JoiningConfig): read is JoiningCon
   return !("site" in read);
 }
 
-/** The schema needs a site, also where the hub has not given one yet. */
+/** The schema requires a site, so this placeholder is used until the hub has assigned one. */
 const NO_SITE_YET = "joining";
 
-/** Throws as `readConfig`; also `fleet` where the machine is a site of another fleet. */
+/**
+ * Throws the same errors as `readConfig`, and `fleet` if the machine is a site of another fleet.
+ */
 export function readSiteConfig(file: string): AgentConfig | JoiningConfig {
   const read = withJoinFile(file) ?? { full: readConfig(file) };
   const { join, site, ...common } = read.full;
@@ -48,7 +50,7 @@ export function acceptedConfig(
   return { ...common, site: accepted.site, root: { digest: accepted.root } };
 }
 
-/** For commands that need a site. */
+/** Reads the configuration for commands that work only after the machine has become a site. */
 export function readAcceptedConfig(file: string): AgentConfig {
   const read = readSiteConfig(file);
   if (!isJoining(read)) return read;
@@ -62,13 +64,14 @@ export function readJoinFile(file: string): JoinFile {
   return readConfigFile(file, joinFile);
 }
 
-/** null where the configuration names no join file. */
+/** Returns null if the configuration names no join file. */
 function withJoinFile(file: string): { full: AgentConfig; joinFile: JoinFile } | null {
   const text = readTextFile(file, "the configuration file cannot be read", "give its path with --config");
   const own = readYamlDocuments(text, file)[0]?.value;
   const path = typeof own === "object" && own !== null && "join" in own ? own.join : undefined;
   if (typeof path !== "string") return null;
-  // Names the lines of errors, which the joined keys no longer have.
+  // The file is validated on its own first, because errors in the merged configuration have no line
+  // numbers.
   readConfigFile(file, configWithJoinFile);
   const joined = readJoinFile(resolve(dirname(file), path));
   const { agent, fleet, root, site = NO_SITE_YET } = joined;

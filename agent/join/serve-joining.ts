@@ -11,7 +11,8 @@ import type { Joining } from "./joining.ts";
 import type { JoiningConfig } from "./read-config.ts";
 
 /**
- * The site page and the status of a machine that is no site yet. Returns a function that stops it.
+ * Serves the site page and the status of a machine that is not a site yet. Returns a function that
+ * stops the server.
  */
 export function serveJoining(config: JoiningConfig, joining: Joining, deps: { clock: Clock; log: Log }): () => void {
   const { page, dataDir } = config;
@@ -22,7 +23,7 @@ export function serveJoining(config: JoiningConfig, joining: Joining, deps: { cl
     {
       ...deps,
       status,
-      // The installer waits for this, and then tells the operator to accept the machine.
+      // The installer waits for readiness, and then tells the operator to accept the machine.
       isReady: () => joining.hasTried,
       metrics: () => metricsText(status(), newCounters(), { up: 0, down: 0 }),
       hold: (request) => writeHoldRequest(files, { by: "page", ...request }),

@@ -3,8 +3,8 @@ import type { Clock, Random } from "../../shared/ports.ts";
 import { type Kube, KubeError } from "./kube.ts";
 
 /**
- * Failures in a row before requests pause: as many as run in parallel, so that one bad object does
- * not cause it.
+ * Requests pause after this many consecutive failures. It equals the number of parallel requests,
+ * so that one bad object does not cause a pause.
  */
 const FAILURES_TO_OPEN = 8;
 const PAUSE: Backoff = { firstMs: 500, maxMs: 30_000, jitter: "half" };
@@ -15,9 +15,11 @@ interface BreakerDeps {
 }
 
 /**
- * Pauses requests while the API server is overloaded or unreachable, longer each time and never
- * less than its Retry-After. During a pause, requests fail with the server's last error. Then one
- * request tests whether it answers again. Watches have their own backoff. Logs come from a kubelet,
+ * Pauses requests while the API server is overloaded or unreachable. Each pause is longer than the
+ * last, and never shorter than the server's Retry-After. During a pause, requests fail with the
+ * server's last error. Then one request tests whether the server answers again.
+ *
+ * Watches are exempt, because they have their own backoff. So are logs, which come from a kubelet
  * whose failures say nothing about the API server.
  */
 export function withCircuitBreaker<K extends Kube>(kube: K, deps: BreakerDeps): K {
@@ -44,7 +46,10 @@ export function withCircuitBreaker<K extends Kube>(kube: K, deps: BreakerDeps): 
   return Object.assign(Object.create(kube) as K, methods);
 }
 
-/** A 500 may concern one object alone: its webhook is down, or its manifest is wrong. */
+/**
+ * A 500 does not count, because it may concern only one object whose webhook is down or whose
+ * manifest is wrong.
+ */
 function isServerTrouble({ errorClass, status }: KubeError): boolean {
   if (errorClass === "unreachable" || errorClass === "throttled") return true;
   return errorClass === "server" && [502, 503, 504].includes(status);

@@ -3,13 +3,16 @@ import { KubeError, type KubeErrorClass } from "./kube.ts";
 import { asJsonObject, parseJsonObject } from "./rest-body.ts";
 import { redactedServerMessage } from "./server-message.ts";
 
-/** Seconds. A proxy with a Retry-After of a week would stop the site for a week. */
+/**
+ * The limit is in seconds. Without it, a proxy with a Retry-After of a week would stop the site for
+ * a week.
+ */
 const MAX_RETRY_AFTER = 300;
 
 export interface Answer {
   status: number;
   contentType: string;
-  /** Seconds. */
+  /** The value of Retry-After, in seconds. */
   retryAfter: number | undefined;
   body: string;
 }
@@ -22,15 +25,18 @@ interface Cause {
 
 interface StatusFacts {
   status: number;
-  /** The body is not a `Status`, but text of the server or of a proxy. */
+  /**
+   * This is true if the body is not a `Status` object, but plain text from the server or a proxy.
+   */
   plain: boolean;
   reason: string;
   message: string;
   /**
-   * The resource that the error is about, such as `namespaces`; empty where the server named none.
+   * The resource that the error is about, such as `namespaces`. It is empty if the server named
+   * none.
    */
   resource: string;
-  /** `Deployment.apps`. */
+  /** The kind with its API group, such as `Deployment.apps`. */
   kind: string;
   causes: readonly Cause[];
 }
@@ -45,7 +51,10 @@ interface ErrorRule {
 const messageMatches = (pattern: RegExp) => (answer: StatusFacts) => pattern.test(answer.message);
 const hasCause = (reason: string) => (answer: StatusFacts) => answer.causes.some((cause) => cause.reason === reason);
 
-/** Answers of Kubernetes 1.30 to 1.37 (`test/golden/kube-errors`). The first match counts. */
+/**
+ * These rules cover the answers of Kubernetes 1.30 to 1.37, which are recorded in
+ * `test/golden/kube-errors`. The first match counts.
+ */
 export const ERROR_RULES: readonly ErrorRule[] = [
   {
     status: "any",
@@ -87,7 +96,8 @@ export const ERROR_RULES: readonly ErrorRule[] = [
     errorClass: "forbidden",
     message: "it grants rights that the agent does not have",
   },
-  // For about a second after its start, a server also answers this to users that have the right.
+  // For about a second after its start, a server gives this answer even to users that have the
+  // permission.
   {
     status: 403,
     when: messageMatches(/ cannot \S+ (resource|path) "/),
@@ -150,7 +160,8 @@ export const ERROR_RULES: readonly ErrorRule[] = [
     message: "another object has taken its name",
   },
   {
-    // With a cause of another kind, the server would also refuse the recreated object.
+    // All causes must be immutable fields. With any other cause, the server would refuse the
+    // recreated object too.
     status: 422,
     when: ({ kind, causes }) => causes.length > 0 && causes.every((cause) => isImmutable(kind, cause)),
     errorClass: "immutable",
@@ -176,7 +187,8 @@ export const ERROR_RULES: readonly ErrorRule[] = [
     errorClass: "manifest",
     message: "its schema does not have this field",
   },
-  // Other answers with 500 and no reason pass, such as that of a database without a leader.
+  // Only the following answers with status 500 are permanent. Others are temporary, such as that of
+  // a database without a leader.
   {
     status: 500,
     when: messageMatches(/^failed to (create typed patch object|convert new object)/),
@@ -200,7 +212,7 @@ export const ERROR_RULES: readonly ErrorRule[] = [
   { status: "any", errorClass: "server", message: "the API server failed" },
 ];
 
-/** The server's own message would only repeat these. */
+/** For these classes, the server's own message adds nothing. */
 const SELF_EXPLANATORY: ReadonlySet<KubeErrorClass> = new Set([
   "missing-namespace",
   "missing-kind",
@@ -210,15 +222,15 @@ const SELF_EXPLANATORY: ReadonlySet<KubeErrorClass> = new Set([
   "no-dry-run",
 ]);
 
-/** `where`: the object or kind of the request. `sent`: the object in its body. */
+/** `where` names the object or kind of the request, and `sent` is the object in its body. */
 export function errorFromAnswer(answer: Answer, where: string, sent?: KubeObject): KubeError {
   const status = /\bjson\b/.test(answer.contentType) ? parseJsonObject(answer.body) : undefined;
-  // An HTML page comes from a proxy, and is no message to quote.
+  // An HTML page comes from a proxy, and is not worth quoting.
   const message = /\bhtml\b/.test(answer.contentType) ? "" : answer.body;
   return errorFromStatus(status ?? { message }, answer, where, sent);
 }
 
-/** `status`: the `Status` object of an answer, or of an ERROR event of a watch. */
+/** `status` is the `Status` object of an answer, or of an ERROR event of a watch. */
 export function errorFromStatus(
   status: JsonObject,
   answer: { status: number; retryAfter?: number | undefined },
@@ -255,7 +267,7 @@ export function errorFromStatus(
   });
 }
 
-/** For a successful answer with unexpected content. */
+/** Returns the error for a successful answer with unexpected content. */
 export function invalidAnswer(content: string, where: string): KubeError {
   return new KubeError("server", `the API server sent ${content}`, { status: 200, reason: "", where });
 }
@@ -269,7 +281,7 @@ function text(value: Json | undefined): string {
   return typeof value === "string" ? value : "";
 }
 
-/** The field path in a schema error. The server reports only the first wrong field. */
+/** Matches the field path in a schema error. The server reports only the first invalid field. */
 const TYPED_PATH =
   /^failed to create typed patch object \([^)]*\): (?:errors:\s+)?((?:\.[\w$/-]+|\[[^\]\n]{0,80}\])+): /;
 const MAX_FIELDS = 16;
@@ -281,22 +293,25 @@ function fieldsOf({ causes, status, message }: StatusFacts): string[] {
 }
 
 /**
- * Ends of messages about an invalid value. They start with the value itself, which can contain any
- * text.
+ * Matches the end of a message about an invalid value. Such a message starts with the value itself,
+ * which can contain any text.
  */
 const INVALID_VALUE = /: (?:field is immutable|may not change once set|cannot change roleRef)$/;
 /**
- * Beginnings of messages about a forbidden change. They may end with the difference, which contains
- * values.
+ * Matches the beginning of a message about a forbidden change. Such a message may end with a diff,
+ * which contains values.
  */
 const FORBIDDEN_CHANGE =
   /^Forbidden: (?:field is immutable|spec(?:\.\w+)? is immutable after creation|updates to |pod updates may not change |may not be changed in an update)/;
 
 /**
- * Whether the server refuses the field only because the object exists, so that it could be deleted
- * and created again. Kubernetes has no error code for this, only these messages (1.30 to 1.37). An
- * unknown message counts as a wrong manifest, so that nothing is deleted by mistake. `kind`:
- * `Deployment.apps`. Controllers of custom kinds write messages of their own, which do not count.
+ * Returns true if the server refuses the field only because the object exists, so that deleting and
+ * recreating the object would work. Kubernetes has no error code for this, only these messages
+ * (1.30 to 1.37). An unknown message counts as an invalid manifest, so that nothing is deleted by
+ * mistake.
+ *
+ * `kind` includes the group, as in `Deployment.apps`. Controllers of custom kinds write their own
+ * messages, which do not count.
  */
 export function isImmutable(
   kind: string,

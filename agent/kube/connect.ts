@@ -8,8 +8,8 @@ import type { RequestLimits } from "./rest-request.ts";
 import { type ServerAccess, Transport } from "./rest-transport.ts";
 
 /**
- * What is missing comes from the pod's service account. `kubeconfig` is a path, and its current
- * context is used.
+ * Missing settings come from the Pod's service account. `kubeconfig` is the path of a file whose
+ * current context is used.
  */
 export type KubeSettings =
   | { server?: string | undefined; tokenFile?: string | undefined; caFile?: string | undefined }
@@ -17,7 +17,10 @@ export type KubeSettings =
 
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 const MIB = 1024 * 1024;
-/** Longer than the API server's own timeouts (34 s), because its error says more than ours. */
+/**
+ * This is longer than the API server's own timeouts (34 s), because the server's error is more
+ * informative than a client timeout.
+ */
 const TIMEOUT_MS = 40_000;
 
 /**
@@ -47,7 +50,7 @@ function fromFiles(settings: Exclude<KubeSettings, { kubeconfig: string }>): Ser
   };
 }
 
-/** An address, because the cluster's DNS may be down. */
+/** Uses the IP address of the API server, because the cluster's DNS may be down. */
 function serverOfPod(): string {
   const host = process.env["KUBERNETES_SERVICE_HOST"];
   if (host === undefined) {
@@ -62,8 +65,8 @@ function serverOfPod(): string {
 
 /**
  * Reads the file again after it was replaced, because the kubelet renews tokens about once an hour.
- * Synchronous, because these files are in memory: an asynchronous `stat` before each request takes
- * ten times as long.
+ * The calls are synchronous, because these files are in memory, and an asynchronous `stat` before
+ * each request takes ten times as long.
  */
 function cachedFile(path: string): () => string {
   let readMtimeMs = Number.NaN;
@@ -84,7 +87,8 @@ function cachedFile(path: string): () => string {
 }
 
 /**
- * All connections share one context. Otherwise each parses the certificates again and keeps them.
+ * All connections share one TLS context. Otherwise each connection would parse and keep its own
+ * copy of the certificates.
  */
 function cachedContext(file: () => string): () => SecureContext {
   let contextCa = "";
@@ -114,7 +118,7 @@ async function fromKubeconfig(path: string): Promise<ServerAccess> {
   return {
     server: serverUrl(cluster.server),
     credentials: async () => {
-      // The library renews the token of an exec plugin.
+      // This runs for each request, so that the library can renew the token of an exec plugin.
       const headers: Record<string, string> = {};
       const options: RequestOptions & ConnectionOptions = { headers };
       try {

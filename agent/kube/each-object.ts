@@ -1,7 +1,10 @@
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { KindRef, Kube, WatchEvent } from "./kube.ts";
 
-/** A watch begins with a list in pages, so that a long one takes little memory. It ends there. */
+/**
+ * Calls `onObject` for each object of a kind. It uses the initial list of a watch, which comes in
+ * pages and so takes little memory, and then ends the watch.
+ */
 export async function eachObject(
   kube: Pick<Kube, "watch">,
   kind: KindRef,

@@ -3,33 +3,36 @@ import type { JsonObject, KubeObject, ObjectRef } from "../../shared/kubernetes/
 
 /**
  * The requests that the agent sends to a Kubernetes API server. They throw `KubeError` and do not
- * retry. `test/contract/kube` checks them on the lab's API server and on a real one.
+ * retry. `test/contract/kube` checks them against the lab's API server and a real one.
  */
 export interface Kube {
-  /** Server-side apply. `force` takes over fields that other managers own. */
+  /** Sends a server-side apply. `force` takes over fields that other managers own. */
   apply(object: KubeObject, options: ApplyOptions): Promise<Applied>;
-  /** null where the object, its namespace or its kind does not exist. */
+  /** Returns null if the object, its namespace or its kind does not exist. */
   get(ref: ObjectRef): Promise<KubeObject | null>;
   /**
-   * Deletes the object with this UID; a `conflict` where it has another one. `deleting`: a
-   * finalizer or a grace period still keeps the object. With `graceSeconds` 0, a Pod goes without
-   * an answer of its node.
+   * Deletes the object with this UID, and throws `conflict` if the object has another UID. Returns
+   * `deleting` while a finalizer or a grace period keeps the object. If `graceSeconds` is 0, a Pod
+   * is removed without confirmation from its node.
    */
   remove(
     ref: ObjectRef,
     options: { uid: string; propagation: "Background" | "Foreground" | "Orphan"; graceSeconds?: number | undefined },
   ): Promise<"gone" | "deleting">;
-  /** Changes who owns which fields. A `conflict` where the object is no longer the same as `of`. */
+  /**
+   * Changes which manager owns which fields. Throws `conflict` if the object has changed since `of`
+   * was read.
+   */
   setManagedFields(of: KubeObject, ownership: Ownership): Promise<KubeObject>;
   list(kind: KindRef, options: Selection): Promise<{ objects: KubeObject[]; resourceVersion: string }>;
   /**
-   * Watches from `resourceVersion`. Without it, reports all objects first, and then `synced`.
-   * Resolves when the server ends the watch or `signal` aborts. Throws `expired` where the server
-   * no longer has this resource version.
+   * Watches from `resourceVersion`. Without that option, it first reports all objects, and then
+   * `synced`. Resolves when the server ends the watch or `signal` aborts. Throws `expired` if the
+   * server no longer has this resource version.
    */
   watch(kind: KindRef, options: WatchOptions): Promise<void>;
   /**
-   * The end of a container's log, within 10 s. null where there is none: the Pod is gone, or the
+   * Reads the end of a container's log within 10 s. Returns null if the Pod is gone or the
    * container has not run. The text can contain secrets and control characters.
    */
   readLog(pod: ObjectRef, options: LogOptions): Promise<string | null>;
@@ -37,16 +40,16 @@ export interface Kube {
 
 export interface LogOptions {
   container: string;
-  /** The log of the run before the last restart. */
+  /** If this is true, the log is that of the run before the last restart. */
   previous: boolean;
   lines: number;
-  /** Where the lines are longer than this, their beginning is left out. */
+  /** If the lines have more bytes than this in total, the beginning is left out. */
   maxBytes: number;
 }
 
-/** A request that RBAC allows or not. */
+/** A request that RBAC may allow or deny. */
 export interface Right {
-  /** Empty for the core group. */
+  /** This is empty for the core API group. */
   group: string;
   resource: string;
   verb: string;
@@ -54,12 +57,12 @@ export interface Right {
   name?: string;
 }
 
-/** Asks the API server what this client may do. Throws as `Kube`. */
+/** Asks the API server what this client may do. Throws `KubeError`. */
 export interface Rights {
   mayI(right: Right): Promise<boolean>;
 }
 
-/** When a certificate is valid, ms. */
+/** The validity period of a certificate, in ms since 1970. */
 export interface Validity {
   from: number;
   until: number;
@@ -67,11 +70,14 @@ export interface Validity {
 
 /** What the servers of the cluster say about themselves. */
 export interface Servers {
-  /** Of the API server at the start of the last watch, ms. Null before that, and without TLS. */
+  /**
+   * When the API server's certificate expires, in ms since 1970, as seen at the start of the last
+   * watch. It is null before the first answer, and without TLS.
+   */
   readonly certificateEndsAt: number | null;
   /**
-   * `/stats/summary` of a kubelet. The API server passes it on only with the right `nodes/proxy`,
-   * which also allows commands in every Pod. Throws as `Kube`.
+   * Reads `/stats/summary` directly from a kubelet. Going through the API server would need the
+   * permission `nodes/proxy`, which also allows commands in every Pod. Throws `KubeError`.
    */
   kubeletStats(host: string, port: number): Promise<{ summary: JsonObject; certificate: Validity | null }>;
 }
@@ -81,7 +87,10 @@ export interface KindRef {
   kind: string;
 }
 
-/** Without `namespace`: all namespaces. `labels`: a label selector. `name`: only this object. */
+/**
+ * Without `namespace`, all namespaces are selected. `labels` is a label selector, and `name`
+ * selects a single object.
+ */
 export interface Selection {
   namespace?: string;
   labels?: string;
@@ -96,7 +105,7 @@ export interface ApplyOptions {
 
 export interface Applied {
   object: KubeObject;
-  /** The object did not exist; after a dry run, it still does not. */
+  /** This is true if the object did not exist before. After a dry run, it still does not exist. */
   created: boolean;
   warnings: string[];
 }
@@ -109,22 +118,23 @@ export interface Ownership {
 
 export type WatchEvent =
   | { type: "added" | "modified" | "deleted"; object: KubeObject }
-  /** All existing objects were reported, as of this resource version. */
+  /** All existing objects have been reported, as of this resource version. */
   | { type: "synced"; resourceVersion: string }
   | { type: "bookmark"; resourceVersion: string };
 
 export interface WatchOptions extends Selection {
   resourceVersion?: string;
-  /** The server has accepted the watch. */
+  /** This is called when the server has accepted the watch. */
   onOpen?(): void;
   onEvent(event: WatchEvent): void;
   signal: AbortSignal;
 }
 
 /**
- * What an error means for the next step. `manifest`: the same object is never accepted. `wait`: a
- * later request may succeed. `no-dry-run`: a webhook does not support dry runs. `unreachable`: no
- * answer of an API server. `server`: any other failure of it.
+ * The class of an error says what to do next. With `manifest`, the same object will never be
+ * accepted. With `wait`, a later request may succeed. `no-dry-run` means that a webhook does not
+ * support dry runs. `unreachable` means that no API server answered, and `server` is any other
+ * failure of the server.
  */
 export const KUBE_ERROR_CLASSES = [
   "manifest",
@@ -145,7 +155,9 @@ export const KUBE_ERROR_CLASSES = [
 ] as const;
 export type KubeErrorClass = (typeof KUBE_ERROR_CLASSES)[number];
 
-/** `message` quotes the server without values that may be secret: see `server-message.ts`. */
+/**
+ * `message` quotes the server without values that may be secret. `server-message.ts` removes them.
+ */
 export class KubeError extends AppError {
   readonly errorClass: KubeErrorClass;
   readonly status: number;

@@ -9,9 +9,9 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 
 /**
- * Characters to escape, because the server reads the body of an apply as YAML, and YAML refuses or
- * changes them: U+0085, U+2028 and U+2029 become a space. Characters beyond U+FFFF must stay as
- * they are: YAML reads their escaped form as two characters.
+ * These characters must be escaped, because the server reads the body of an apply as YAML, which
+ * refuses or changes them. For example, U+0085, U+2028 and U+2029 become a space. Characters beyond
+ * U+FFFF must not be escaped, because YAML reads their escaped form as two characters.
  */
 const YAML_UNSAFE = /[\u007f-\u009f\u2028\u2029\ufffe\uffff]/g;
 
@@ -30,7 +30,7 @@ export function applyBody(object: KubeObject): string {
   );
 }
 
-/** JSON pointer of the first string or key that is not well-formed UTF-16. */
+/** Returns the JSON pointer of the first string or key that is not well-formed UTF-16. */
 function loneSurrogate(value: Json): string | undefined {
   if (typeof value === "string") return value.isWellFormed() ? undefined : "";
   if (value === null || typeof value !== "object") return undefined;
@@ -54,7 +54,9 @@ export function asJsonObject(value: Json | undefined): JsonObject | undefined {
   return isJsonObject(value) ? value : undefined;
 }
 
-/** Items of a list have no type of their own, so they get the one of `list`. */
+/**
+ * The items of a list have no `apiVersion` and `kind` of their own, so they get those of `list`.
+ */
 export function asKubeObject(
   value: Json | undefined,
   list?: { apiVersion: string; kind: string },

@@ -4,9 +4,9 @@ import { type KindRef, KubeError } from "./kube.ts";
 import { asJsonObject, parseJsonObject } from "./rest-body.ts";
 
 interface Resource {
-  /** `/api/v1` or `/apis/apps/v1`. */
+  /** A path such as `/api/v1` or `/apis/apps/v1`. */
   base: string;
-  /** `deployments`. */
+  /** A resource name such as `deployments`. */
   plural: string;
   namespaced: boolean;
 }
@@ -14,8 +14,8 @@ interface Resource {
 type Resources = ReadonlyMap<string, Resource>;
 
 /**
- * Finds the path of a kind by API discovery. Reads a group version once, and again when a kind is
- * missing in it.
+ * Finds the path of a kind by API discovery. Reads each group version once, and again when it lacks
+ * a requested kind.
  */
 export class ApiPaths {
   private readonly get: (path: string) => Promise<Answer>;
@@ -25,7 +25,10 @@ export class ApiPaths {
     this.get = get;
   }
 
-  /** Throws `missing-kind`, and `manifest` for a name that cannot be part of a path. */
+  /**
+   * Throws `missing-kind` for an unknown kind, and `manifest` for a name that cannot be part of a
+   * path.
+   */
   async object(ref: ObjectRef): Promise<string> {
     const where = formatRef(ref);
     const resource = await this.resource(ref, where);
@@ -33,7 +36,7 @@ export class ApiPaths {
       const message = resource.namespaced ? "its kind needs a namespace" : "its kind is not namespaced";
       throw invalidRef(message, where);
     }
-    // `segment` refuses an empty name, which would delete the whole collection.
+    // `segment` refuses an empty name, with which a DELETE would hit the whole collection.
     return `${collection(resource, ref.namespace, where)}/${segment(ref.name, "name", where)}`;
   }
 
@@ -42,7 +45,7 @@ export class ApiPaths {
     return collection(await this.resource(kind, where), namespace ?? "", where);
   }
 
-  /** Call this when a path of the group version answered 404. */
+  /** Call this when a path of the group version has answered with 404. */
   forget(apiVersion: string): void {
     this.known.delete(apiVersion);
   }
@@ -54,7 +57,7 @@ export class ApiPaths {
     return resource;
   }
 
-  /** Parallel callers share one request. `stale`: the resources that lack the kind. */
+  /** Parallel callers share one request. `stale` is the cached result that lacks the kind. */
   private async discover(apiVersion: string, stale: Resources | undefined): Promise<Resources> {
     const current = this.known.get(apiVersion);
     if (current !== undefined && (await current) !== stale) return current;
@@ -101,7 +104,10 @@ function collection(resource: Resource, namespace: string, where: string): strin
   return `${resource.base}/namespaces/${segment(namespace, "namespace", where)}/${resource.plural}`;
 }
 
-/** The server's rule for names in paths: not empty, `.` or `..`, no `/` and no `%`. */
+/**
+ * Enforces the server's rule for names in paths. A name must not be empty, `.` or `..`, and must
+ * not contain `/` or `%`.
+ */
 function segment(text: string, field: string, where: string): string {
   if (/^\.{0,2}$|[/%]/.test(text) || !text.isWellFormed())
     throw invalidRef(`its ${field} cannot be part of a path`, where);

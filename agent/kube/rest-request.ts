@@ -3,7 +3,7 @@ import type { Answer } from "./classify-api-error.ts";
 import { KubeError } from "./kube.ts";
 
 export interface RequestLimits {
-  /** For a whole answer, or for the headers of a stream. */
+  /** The timeout covers a whole answer, or only the headers of a stream. */
   timeoutMs: number;
   maxBodyBytes: number;
 }
@@ -12,9 +12,9 @@ export interface RequestLimits {
 export class StaleConnection extends Error {}
 
 /**
- * Sends a request and returns the answer of any status. Throws `unreachable` without an answer, and
- * `server` for one that is too long. It uses events and one timer, because abort signals and
- * iterators double the time that a thousand requests take.
+ * Sends a request, and returns the answer whatever its status. Throws `unreachable` if there is no
+ * answer, and `server` if the answer is too long. It uses events and one timer, because abort
+ * signals and iterators double the time that a thousand requests take.
  */
 export function sendRequest(
   request: ClientRequest,
@@ -88,7 +88,10 @@ function isConnectionReset(error: NodeJS.ErrnoException): boolean {
   return error.code === "ECONNRESET" || error.code === "EPIPE";
 }
 
-/** Texts of `Warning: 299 - "text"`. Node reads headers as Latin-1, but the server sends UTF-8. */
+/**
+ * Returns the texts of headers such as `Warning: 299 - "text"`. Node reads headers as Latin-1, but
+ * the server sends UTF-8.
+ */
 function warningsOf(response: IncomingMessage): string[] {
   const lines = response.headersDistinct["warning"];
   if (lines === undefined) return [];

@@ -17,7 +17,7 @@ import {
 
 export interface ServerAccess {
   server: URL;
-  /** Called before each request, because tokens rotate. */
+  /** This is called before each request, because tokens rotate. */
   credentials(): Promise<Credentials>;
 }
 
@@ -28,25 +28,31 @@ export interface Credentials {
 
 export interface ApiRequest {
   method: "GET" | "POST" | "PATCH" | "DELETE";
-  /** Path and query, escaped. */
+  /** The path and the query, already escaped. */
   path: string;
   contentType?: string;
   body?: string;
 }
 
-/** More would not be faster on a small API server, and would slow down its other clients. */
+/**
+ * More parallel requests would not be faster on a small API server, and would slow down its other
+ * clients.
+ */
 const PARALLEL_REQUESTS = 8;
 /**
- * Go servers close idle connections after 90 s. Less than that avoids requests on a closed
+ * Go servers close idle connections after 90 s. A shorter time avoids sending requests on a closed
  * connection.
  */
 const IDLE_MS = 30_000;
-/** Warnings are headers of up to 4 KB each. */
+/** The limit is raised because warnings are headers of up to 4 KB each. */
 const MAX_HEADER_BYTES = 64 * 1024;
 
 /** Follows no redirects, so that credentials reach no other server. */
 export class Transport {
-  /** Of the server, as of its first answer or the start of the last stream. */
+  /**
+   * The validity of the server's certificate, as of its first answer or the start of the last
+   * stream.
+   */
   certificate: Validity | null = null;
   private readonly access: ServerAccess;
   private readonly limits: RequestLimits;
@@ -66,8 +72,8 @@ export class Transport {
   }
 
   /**
-   * To another server of the cluster. It gets the credentials only if the CA of the cluster has
-   * signed a certificate for its address.
+   * Returns a transport to another server of the cluster. That server gets the credentials only if
+   * the cluster's CA has signed a certificate for its address.
    */
   to(server: URL, limits: RequestLimits): Transport {
     const credentials = async (): Promise<Credentials> => {
@@ -78,7 +84,7 @@ export class Transport {
     return new Transport({ server, credentials }, limits);
   }
 
-  /** Throws `unreachable` without an answer, and `server` for one that is too long. */
+  /** Throws `unreachable` if there is no answer, and `server` if the answer is too long. */
   async send(request: ApiRequest): Promise<Answer & { warnings: string[] }> {
     await this.takeSlot();
     try {
@@ -95,7 +101,7 @@ export class Transport {
 
   /**
    * Passes the chunks of an answer to `handlers`. Returns null when the server ends the answer or
-   * `signal` aborts, and the whole answer where its status is an error. Throws `unreachable` when
+   * `signal` aborts. Returns the whole answer if its status is an error. Throws `unreachable` when
    * the connection breaks.
    */
   async stream(
@@ -139,7 +145,7 @@ export class Transport {
     this.agent.destroy();
   }
 
-  /** A request that ends passes its slot to the next one that waits. */
+  /** A request that ends passes its slot to the next waiting request. */
   private async takeSlot(): Promise<void> {
     if (this.freeSlots > 0) this.freeSlots -= 1;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));
@@ -149,7 +155,7 @@ export class Transport {
     return await sendRequest(await this.request(request, agent), request.body, this.host, this.limits);
   }
 
-  /** Does not send it yet. */
+  /** Creates the request without sending it. */
   private async request(
     { method, path, body, contentType }: ApiRequest,
     agent: HttpAgent | false,

@@ -46,8 +46,8 @@ export class LineSplitter {
 }
 
 /**
- * Parses one line of a watch. Throws the `KubeError` of an ERROR event. undefined for an unknown
- * type.
+ * Parses one line of a watch. Throws the `KubeError` of an ERROR event, and returns undefined for
+ * an unknown type of event.
  */
 export function parseWatchEvent(line: string, where: string): WatchEvent | undefined {
   const event = parseJsonObject(line);

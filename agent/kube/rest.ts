@@ -29,15 +29,18 @@ import { ApiPaths } from "./rest-paths.ts";
 import type { ApiRequest, Transport } from "./rest-transport.ts";
 import { LineSplitter, parseWatchEvent } from "./rest-watch.ts";
 
-/** Objects in one answer to a list. Limits the memory that it takes here and on the server. */
+/**
+ * A list is read in pages of this many objects, which limits the memory that it takes here and on
+ * the server.
+ */
 const PAGE_SIZE = 100;
 /** An object has up to 1.5 MiB, and JSON may escape each byte as six. */
 const MAX_EVENT_BYTES = 16 * 1024 * 1024;
-/** The server ends a watch after this time; by default after 30 to 60 minutes. */
+/** The server ends a watch after this time. Its default is 30 to 60 minutes. */
 const WATCH_SECONDS = 6 * 3600;
 const KUBELET_LIMITS = { timeoutMs: 10_000, maxBodyBytes: 4 * 1024 * 1024 };
 const LOG_TIMEOUT_MS = 10_000;
-/** A kubelet sends this with status 200 after the container was removed. */
+/** A kubelet sends this text with status 200 after the container was removed. */
 const LOG_IS_GONE = /^unable to retrieve container logs for \S+$/;
 
 export class RestKube implements Kube, Rights, Servers {
@@ -103,7 +106,7 @@ export class RestKube implements Kube, Rights, Servers {
     ref: ObjectRef,
     options: { uid: string; propagation: "Background" | "Foreground" | "Orphan"; graceSeconds?: number | undefined },
   ): Promise<"gone" | "deleting"> {
-    // With a body, the server ignores options in the query.
+    // All options are in the body, because the server ignores the query if there is a body.
     const body = JSON.stringify({
       apiVersion: "v1",
       kind: "DeleteOptions",
@@ -200,14 +203,14 @@ export class RestKube implements Kube, Rights, Servers {
     if (signal.aborted) throw invalidAnswer(`no complete log within ${LOG_TIMEOUT_MS / 1000} s`, formatRef(pod));
     if (refusal?.status === 400 || refusal?.status === 404) return null;
     if (refusal !== null) throw this.errorOf(refusal, pod);
-    // The cut may have split a character.
+    // Cutting the log may have split a character.
     const text = end.toString("utf8").replace(/^\ufffd+/, "");
     return LOG_IS_GONE.test(text) ? null : text;
   }
 
   /**
-   * Lists the objects page by page. All pages get the resource version of the first one: a watch
-   * from there misses nothing, even where a server lists each page at another version.
+   * Lists the objects page by page. All pages get the resource version of the first page. A watch
+   * from that version misses nothing, even if a server lists each page at another version.
    */
   private async *pages(
     kind: KindRef,
@@ -230,7 +233,7 @@ export class RestKube implements Kube, Rights, Servers {
     }
   }
 
-  /** Throws a `KubeError` for any other status than 2xx. */
+  /** Throws a `KubeError` for any status other than 2xx. */
   private async request(
     request: ApiRequest,
     about: KindRef | ObjectRef,
@@ -242,8 +245,8 @@ export class RestKube implements Kube, Rights, Servers {
   }
 
   /**
-   * null where the object, its namespace or its kind does not exist. Throws a 404 in plain text,
-   * which may come from a proxy, or from a server that does not serve the kind yet.
+   * Returns null if the object, its namespace or its kind does not exist. Throws for a 404 in plain
+   * text, which may come from a proxy, or from a server that does not serve the kind yet.
    */
   private async requestOrNull(request: Omit<ApiRequest, "path">, ref: ObjectRef): Promise<Answer | null> {
     try {
@@ -258,7 +261,7 @@ export class RestKube implements Kube, Rights, Servers {
   private errorOf(answer: Answer, target: KindRef | ObjectRef, sent?: KubeObject): KubeError {
     const error = errorFromAnswer(answer, about(target), sent);
     // The kind may have been added or removed since its discovery. An ordinary 404 for one object
-    // does not mean that.
+    // is no sign of that.
     const isAboutKind = error.errorClass === "missing-kind" || error.reason !== "NotFound";
     if (answer.status === 404 && isAboutKind) this.paths.forget(target.apiVersion);
     return error;
@@ -286,8 +289,8 @@ function items(list: Json | undefined, kind: KindRef): KubeObject[] {
 }
 
 /**
- * The answer to a delete is a `Status`, or the object. A finalizer or a grace period may keep it
- * for a while.
+ * The answer to a delete is either a `Status` or the object itself. A finalizer or a grace period
+ * may keep the object for a while.
  */
 function isStillThere(object: JsonObject): boolean {
   const metadata = asJsonObject(object["metadata"]);

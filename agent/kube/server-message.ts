@@ -1,10 +1,10 @@
 import { isJsonObject, type Json, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 
 const MAX_LENGTH = 2_000;
-/** Shorter values (`true`, `80`) are no secrets, and may be part of other words. */
+/** Shorter values, such as `80`, are not secrets, and may be part of other words. */
 const MIN_SECRET_LENGTH = 4;
 
-/** Replaces the server's messages about a Secret, which can quote its values. */
+/** These texts replace the server's messages about a Secret, which can quote its values. */
 const SECRET_MESSAGES: Readonly<Record<string, string>> = {
   FieldValueRequired: "is required",
   FieldValueForbidden: "may not be set or changed",
@@ -20,9 +20,10 @@ interface ServerError {
 }
 
 /**
- * Quotes an API server without values that may be secret: each cause with its field, else the whole
- * message. Removes environment variables of `sent`, and quoted objects. Never quotes a message
- * about a Secret. `where`: the object of the request.
+ * Quotes the API server without values that may be secret. The quote has each cause with its field,
+ * or the whole message if there are no causes. It leaves out quoted objects and the values of the
+ * environment variables in `sent`, and never quotes a message about a Secret. `where` names the
+ * object of the request.
  */
 export function redactedServerMessage(
   { message, causes }: ServerError,
@@ -47,7 +48,7 @@ function joinUnique(texts: readonly string[]): string {
   return [...new Set(texts)].join("; ");
 }
 
-/** Kubernetes may quote the refused object, or its difference to the live one. */
+/** Kubernetes may quote the refused object, or its diff against the live object. */
 function withoutObjects(text: string): string {
   return text
     .replace(/\n@@ [^]*$/, "")
@@ -56,7 +57,7 @@ function withoutObjects(text: string): string {
     .trim();
 }
 
-/** Longest first, because a short value may be part of a longer one. */
+/** The longest values come first, because a short value may be part of a longer one. */
 function environmentValues(object: KubeObject | undefined): string[] {
   const values = new Set<string>();
   const visit = (node: Json | KubeObject | undefined, isEnvironment: boolean): void => {

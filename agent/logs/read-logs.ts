@@ -23,7 +23,7 @@ interface Container {
   createdAt: number;
 }
 
-/** The answer to the hub's question for logs. */
+/** Answers the hub's request for logs. */
 export async function readLogs(sources: readonly LogSource[], query: LogQuery, kube: LogKube): Promise<SiteLogs> {
   const selected = selectLogs(sources, query);
   if (!("ref" in selected)) return selected;
@@ -41,7 +41,7 @@ export async function readLogs(sources: readonly LogSource[], query: LogQuery, k
 
 async function readWorkload({ bundle, ref }: BundleWorkload, query: LogQuery, kube: LogKube): Promise<SiteLogs> {
   const workload = formatRef(ref);
-  // A bundle can list an object that belongs to another one.
+  // A bundle can list an object that belongs to another bundle.
   const isOwn = objectAt((await kube.get(ref))?.metadata ?? {}, "labels")[BUNDLE_LABEL] === bundle;
   const all = isOwn ? await containersOf(ref, kube) : [];
   if (all.length === 0) return { missing: `${workload} has no Pod on a node; after a failed version, try --failed` };
@@ -65,7 +65,7 @@ async function readWorkload({ bundle, ref }: BundleWorkload, query: LogQuery, ku
   return { logs: await Promise.all(logs), more: matching.length - shown.length };
 }
 
-/** Those that are not ready come first, then the newest. */
+/** Containers that are not ready come first. Within each group, the newest come first. */
 async function containersOf(ref: ObjectRef, kube: LogKube): Promise<Container[]> {
   const owners = new Set([formatRef(ref)]);
   if (ref.kind === "CronJob") {
@@ -92,13 +92,13 @@ async function readLines(
     const text = await kube.readLog(pod, options);
     if (text === null)
       return { notes: [options.previous ? "there is no log from before a restart" : "there is no log yet"], lines: [] };
-    // A cut drops up to three bytes of a split character.
+    // Cutting the log drops up to three bytes of a split character.
     const notes = Buffer.byteLength(text) >= options.maxBytes - 3 ? [`only the last ${options.maxBytes} bytes`] : [];
     const lines = text === "" ? [] : text.replace(/\n$/, "").split("\n").slice(-options.lines);
     return { notes, lines: lines.map(plainText) };
   } catch (error) {
     if (!(error instanceof KubeError) || error.errorClass === "forbidden") throw error;
-    // One node that is down must not hide the logs on the others.
+    // One node that is down must not hide the logs on the other nodes.
     return { notes: [error.message], lines: [] };
   }
 }

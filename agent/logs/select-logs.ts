@@ -5,7 +5,10 @@ import type { FailureCause } from "../store/store.ts";
 
 const MAX_NAMES = 20;
 
-/** The logs that a bundle has. `refusal`: why they may not leave the site; null where they may. */
+/**
+ * The logs that a bundle has. `refusal` says why they may not leave the site, and is null if they
+ * may.
+ */
 export interface LogSource {
   bundle: string;
   workloads: readonly ObjectRef[];
@@ -18,7 +21,10 @@ export interface BundleWorkload {
   ref: ObjectRef;
 }
 
-/** The workload whose Pods to read, or the answer where the cluster is not needed for it. */
+/**
+ * Returns the workload whose Pods must be read, or the complete answer if that needs no request to
+ * the cluster.
+ */
 export function selectLogs(all: readonly LogSource[], query: LogQuery): BundleWorkload | SiteLogs {
   const sources = all.filter(({ bundle }) => query.bundles?.includes(bundle) ?? true);
   const kept = keptLogs(sources, query);
@@ -31,13 +37,14 @@ export function selectLogs(all: readonly LogSource[], query: LogQuery): BundleWo
   );
   const matching = workloads.filter(({ ref }) => matchesWorkload(query, formatRef(ref)));
   const [found] = matching;
-  // A rollback deletes the Jobs and new workloads of the failed version.
+  // A rollback deletes the Jobs and new workloads of the failed version, so only their kept logs
+  // are left.
   if (found === undefined) return kept ?? { missing: `no such workload; the site has ${namesOf(workloads) || "none"}` };
   if (matching.length > 1) return { missing: `name one of these workloads: ${namesOf(matching)}` };
   return found.refusal === null ? found : { missing: found.refusal };
 }
 
-/** null where the site has kept nothing that matches. */
+/** Returns null if the site has kept no matching log. */
 function keptLogs(sources: readonly LogSource[], query: LogQuery): SiteLogs | null {
   const matching = sources.flatMap(({ bundle, kept }) =>
     kept !== null && matchesWorkload(query, kept.cause.workload) ? [{ bundle, ...kept }] : [],
@@ -60,7 +67,7 @@ function keptLogs(sources: readonly LogSource[], query: LogQuery): SiteLogs | nu
   return { logs, more: allowed.length - logs.length };
 }
 
-/** `workload`: `apps/v1 Deployment shop/till`. */
+/** `workload` is a name such as `apps/v1 Deployment shop/till`. */
 export function matchesWorkload(query: Pick<LogQuery, "workload" | "namespace">, workload: string): boolean {
   const [kind, namespace, name] = workload.toLowerCase().split(/[ /]/).slice(-3);
   const isNamed = [undefined, name, `${kind}/${name}`].includes(query.workload?.toLowerCase());

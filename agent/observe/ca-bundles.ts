@@ -10,14 +10,18 @@ import {
 import type { RenderedBundle } from "../../shared/render/render.ts";
 
 /**
- * Many charts leave the `caBundle` of a webhook empty, and a hook fills it in once. Without it the
- * API server cannot call the webhook, so an object that the site restores must get it back.
+ * Many charts leave the `caBundle` of a webhook empty, and a hook fills it in once. The API server
+ * cannot call the webhook without that field, so the site must put it back when it restores the
+ * object.
  */
 
-/** By the name of the webhook; the only one of an APIService or a definition has the name "". */
+/**
+ * The key is the name of the webhook. An APIService or a CRD has only one `caBundle`, whose key is
+ * "".
+ */
 export type CaBundles = Readonly<Record<string, string>>;
 
-/** The parts of an object that can have a `caBundle`, with their names. */
+/** Returns the parts of an object that can have a `caBundle`, with their names. */
 function holdersOf(object: KubeObject): [name: string, holder: JsonObject][] {
   switch (groupKindOf(object)) {
     case "ValidatingWebhookConfiguration.admissionregistration.k8s.io":
@@ -36,14 +40,17 @@ function callsServer([, holder]: [string, JsonObject]): boolean {
   return Boolean(holder["service"] ?? holder["url"]) && holder["insecureSkipTLSVerify"] !== true;
 }
 
-/** A webhook without a `caBundle` has "". Undefined for an object that has no webhook. */
+/**
+ * The value is "" for a webhook without a `caBundle`. Returns undefined if the object has no
+ * webhook.
+ */
 export function caBundlesOf(object: KubeObject): CaBundles | undefined {
   const holders = holdersOf(object).filter(callsServer);
   if (holders.length === 0) return undefined;
   return Object.fromEntries(holders.map(([name, holder]) => [name, String(holder["caBundle"] ?? "")]));
 }
 
-/** Fills in only those that the object leaves empty. */
+/** Fills in only the `caBundle` fields that the object leaves empty. */
 export function withCaBundles(object: KubeObject, bundles: CaBundles): KubeObject {
   const filled = structuredClone(object);
   for (const [name, holder] of holdersOf(filled).filter(callsServer)) {
@@ -53,7 +60,10 @@ export function withCaBundles(object: KubeObject, bundles: CaBundles): KubeObjec
   return filled;
 }
 
-/** What others have filled in, by object. While a webhook is missing, its last one stays. */
+/**
+ * Returns the `caBundle` fields that other clients have filled in, by object. While a webhook is
+ * missing, its last known value is kept.
+ */
 export function injectedCaBundles(
   before: Readonly<Record<string, CaBundles>>,
   { objects }: Pick<RenderedBundle, "objects">,

@@ -7,7 +7,10 @@ import { progressing } from "./conditions.ts";
 /** A report has 200 characters for the rule and the name of the object. */
 const MAX_RULE_LENGTH = 80;
 
-/** A rule that fails is not met yet: most fail only while a field is missing. */
+/**
+ * A rule that throws an error counts as not met yet, because most errors last only while a field is
+ * missing.
+ */
 export function celHealth(rule: CelProgram, object: KubeObject): HealthVerdict {
   const result = evaluateRule(rule, object);
   if (result === true) return HEALTHY;
@@ -17,7 +20,7 @@ export function celHealth(rule: CelProgram, object: KubeObject): HealthVerdict {
   return progressing(result === false ? message : `${message}: ${result}`);
 }
 
-/** Returns the error as text where the rule fails. */
+/** Returns the error as text if the rule cannot be evaluated. */
 function evaluateRule(rule: CelProgram, object: KubeObject): boolean | string {
   const { managedFields: _, ...metadata } = object.metadata;
   try {

@@ -18,14 +18,17 @@ export function condition(status: JsonObject, type: string): JsonObject | undefi
   return objectsAt(status, "conditions").find((entry) => entry["type"] === type);
 }
 
-/** Most controllers write a generation as a number; Argo Rollouts writes text. */
+/** Most controllers write a generation as a number, but Argo Rollouts writes a string. */
 export function generationIn(parent: JsonObject, key: string): number | undefined {
   const value = parent[key];
   if (typeof value === "number") return value;
   return typeof value === "string" && /^\d{1,15}$/.test(value) ? Number(value) : undefined;
 }
 
-/** Why a condition does not prove that the current generation is healthy; null where it does. */
+/**
+ * Returns why a condition does not prove that the current generation is healthy, or null if it
+ * does.
+ */
 export function conditionProblem(found: JsonObject, metadata: JsonObject): string | null {
   const type = String(found["type"]);
   if (!isTrue(found)) return withReason(`is not ${type}`, found);
@@ -40,8 +43,8 @@ export function isTrue(found: JsonObject | undefined): boolean {
 }
 
 /**
- * Adds the reason of a condition, which is one word. Its message may contain secret values, and is
- * never shown.
+ * Appends the reason of a condition, which is one word. The condition's message may contain secret
+ * values, and is never shown.
  */
 export function withReason(text: string, found: JsonObject | undefined): string {
   const reason = found?.["reason"];

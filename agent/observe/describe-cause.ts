@@ -8,8 +8,8 @@ const FAILED_PROBE = /^Unhealthy: (Liveness|Startup) probe /;
 const STOPPED_BY_SIGNAL = / code (?:0|137|143)\b(?! \()/;
 
 /**
- * Puts the cause before the `message` with which a version is given up, because tables and alerts
- * cut the end. Of `warnings` it takes only fixed words of Kubernetes.
+ * Puts the cause in front of the `message` with which a version fails, because tables and alerts
+ * cut off the end. From `warnings` it takes only the fixed reasons of Kubernetes, and no free text.
  */
 export function describeCause(
   message: string,
@@ -26,12 +26,12 @@ export function describeCause(
 
 function failedProbe({ kind, words }: PodProblem, warnings: readonly string[]): string {
   const probe = warnings.map((warning) => FAILED_PROBE.exec(warning)?.[1]).findLast(Boolean);
-  // A startup probe also fails a few times in a good start.
+  // A startup probe also fails a few times during a successful start.
   if (probe === "Startup" && !STOPPED_BY_SIGNAL.test(words)) return "";
   return kind !== "crashed" || probe === undefined ? "" : `, its ${probe.toLowerCase()} probe failed`;
 }
 
-/** Such as `FailedMount` or `FailedCreate`. */
+/** Returns a reason such as `FailedMount` or `FailedCreate`. */
 function lastReason(warnings: readonly string[]): string | undefined {
   return warnings
     .flatMap((warning) => /^([A-Z][A-Za-z]{0,60}): /.exec(warning)?.[1] ?? [])

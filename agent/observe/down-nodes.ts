@@ -1,19 +1,22 @@
 import type { DownNode, ObservedObject, ObservedPod } from "../../shared/kubernetes/kube-object.ts";
 
-/** A version can take a node down. Its Pod is a suspect if it came so shortly before. */
+/**
+ * A version can take a node down. A Pod is suspected of that if it reached the node within this
+ * time before the node went down.
+ */
 const SUSPECT_FOR_MS = 300_000;
-/** One crash can come from a start before the database. */
+/** One crash is tolerated, because the Pod may have started before its database. */
 const TOLERATED_CRASHES = 1;
 
 export interface WorkloadPods {
   all: readonly ObservedPod[];
-  /** Those with the present template that are not being deleted. */
+  /** The Pods that have the current template and are not being deleted. */
   current: readonly ObservedPod[];
 }
 
 /**
- * The node for which a workload waits that is not healthy. Null where it needs no node that is
- * down, or where something else is wrong with it, too.
+ * Returns the node that an unhealthy workload waits for. Returns null if the workload needs no node
+ * that is down, or if something else is wrong with it too.
  */
 export function awaitedNode(
   workload: ObservedObject,
@@ -31,7 +34,7 @@ export function awaitedNode(
     if (node !== undefined) return pod.reachedNodeAt === undefined || node.since - pod.reachedNodeAt > SUSPECT_FOR_MS;
     return pod.hasEnded ? pod.problem === null : pod.isReady && pod.crashesAlone <= TOLERATED_CRASHES;
   };
-  // Kubernetes evicts the Pod that took its node down, but it stays a suspect.
+  // Kubernetes evicts a Pod that took its node down, but the Pod remains a suspect.
   const evicted = all.filter((pod) => pod.deleting && pod.revision === workload.podRevision && nodeOf(pod));
   if (![...current, ...evicted].every(hasNoOwnFault)) return null;
   const needed = all.filter((pod) => !pod.deleting || workload.waitsForOldPods);

@@ -5,7 +5,7 @@ import { appliedFields, projectFields, withoutPaths } from "../../shared/kuberne
 import { manualEdits } from "../../shared/kubernetes/manual-edits.ts";
 import { type IgnoredFields, NOTHING_IGNORED } from "../../shared/render/ignored-fields.ts";
 
-/** Both hashes are empty where we own no field of the object. */
+/** Both hashes are empty if the agent owns no field of the object. */
 export type Fingerprinter = (object: KubeObject, overlooked?: IgnoredFields) => Fingerprint;
 
 /** The key stops anyone with a copy of the database from testing passwords against a hash. */
@@ -29,7 +29,9 @@ export function newFingerprinter(key: Uint8Array): Fingerprinter {
   };
 }
 
-/** Derives the key from the site's own one, so that fingerprints stay the same after a restart. */
+/**
+ * Derives the hash key from the site's box key, so that fingerprints stay the same after a restart.
+ */
 export function siteFingerprinter(boxSecret: Uint8Array): Fingerprinter {
   return newFingerprinter(hmacSha256(boxSecret)(Buffer.from("skerry fingerprints")));
 }

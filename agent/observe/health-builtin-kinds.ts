@@ -2,7 +2,7 @@ import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition, failed, isTrue, progressing, withReason } from "./conditions.ts";
 
-/** Stricter than kstatus, which does not wait for the address of a load balancer. */
+/** This rule is stricter than kstatus, which does not wait for the address of a load balancer. */
 export function service(_object: KubeObject, spec: JsonObject, status: JsonObject): HealthVerdict {
   if (spec["type"] !== "LoadBalancer") return HEALTHY;
   const ingress = objectAt(status, "loadBalancer")["ingress"];
@@ -10,8 +10,8 @@ export function service(_object: KubeObject, spec: JsonObject, status: JsonObjec
 }
 
 /**
- * Kubernetes sets one of these once it creates a volume, so not while a claim waits for its first
- * pod.
+ * Kubernetes sets one of these annotations when it starts to provision a volume. They are absent
+ * while a claim waits for its first Pod.
  */
 const PROVISIONER_ANNOTATIONS = [
   "volume.kubernetes.io/storage-provisioner",
@@ -19,8 +19,8 @@ const PROVISIONER_ANNOTATIONS = [
 ];
 
 /**
- * Unlike kstatus, a claim is healthy while it waits for its first pod (`WaitForFirstConsumer`).
- * Otherwise it would block the workload that it waits for.
+ * Unlike in kstatus, a claim is healthy while it waits for its first Pod (`WaitForFirstConsumer`).
+ * Otherwise the claim would block the workload that it waits for.
  */
 export function claim({ metadata }: KubeObject, _spec: JsonObject, status: JsonObject): HealthVerdict {
   const phase = status["phase"];
@@ -53,13 +53,15 @@ export function definition(_object: KubeObject, _spec: JsonObject, status: JsonO
   return isFinal ? failed(message) : progressing(message);
 }
 
-/** Stricter than kstatus, which has no rule. Without it, the API group is not served. */
+/**
+ * kstatus has no rule for this kind. The API group is not served until the APIService is Available.
+ */
 export function apiService(_object: KubeObject, _spec: JsonObject, status: JsonObject): HealthVerdict {
   const available = condition(status, "Available");
   return isTrue(available) ? HEALTHY : progressing(withReason("is not Available", available));
 }
 
-/** Stricter than kstatus, which has no rule. */
+/** kstatus has no rule for this kind. */
 export function signingRequest(_object: KubeObject, _spec: JsonObject, status: JsonObject): HealthVerdict {
   for (const type of ["Denied", "Failed"]) {
     const refused = condition(status, type);

@@ -5,7 +5,10 @@ import { condition, conditionProblem, failed, isTrue, numberAt, progressing, wit
 
 type Rule = (object: KubeObject, spec: JsonObject, status: JsonObject) => HealthVerdict;
 
-/** For kinds without a status, or with one that does not show whether the object works. */
+/**
+ * This rule is for kinds that have no status, or whose status does not show whether the object
+ * works.
+ */
 const exists: Rule = () => HEALTHY;
 
 /** Requires that each of these conditions exists and is True. */
@@ -21,8 +24,9 @@ function withConditions(...types: string[]): Rule {
 }
 
 /**
- * Several controllers write conditions, each in an entry of `list`. `missing`: text for an empty
- * list.
+ * This rule is for kinds on which several controllers write conditions, each in its own entry of
+ * `list`. `missing` is the reason to show for an empty list. If it is null, an empty list is
+ * healthy.
  */
 function withConditionsInEach(list: string, types: readonly string[], missing: string | null): Rule {
   return ({ metadata }, _spec, status) => {
@@ -39,7 +43,7 @@ function withConditionsInEach(list: string, types: readonly string[], missing: s
   };
 }
 
-/** For objects that run once, and end in a phase. */
+/** This rule is for objects that run once, and end in a phase. */
 function endingInPhase(done: string, ...broken: string[]): Rule {
   return (_object, _spec, { phase }) => {
     if (phase === done) return HEALTHY;
@@ -48,11 +52,14 @@ function endingInPhase(done: string, ...broken: string[]): Rule {
   };
 }
 
-/** The status shows only whether the Job of the chart exists or has failed; see `helmJobHealth`. */
+/**
+ * The status shows only whether the chart's Job exists or has failed. `helmJobHealth` checks the
+ * Job itself.
+ */
 const helmChart: Rule = ({ metadata }, _spec, status) => {
   if ("helmcharts.helm.cattle.io/unmanaged" in objectAt(metadata, "annotations")) return HEALTHY;
   const broken = condition(status, "Failed");
-  // The controller tries again to create the Job.
+  // The reason `Job create failed` is not final, because the controller tries again.
   if (isTrue(broken) && broken?.["reason"] !== "Job create failed") return failed(withReason("has failed", broken));
   if (isTrue(broken)) return progressing("its Job could not be created");
   return typeof status["jobName"] === "string" ? HEALTHY : progressing("has no Job yet");
@@ -60,7 +67,7 @@ const helmChart: Rule = ({ metadata }, _spec, status) => {
 
 /**
  * The status has no generation, so only its version shows whether it is current. Old controllers
- * write no condition Complete. A failed Job is not final: the controller starts another.
+ * write no Complete condition. A failed Job is not final, because the controller starts another.
  */
 const upgradePlan: Rule = (_object, { version }, status) => {
   const { latestVersion, applying } = status;
@@ -73,7 +80,7 @@ const upgradePlan: Rule = (_object, { version }, status) => {
   return isDone ? HEALTHY : progressing("is not applied to all of its nodes yet");
 };
 
-/** Reasons that do not pass. Others do, such as a broker that does not answer yet. */
+/** These reasons are permanent. Others are temporary, such as a broker that does not answer yet. */
 const STRIMZI_PERMANENT = /^(?:Invalid\w*|NotSupported|ResourceConflict)$/;
 
 const strimzi: Rule = (object, spec, status) => {
@@ -86,7 +93,7 @@ const strimzi: Rule = (object, spec, status) => {
   return isTrue(condition(status, "Unmanaged")) ? HEALTHY : withConditions("Ready")(object, spec, status);
 };
 
-/** Reasons of Argo Rollouts that do not pass. */
+/** These reasons of Argo Rollouts are permanent. */
 const ROLLOUT_FAILED = new Set<unknown>(["ProgressDeadlineExceeded", "RolloutAborted"]);
 
 const rollout: Rule = (_object, _spec, status) => {
@@ -112,11 +119,11 @@ const longhornVolume: Rule = (_object, _spec, status) => {
 const backupTarget: Rule = (_object, spec, status) =>
   (spec["backupTargetURL"] ?? "") === "" || status["available"] === true ? HEALTHY : progressing("is not available");
 
-/** Older versions have no `applied`, so only `false` counts. */
+/** Older versions of Longhorn have no field `applied`, so only `false` counts. */
 const applied: Rule = (_object, _spec, status) =>
   status["applied"] === false ? progressing("is not applied yet") : HEALTHY;
 
-/** CloudNativePG objects that exist inside a database. */
+/** This rule is for CloudNativePG objects that exist inside a database. */
 const inDatabase: Rule = (_object, _spec, status) =>
   status["applied"] === true ? HEALTHY : progressing("is not applied to its database yet");
 

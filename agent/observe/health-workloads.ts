@@ -2,7 +2,9 @@ import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition, failed, isTrue, numberAt, progressing, withReason } from "./conditions.ts";
 
-/** Means "no deadline" in the API. The controller then writes no `Progressing` condition. */
+/**
+ * This value means "no deadline" in the API. The controller then writes no `Progressing` condition.
+ */
 const NO_DEADLINE = 2 ** 31 - 1;
 
 export function deployment(_object: KubeObject, spec: JsonObject, status: JsonObject): HealthVerdict {
@@ -28,8 +30,8 @@ export function deployment(_object: KubeObject, spec: JsonObject, status: JsonOb
 }
 
 /**
- * Stricter than kstatus: with `OnDelete`, pods must be ready as well, and a complete rollout has
- * one revision.
+ * This rule is stricter than kstatus. With `OnDelete`, the Pods must be ready as well, and a
+ * complete rollout has only one revision.
  */
 export function statefulSet(_object: KubeObject, spec: JsonObject, status: JsonObject): HealthVerdict {
   if (isUnprocessed(status)) return progressing(UNPROCESSED);
@@ -51,7 +53,10 @@ export function statefulSet(_object: KubeObject, spec: JsonObject, status: JsonO
   return HEALTHY;
 }
 
-/** Unlike kstatus, with `OnDelete` it does not wait until somebody deletes the old pods. */
+/**
+ * Unlike kstatus, this rule does not wait until somebody deletes the old Pods of a DaemonSet with
+ * `OnDelete`.
+ */
 export function daemonSet(_object: KubeObject, spec: JsonObject, status: JsonObject): HealthVerdict {
   if (isUnprocessed(status) || typeof status["desiredNumberScheduled"] !== "number") return progressing(UNPROCESSED);
   const wanted = numberAt(status, "desiredNumberScheduled");
@@ -86,13 +91,14 @@ export function replicaSet(_object: KubeObject, spec: JsonObject, status: JsonOb
 }
 
 /**
- * Stricter than kstatus, which accepts a Job that runs or is suspended. Later objects need its
- * result.
+ * This rule is stricter than kstatus, which accepts a running or suspended Job. Later objects need
+ * the Job's result.
  */
 export function job(_object: KubeObject, spec: JsonObject, status: JsonObject): HealthVerdict {
   const broken = condition(status, "Failed");
   if (isTrue(broken)) return failed(withReason("job failed", broken));
-  // `Complete` and `Failed` wait until all Pods have ended, which one on a dead node never does.
+  // `Complete` and `Failed` are set only after all Pods have ended, and a Pod on a dead node never
+  // ends.
   if (isTrue(condition(status, "Complete")) || isTrue(condition(status, "SuccessCriteriaMet"))) return HEALTHY;
   const failing = condition(status, "FailureTarget");
   if (isTrue(failing)) return progressing(withReason("is failing, and waits for its pods to end", failing));
@@ -102,7 +108,7 @@ export function job(_object: KubeObject, spec: JsonObject, status: JsonObject): 
 }
 
 /**
- * Unlike kstatus, a failed pod counts as failed, and a pod without a node keeps waiting until the
+ * Unlike in kstatus, a failed Pod counts as failed. A Pod without a node keeps waiting until the
  * deadline of its bundle, because a node may come back.
  */
 export function pod(_object: KubeObject, _spec: JsonObject, status: JsonObject): HealthVerdict {
@@ -123,7 +129,10 @@ export function pod(_object: KubeObject, _spec: JsonObject, status: JsonObject):
   return progressing(typeof phase === "string" ? `pod is ${phase}${reason}` : "pod is not scheduled");
 }
 
-/** Reasons for which every container waits; undefined where it does not wait. */
+/**
+ * Every container waits for these reasons while it starts. `undefined` stands for a container that
+ * is not waiting.
+ */
 export const STARTING: ReadonlySet<unknown> = new Set([undefined, "ContainerCreating", "PodInitializing"]);
 
 function waitingOf(container: JsonObject): JsonObject {

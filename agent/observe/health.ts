@@ -9,9 +9,9 @@ import { CUSTOM_RULES } from "./health-custom-kinds.ts";
 import { daemonSet, deployment, job, pod, replicaSet, statefulSet } from "./health-workloads.ts";
 
 /**
- * The health of an object by its status, with the rules of kstatus (sigs.k8s.io/cli-utils
- * `pkg/kstatus/status`), or stricter ones. `rule`: the bundle's own rule for the kind, which
- * replaces these for an object with a current status.
+ * Determines the health of an object from its status, with the rules of kstatus
+ * (sigs.k8s.io/cli-utils `pkg/kstatus/status`) or stricter ones. `rule` is the bundle's own rule
+ * for the kind. It replaces the built-in rules once the object's status is current.
  */
 export function healthOf(object: KubeObject, rule?: CelProgram): HealthVerdict {
   if (object.metadata["deletionTimestamp"] !== undefined) return progressing("is being deleted");
@@ -55,7 +55,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>(
   }),
 );
 
-/** Conditions that must be True where they exist. */
+/** These conditions must be True if they exist. */
 const GOOD = [
   "Ready",
   "Available",
@@ -69,7 +69,7 @@ const GOOD = [
   "Deployed",
   "Valid",
 ];
-/** Conditions that must not be True. */
+/** These conditions must not be True. */
 const BAD = [
   "Failed",
   "NotReady",
@@ -85,7 +85,8 @@ const BAD = [
 ];
 
 /**
- * Stricter than kstatus, which checks only Ready. Never `failed`, because conditions may change.
+ * This rule is stricter than kstatus, which checks only Ready. It never returns `failed`, because
+ * conditions may change.
  */
 function conditionsHealth({ metadata }: KubeObject, _spec: JsonObject, status: JsonObject): HealthVerdict {
   for (const type of BAD) {
@@ -102,8 +103,8 @@ function conditionsHealth({ metadata }: KubeObject, _spec: JsonObject, status: J
 }
 
 /**
- * Whether it is unknown if the object will ever get a status: a custom kind without a rule, and no
- * status yet.
+ * Returns true if it is unknown whether the object will ever get a status. That applies to a custom
+ * kind that has no rule and no status yet.
  */
 export function mayLackStatus(object: KubeObject): boolean {
   const isKnown = RULES.has(groupKindOf(object));

@@ -20,14 +20,17 @@ export function isHelmChart({ apiVersion, kind }: { apiVersion: string; kind: st
   return apiVersion.startsWith("helm.cattle.io/") && (kind === "HelmChart" || kind === "HelmChartConfig");
 }
 
-/** The Job that installs the chart, and until when it may be the old one. Empty without a Job. */
+/**
+ * Returns the Job that installs the chart, and the time until which that may still be the old Job.
+ * The result is empty if there is no Job.
+ */
 export function helmJobOf(
   object: KubeObject,
   now: number,
   previous?: ObservedObject,
 ): Pick<ObservedObject, "helmJob" | "graceEnds"> {
   if (!isHelmChart(object)) return {};
-  // A HelmChartConfig is part of the Job of the chart with the same name.
+  // A HelmChartConfig is installed by the Job of the chart with the same name.
   const isConfig = object.kind === "HelmChartConfig";
   const name = isConfig ? `helm-install-${object.metadata.name}` : objectAt(object, "status")["jobName"];
   if (typeof name !== "string") return {};
@@ -42,7 +45,8 @@ export function helmJobOf(
 }
 
 /**
- * Without the right to read Jobs, the chart is healthy. `mayBeOld`: k3s may still replace the Job.
+ * The chart counts as healthy if the agent may not read Jobs. `mayBeOld` means that k3s may still
+ * replace the Job.
  */
 export function helmJobHealth(
   { ref }: NonNullable<ObservedObject["helmJob"]>,

@@ -12,8 +12,9 @@ const RESTRICTING: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether a version without this object may be unable to run while it exists: it restricts other
- * objects, or uses a port, volume or device of the node that its successor needs.
+ * Returns true if a version without this object may be unable to run while the object exists. That
+ * is the case if the object restricts other objects, or uses a port, volume or device of the node
+ * that its successor may need.
  */
 export function mayBeInTheWay(object: KubeObject): boolean {
   const spec = objectAt(object, "spec");

@@ -4,12 +4,12 @@ import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { JobRecord } from "../store/store.ts";
 import { failed } from "./conditions.ts";
 
-/** The annotation of a Job that names its version, for a site that has lost its disk. */
+/** This annotation records which version started a Job, for a site that has lost its disk. */
 export const STARTED_BY = "skerry.dev/started-by";
 
 /**
- * The health of Jobs that are not in the cluster: completed ones are deleted, and a rollback runs
- * none (`run`).
+ * Returns the health of Jobs that need not be in the cluster. Completed Jobs are deleted, and a
+ * rollback runs no Jobs, in which case `jobs.run` is false.
  */
 export function recordedJobHealth(
   rendered: Pick<RenderedBundle, "objects" | "digest">,

@@ -19,9 +19,11 @@ const STALE_AFTER_MS = 10_000;
  * minute.
  */
 const SILENT_AFTER_MS = 150_000;
-/** A shorter watch counts as a failed attempt, so that the next one waits. */
+/** A watch that ends sooner counts as a failed attempt, so that the next attempt waits. */
 const MIN_WATCH_MS = 5_000;
-/** For about a second after its start, an API server refuses users that do have the right. */
+/**
+ * For about a second after its start, an API server refuses even users that have the permission.
+ */
 const MAX_FORBIDDEN = 3;
 
 export interface WatchDeps {
@@ -32,19 +34,25 @@ export interface WatchDeps {
 }
 
 export interface WatchHandlers {
-  /** A list starts. Its objects follow by `onListed`, and its end by `onSynced`. */
+  /**
+   * This is called when a list starts. `onListed` then gets each object, and `onSynced` marks the
+   * end.
+   */
   onListing(): void;
   onListed(object: KubeObject): void;
   onSynced(): void;
   onChange(type: "added" | "modified" | "deleted", object: KubeObject): void;
-  /** The watch broke or works again. */
+  /** This is called when the watch breaks or works again. */
   onVisibilityChange(): void;
-  /** RBAC does not allow this watch. Returns true where others replace it, so that it ends. */
+  /**
+   * This is called when RBAC does not allow this watch. Returns true if other watches replace it,
+   * so that it ends.
+   */
   onForbidden(): boolean;
 }
 
 /**
- * Watches a kind until it is stopped. Opens a broken watch again, and resumes where it ended if
+ * Watches a kind until it is stopped. Reopens a broken watch, and resumes where it ended if
  * possible.
  */
 export class KindWatch {
@@ -52,11 +60,11 @@ export class KindWatch {
   private readonly selection: Selection;
   private readonly deps: WatchDeps;
   private readonly handlers: WatchHandlers;
-  /** undefined: the next watch lists all objects first. */
+  /** If this is undefined, the next watch lists all objects first. */
   private resumeVersion: string | undefined;
   private isListing = false;
   private hasListed = false;
-  /** When the watch broke (monotonic); null while it runs. */
+  /** The monotonic time when the watch broke, or null while it works. */
   private brokenAt: number | null;
   private reason = "not listed yet";
   private hasWarned = false;
@@ -74,7 +82,7 @@ export class KindWatch {
     void this.run();
   }
 
-  /** Why the state of the objects is unknown; undefined where it is known. */
+  /** Returns why the state of the objects is unknown, or undefined if it is known. */
   unseenReason(): string | undefined {
     const isStale = this.brokenAt !== null && this.deps.clock.monotonic() - this.brokenAt > STALE_AFTER_MS;
     return !this.hasListed || isStale ? this.reason : undefined;
@@ -115,7 +123,10 @@ export class KindWatch {
     }
   }
 
-  /** Once for each failure that lasts. Errors about one kind are reported with its objects. */
+  /**
+   * Warns once for each lasting outage of the server. Errors that concern one kind are reported
+   * with its objects instead.
+   */
   private warnOfServer(error: unknown): void {
     const isServer =
       error instanceof KubeError && (/^(?:unreachable|server)$/.test(error.errorClass) || error.status === 401);
@@ -124,7 +135,7 @@ export class KindWatch {
     this.deps.log.warn({ kind: this.kind.kind }, `the API server cannot be watched: ${this.reason}`);
   }
 
-  /** True where other watches replace this one. */
+  /** Returns true if other watches replace this watch. */
   private isReplaced(errorClass: KubeErrorClass | undefined): boolean {
     if (errorClass === "expired" || errorClass === "missing-kind") this.resumeVersion = undefined;
     this.forbiddenCount = errorClass === "forbidden" ? this.forbiddenCount + 1 : 0;
@@ -134,7 +145,7 @@ export class KindWatch {
   }
 
   /**
-   * Returns true where `relist` ended the watch. Throws where it broke or had no event for too
+   * Returns true if `relist` ended the watch. Throws if the watch broke, or had no event for too
    * long.
    */
   private async watchOnce(): Promise<boolean> {
@@ -165,7 +176,7 @@ export class KindWatch {
           this.markVisible();
         },
         onEvent: (event) => {
-          // A late event of an aborted watch must not change where the next one resumes.
+          // A late event of an aborted watch must not change where the next watch resumes.
           if (signal.aborted) return;
           this.handle(event);
           restartTimer();

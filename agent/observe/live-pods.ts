@@ -3,18 +3,23 @@ import type { DownNode, KubeObject, ObservedPod } from "../../shared/kubernetes/
 import { KindWatch, type WatchDeps, type WatchHandlers } from "./kind-watch.ts";
 import { observePod } from "./observe-pod.ts";
 
-/** Pods that only keep an image on a node are not part of a workload. */
+/**
+ * This selector leaves out holder Pods, which only keep images on a node and belong to no workload.
+ */
 const LABELS = "!skerry.dev/holder";
 
 /**
- * A summary of each Pod in the namespaces with workloads. Pods do not have the label of their
+ * Keeps a summary of each Pod in the namespaces with workloads. Pods do not have the label of their
  * bundle, so there is one watch for each namespace.
  */
 export class LivePods {
   private readonly watches = new Map<string, KindWatch>();
-  /** By UID. */
+  /** The key is the UID of the Pod. */
   private readonly pods = new Map<string, ObservedPod>();
-  /** Namespaces in which RBAC refuses the watch. It goes on trying, because rights can come. */
+  /**
+   * The namespaces in which RBAC refuses the watch. The watch keeps trying, because the permission
+   * may be granted later.
+   */
   readonly forbidden = new Set<string>();
   private grouped: ReadonlyMap<string, readonly ObservedPod[]> | null = null;
   /** A Pod on one of these nodes is not ready, but it is not starting either. */

@@ -19,21 +19,27 @@ import { changedIgnoredFields, changedKinds, type ObservationRules, observeObjec
 import { hasPods } from "./observe-pod.ts";
 import { isOlder } from "./watch-backoff.ts";
 
-/** Deletions to remember. An answer that is older than all of them cannot arrive later. */
+/**
+ * This many deletions are remembered. An answer that is older than all of them cannot arrive any
+ * more.
+ */
 const MAX_DELETIONS = 1000;
 
 interface WatchedKind {
   kind: KindRef;
   /** The namespaces that bundles use. */
   namespaces: Set<string>;
-  /** One for all namespaces, with the key ""; or one for each namespace where RBAC requires it. */
+  /**
+   * There is either one watch for all namespaces, with the key "", or one watch for each namespace
+   * if RBAC requires that.
+   */
   watches: Map<string, KindWatch>;
 }
 
 interface LiveStateDeps extends WatchDeps {
   onChange: () => void;
   fingerprint: Fingerprinter;
-  /** By default, the objects of all bundles. */
+  /** By default, the objects of all bundles are selected. */
   selection?: Selection;
 }
 
@@ -48,9 +54,9 @@ export class LiveState {
   private readonly deletedAt = new Map<string, string>();
   /** For each running list, the names of objects that were applied since it started. */
   private readonly listings = new Set<Set<string>>();
-  /** By bundle. */
+  /** The key is the name of the bundle. */
   private readonly rules = new Map<string, ObservationRules>();
-  /** The Jobs that install charts, once a bundle has a HelmChart. */
+  /** Watches the Jobs that install charts, once a bundle has a HelmChart. */
   private helmJobs: LiveState | null = null;
   private readonly pods: LivePods;
   private nodeDownAt = Number.NEGATIVE_INFINITY;
@@ -91,9 +97,9 @@ export class LiveState {
   }
 
   /**
-   * Sets the rules for the objects of a bundle. The objects themselves are not kept, so a changed
-   * rule needs a new list of its kind. Until then, the objects of the bundle are not healthy, or
-   * their drift is unknown.
+   * Sets the rules for the objects of a bundle. This class does not keep the objects themselves, so
+   * after a rule changes, its kind must be listed again. Until then, the affected objects are not
+   * healthy, or their drift is unknown.
    */
   setRules(bundle: string, rules: ObservationRules): void {
     const before = this.rules.get(bundle) ?? { health: NO_RULES, overlooked: new Map() };
@@ -140,7 +146,7 @@ export class LiveState {
     };
   }
 
-  /** Records the answer to an apply, before its watch event comes. */
+  /** Records the answer to an apply before its watch event arrives. */
   recordApplied(object: KubeObject, fingerprint?: Fingerprint): void {
     for (const applied of this.listings) applied.add(formatRef(refOf(object)));
     this.update(this.observed(object, fingerprint && (() => fingerprint)));
@@ -180,7 +186,7 @@ export class LiveState {
       },
       onListed: (object) => listed.set(formatRef(refOf(object)), this.observed(object)),
       onSynced: () => {
-        // A restored cluster has lower resource versions, so the list replaces all objects but
+        // A restored cluster has lower resource versions, so the list replaces all objects except
         // those that were applied since it started.
         for (const [name, known] of this.objects) {
           if (isWatched(known) && !applied.has(name)) this.objects.delete(name);
@@ -193,7 +199,7 @@ export class LiveState {
         listed = new Map();
       },
       onChange: (type, object) => {
-        // Most events during an update repeat the answers to our own applies.
+        // Most events during an update only repeat the answers to the agent's own applies.
         if (type !== "deleted" && this.isKnown(object)) return;
         if (type === "deleted") this.remove(object);
         else this.update(this.observed(object));
@@ -222,7 +228,7 @@ export class LiveState {
     return observeObject(object, fingerprint, (bundle) => this.rules.get(bundle), now, previous);
   }
 
-  /** Ignores an object that is older than the known one, or than its deletion. */
+  /** Ignores an object that is older than the known object, or older than its deletion. */
   private update(object: ObservedObject): void {
     const name = formatRef(object.ref);
     const known = this.objects.get(name);

@@ -21,7 +21,7 @@ import { condition, isTrue, numberAt } from "./conditions.ts";
 
 export interface ObservedNode {
   facts: NodeFacts;
-  /** Null where the node names no address. */
+  /** This is null if the node reports no address. */
   kubelet: { host: string; port: number } | null;
 }
 
@@ -47,20 +47,24 @@ export function observeNode(node: KubeObject): ObservedNode {
   };
 }
 
-/** The hub would refuse the whole report for one text that is not valid. */
+/**
+ * Makes a text valid for a report, because the hub would refuse the whole report for one invalid
+ * text.
+ */
 export function factText(value: Json | undefined): string {
   return typeof value === "string" ? value.replaceAll(/[^ -~]/g, "?").slice(0, FACT_MAX_LENGTH) : "";
 }
 
 /**
- * A kubelet that renews its own certificate does so when at least a tenth of its life is left. With
- * a shorter life than this, the hub's warning would come before each renewal.
+ * A kubelet that renews its own certificate does so while at least a tenth of its lifetime is left.
+ * With a lifetime below this value, the hub would warn before each renewal.
  */
 const SHORT_LIVED_MS = 300 * 86_400_000;
 
 /**
- * In k3s, the certificate that clients of the API server see renews itself. Those of the kubelets
- * end with all the others, a year after the start that made them.
+ * In k3s, the certificate that the API server presents to clients renews itself. The kubelets'
+ * certificates expire together with all the others, a year after the start of k3s that created
+ * them.
  */
 export function firstCertificateEnd(ofApiServer: number | null, ofKubelets: readonly Validity[]): number | null {
   const ends = ofKubelets.filter(({ from, until }) => until - from > SHORT_LIVED_MS).map(({ until }) => until);
@@ -68,7 +72,10 @@ export function firstCertificateEnd(ofApiServer: number | null, ofKubelets: read
   return ends.length === 0 ? null : Math.min(...ends);
 }
 
-/** Percent, of the fuller of the disks for Pods and for images. Null where the kubelet has none. */
+/**
+ * Returns the free space in percent of the disk for Pods or the disk for images, whichever is
+ * fuller. Returns null if the kubelet reports neither.
+ */
 export function freeInStats(summary: JsonObject): number | null {
   const node = objectAt(summary, "node");
   const free = [objectAt(node, "fs"), objectAt(objectAt(node, "runtime"), "imageFs")]
@@ -77,16 +84,18 @@ export function freeInStats(summary: JsonObject): number | null {
   return free.length === 0 ? null : Math.min(...free);
 }
 
-/** A disk at the border of two steps would otherwise change between them all day. */
+/**
+ * Without this margin, a disk at the border between two steps would switch between them all day.
+ */
 const RISE_MARGIN = 2;
 
-/** `free`: percent. `last`: the step that was reported. */
+/** `free` is in percent, and `last` is the step that was last reported. */
 export function diskStep(free: number, last: number | undefined): number {
   const stepOf = (percent: number) => DISK_STEPS.findLast((step) => step <= percent) ?? 0;
   return last === undefined || stepOf(free) <= last ? stepOf(free) : Math.max(last, stepOf(free - RISE_MARGIN));
 }
 
-/** With as many nodes as a report may have, those with a problem first. */
+/** Adds as many nodes as fit into a report. Nodes with a problem come first. */
 export function withNodes(site: Omit<SiteFacts, "nodes" | "moreNodes">, all: readonly NodeFacts[]): SiteFacts {
   const ordered = all.toSorted((a, b) => urgency(b) - urgency(a) || (a.name < b.name ? -1 : 1));
   for (let count = Math.min(all.length, MAX_NODES); ; count -= 1) {

@@ -25,18 +25,21 @@ import { STARTED_BY } from "./job-health.ts";
 import { podRevisionOf, waitsForOldPods } from "./observe-pod.ts";
 
 /**
- * How long a new custom object without a status is not healthy. After that, its kind probably has
- * no status, which Kubernetes does not tell. Does not apply with a health rule.
+ * A new custom object without a status is not healthy for this long. After that, its kind probably
+ * has no status, which Kubernetes does not reveal. The grace period does not apply if the kind has
+ * a health rule.
  */
 const STATUS_GRACE_MS = 30_000;
 
 export interface ObservationRules {
   health: HealthRules;
-  /** By object. */
+  /** The ignored fields, by the name of the object. */
   overlooked: ReadonlyMap<string, IgnoredFields>;
 }
 
-/** `now`: monotonic ms. `previous`: the last observation of an object with this name. */
+/**
+ * `now` is a monotonic time in ms. `previous` is the last observation of an object with this name.
+ */
 export function observeObject(
   object: KubeObject,
   fingerprint: Fingerprinter,
@@ -86,20 +89,20 @@ function deletionOf({ metadata }: KubeObject): Pick<ObservedObject, "deleting" |
   return { deleting, ...(deleting && Array.isArray(finalizers) && { finalizers: finalizers.map(String) }) };
 }
 
-/** Who sets the number of replicas: we, or a client of `/scale`. */
+/** Returns whether the agent or a client of `/scale` sets the number of replicas. */
 function replicasOf(object: KubeObject): ObservedObject["replicas"] {
   if (isScaled(object)) return "scaled";
   const ours = managedFieldsEntries(object).find(isOurApply);
   return ours !== undefined && fieldsAt(ours.fields, REPLICAS) !== undefined ? "ours" : undefined;
 }
 
-/** Kinds with different rules, as `apiVersion kind`. */
+/** Returns the kinds whose rules differ, each as `apiVersion kind`. */
 export function changedKinds(before: HealthRules, after: HealthRules): ReadonlySet<string> {
   const kinds = new Set([...before.keys(), ...after.keys()]);
   return new Set([...kinds].filter((kind) => before.get(kind)?.source !== after.get(kind)?.source));
 }
 
-/** Names of objects with different ignored fields. */
+/** Returns the names of the objects whose ignored fields differ. */
 export function changedIgnoredFields(
   before: ObservationRules["overlooked"],
   after: ObservationRules["overlooked"],
@@ -117,9 +120,11 @@ export interface HealthSummary {
 }
 
 /**
- * The health of each object of a bundle, with its name. `jobs`: recorded results of Jobs, which
- * count more than live ones. `now`: monotonic ms; null after a commit, so that a restart of the
- * agent does not start the grace period for a missing status again.
+ * Returns the name and health of each object of a bundle. `jobs` has the recorded results of Jobs,
+ * which take precedence over their live state.
+ *
+ * `now` is a monotonic time in ms. It is null once the site has committed the version, so that a
+ * restart of the agent does not restart the grace period for a missing status.
  */
 export function healthOfObjects(
   rendered: Pick<RenderedBundle, "objects">,

@@ -15,12 +15,20 @@ import { containerStatuses, describeExit, isDown, lastExitOf, podProblem } from 
 /** The `podRevision` of a workload whose Pods are all current. */
 export const EVERY_REVISION = "*";
 
-/** A Pod that was not ready for so long before another one was created is not starting with it. */
+/**
+ * A Pod that had been unready for this long when another Pod was created does not count as starting
+ * together with it.
+ */
 const STARTING_BEFORE_MS = 300_000;
-/** A Pod can wait a moment for its volume or its Secret. After this time it is not starting. */
+/**
+ * A Pod can wait a moment for its volume or its Secret. After this time, it no longer counts as
+ * starting.
+ */
 const BLOCKED_MS = 120_000;
 
-/** A crash loop is over after this time without a crash: twice the kubelet's longest back-off. */
+/**
+ * A crash loop is over after this time without a crash. It is twice the kubelet's longest backoff.
+ */
 export const LOOP_ENDS_MS = 600_000;
 
 const WORKLOADS: ReadonlySet<string> = new Set([
@@ -41,26 +49,36 @@ export function isJob(workload: string): boolean {
   return workload.startsWith("batch/v1 Job ");
 }
 
-/** `apps/v1 Deployment shop/till`. A Pod without a controller is its own workload. */
+/**
+ * Returns a name such as `apps/v1 Deployment shop/till`. A Pod without a controller is its own
+ * workload.
+ */
 export function workloadOf(pod: KubeObject): string {
   const ref = refOf(pod);
   const owner = controllerOf(pod);
   if (owner === undefined) return formatRef(ref);
   const [apiVersion, kind, name] = [String(owner["apiVersion"]), String(owner["kind"]), String(owner["name"])];
-  // A Deployment names its ReplicaSets like this, so no right to read them is needed.
+  // A Deployment names its ReplicaSets with this suffix, so the agent needs no permission to read
+  // them.
   const suffix = `-${String(objectAt(pod.metadata, "labels")["pod-template-hash"])}`;
   if (kind !== "ReplicaSet" || !name.endsWith(suffix)) return formatRef({ ...ref, apiVersion, kind, name });
   return formatRef({ ...ref, apiVersion, kind: "Deployment", name: name.slice(0, -suffix.length) });
 }
 
-/** A Pod on a node that is down is never deleted, because only its kubelet can confirm its end. */
+/**
+ * Returns true if the workload creates no new Pod before the old Pod is gone. A Pod on a node that
+ * is down never goes, because only its kubelet can confirm its end.
+ */
 export function waitsForOldPods(workload: KubeObject): boolean {
   const kind = groupKindOf(workload);
   if (kind === "Deployment.apps") return objectAt(objectAt(workload, "spec"), "strategy")["type"] === "Recreate";
   return kind === "StatefulSet.apps" || kind === "DaemonSet.apps" || kind === "Pod";
 }
 
-/** The `revision` of the Pods with the workload's present template; undefined while unknown. */
+/**
+ * Returns the `revision` of the Pods that have the workload's current template, or undefined while
+ * it is unknown.
+ */
 export function podRevisionOf(workload: KubeObject): string | undefined {
   if (!hasPods(workload)) return undefined;
   const { kind, metadata } = workload;
@@ -73,13 +91,13 @@ export function podRevisionOf(workload: KubeObject): string | undefined {
     return EVERY_REVISION;
   if (kind === "DaemonSet")
     return textAt(objectAt(metadata, "annotations"), "deprecated.daemonset.template.generation");
-  // Each message of this condition quotes the new ReplicaSet, once that has a Pod.
+  // Once the new ReplicaSet has a Pod, each message of this condition quotes its name.
   return updated === 0 ? undefined : /"(.+)"/.exec(String(condition(status, "Progressing")?.["message"]))?.[1];
 }
 
 /**
- * `previous`: the last observation of the same Pod. `others`: the Pods of the site. `now`:
- * monotonic ms.
+ * `previous` is the last observation of the same Pod, `others` are the Pods of the site, and `now`
+ * is a monotonic time in ms.
  */
 export function observePod(
   pod: KubeObject,
@@ -122,7 +140,8 @@ export function observePod(
 }
 
 /**
- * In the words of the scheduler, a node that is not ready has a taint, unless it is cordoned too.
+ * The scheduler's message describes a node that is not ready as tainted, or as unschedulable if the
+ * node is cordoned too.
  */
 const LEFT_OUT = /untolerated taint|were unschedulable/;
 
@@ -132,7 +151,10 @@ function placeOf(spec: JsonObject, status: JsonObject): Pick<ObservedPod, "node"
   return LEFT_OUT.test(String(condition(status, "PodScheduled")?.["message"])) ? { unscheduled: spec } : {};
 }
 
-/** An application may exit until its database has started, or a Job has migrated it. */
+/**
+ * An application may keep exiting until its database has started, or until a Job has migrated the
+ * database.
+ */
 function mayWaitFor(others: Iterable<ObservedPod>, workload: string, createdAt: number, now: number): boolean {
   return [...others].some(
     (other) =>

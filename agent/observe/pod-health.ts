@@ -6,11 +6,20 @@ import { failed, progressing } from "./conditions.ts";
 import { awaitedNode } from "./down-nodes.ts";
 import { EVERY_REVISION, hasPods, isJob, LOOP_ENDS_MS } from "./observe-pod.ts";
 
-/** With the kubelet's back-off, a container that exits at once needs about 45 s for so many. */
+/**
+ * With the kubelet's backoff, a container that exits at once needs about 45 s for this many
+ * crashes.
+ */
 const LOOP_CRASHES = 4;
-/** The first crash after a database became ready may still be from an attempt before that. */
+/**
+ * This many crashes must happen while nothing else is starting. The first crash after a database
+ * became ready may still come from an earlier attempt.
+ */
 const LOOP_CRASHES_ALONE = 2;
-/** A Pod that cannot start is the likely cause of crashes, and these of probes that fail. */
+/**
+ * A Pod that cannot start is the likely cause of crashes, and crashes are the likely cause of
+ * failing probes.
+ */
 const CAUSES_FIRST: readonly (PodProblem["kind"] | undefined)[] = ["blocked", "crashed", "unready", undefined];
 
 type NamedVerdict = readonly [name: string, verdict: HealthVerdict];
@@ -28,17 +37,17 @@ export interface PodHealth {
   health: NamedVerdict[];
   /** The likeliest cause of a failure comes first. */
   suspects: Suspect[];
-  /** The last crash in a current Pod: monotonic ms, or -Infinity. */
+  /** The monotonic time in ms of the last crash in a current Pod, or -Infinity. */
   crashedAt: number;
-  /** When a workload becomes healthy if nothing happens: monotonic ms. */
+  /** The monotonic times in ms at which workloads become healthy if nothing else happens. */
   recoveryTimes: number[];
-  /** By workload: the node that is down, where it waits for nothing else. */
+  /** Maps a workload to the node that is down, if the workload waits for nothing else. */
   awaited: ReadonlyMap<string, string>;
 }
 
 /**
- * Corrects the health of workloads by their current Pods. `startedAt`: when the update began,
- * monotonic ms; Infinity at rest.
+ * Refines the health of workloads by looking at their current Pods. `startedAt` is the monotonic
+ * time in ms when the update began, or Infinity if there is no update.
  */
 export function withPodHealth(
   verdicts: readonly NamedVerdict[],
@@ -57,18 +66,19 @@ export function withPodHealth(
     const all = live.pods?.get(name) ?? [];
     const pods = currentPods(workload, all, startedAt);
     const hasRule = rules.has(`${workload.ref.apiVersion} ${workload.ref.kind}`);
-    // The progress deadline of a Deployment runs on while a node is down. That of the bundle
-    // decides then.
+    // The progress deadline of a Deployment keeps running while a node is down, so only the
+    // bundle's deadline counts in that case.
     const isLate = byStatus.health === "failed" && workload.ref.kind === "Deployment" && !hasRule;
     const own = isLate && hasLostNode ? progressing(byStatus.reason) : byStatus;
-    // A new agent has to start where the old one runs.
+    // A new agent never waits for a node, because it has to start on the node where the old agent
+    // runs.
     const mayWait = (own.health === "progressing" || isLate) && !isAgentDeployment(workload.ref);
     const node = mayWait ? awaitedNode(workload, { all, current: pods }, live.downNodes ?? []) : null;
     if (node !== null) {
       awaited.set(name, node);
       return [name, progressing(`waits for node ${node}, which is not ready`)];
     }
-    // A Job has its own limit of attempts.
+    // Crashes do not count for a Job, which has its own limit of attempts.
     const counted = hasRule || isJob(name) ? [] : pods;
     crashedAt = Math.max(crashedAt, ...counted.map((pod) => pod.crashedAt));
     // During an update, `holdFor` decides how long a Pod must run.
@@ -95,7 +105,10 @@ export function withPodHealth(
 
 type Finding = Pick<Suspect, "pod" | "problem">;
 
-/** Pods that were evicted long ago stay in the cluster, next to those that replaced them. */
+/**
+ * Leaves out Pods that were evicted before the update, because they stay in the cluster next to
+ * their replacements.
+ */
 function currentPods({ podRevision }: ObservedObject, pods: readonly ObservedPod[], startedAt: number): ObservedPod[] {
   return pods.filter(
     (pod) =>
@@ -106,31 +119,34 @@ function currentPods({ podRevision }: ObservedObject, pods: readonly ObservedPod
 }
 
 /**
- * Only in Pods that this process saw the update create. An older one may be cured by the update,
- * and after a reboot everything crashes until the node is up. These have time until the deadline.
+ * Only Pods that this process saw the update create can be in a crash loop. The update may fix an
+ * older Pod, and after a reboot everything crashes until the node is up. Such Pods have time until
+ * the deadline.
  */
 function isInCrashLoop({ createdAt, problem, crashes, crashesAlone }: ObservedPod, startedAt: number): boolean {
   const isOften = (crashes?.count ?? 0) >= LOOP_CRASHES && crashesAlone >= LOOP_CRASHES_ALONE;
   return isOften && createdAt >= startedAt && problem?.kind === "crashed";
 }
 
-/** If each short run were healthy, the hub's deadline and alerts would start again each time. */
+/**
+ * If each short run counted as healthy, the hub's deadline and alerts would start again each time.
+ */
 function isBetweenCrashes({ crashesAlone, crashedAt }: ObservedPod, now: number): boolean {
   return crashesAlone >= LOOP_CRASHES && now < crashedAt + LOOP_ENDS_MS;
 }
 
-/** The newest of equal Pods, which is the last attempt of a Job. */
+/** Among equally bad Pods it returns the newest, which is the last attempt of a Job. */
 function worstOf(pods: readonly ObservedPod[], { ref }: ObservedObject, startedAt: number): Finding {
   const findings = pods.toReversed().flatMap((pod): Finding[] => {
     const problem = problemOf(pod, startedAt);
-    // A new agent says itself why it is not ready.
+    // A new agent reports by itself why it is not ready.
     if (problem?.kind === "unready" && isAgentDeployment(ref)) return [{ pod, problem: null }];
     return problem === null && pod.isReady && !isJob(pod.workload) ? [] : [{ pod, problem }];
   });
   return findings.toSorted(byCause)[0] ?? { pod: null, problem: null };
 }
 
-/** Between two crashes, a Pod looks as if it were starting or well. */
+/** Between two crashes, a Pod looks as if it were starting or healthy. */
 function problemOf({ problem, crashes, crashedAt }: ObservedPod, startedAt: number): PodProblem | null {
   if (crashes === null || crashedAt < startedAt || (problem !== null && problem.kind !== "unready")) return problem;
   const { container, words } = crashes;
@@ -142,7 +158,7 @@ function verdictOf(own: HealthVerdict, { pod, problem }: Finding, isLooping: boo
   if (pod === null || problem === null || pod.isReady) return own;
   const reason = `is not ready: ${problem.words}`;
   if (isLooping) return failed(reason);
-  // By its status alone, a Pod without a controller would fail with its first back-off.
+  // Judged by its status alone, a Pod without a controller would fail at its first backoff.
   const mayRecover = pod.workload.startsWith("v1 Pod ") && !pod.hasEnded;
   return own.health === "progressing" || mayRecover ? progressing(reason) : own;
 }

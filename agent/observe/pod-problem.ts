@@ -9,13 +9,14 @@ import { condition, numberAt } from "./conditions.ts";
 import { STARTING } from "./health-workloads.ts";
 
 /**
- * These words go into reports and events. So they never quote what a program wrote. They have no
- * name of a Pod and no counter, so that sites with the same problem use the same words.
+ * The messages of this module go into reports and events, so they never quote the output of a
+ * program. They contain no Pod name and no counter, so that sites with the same problem send the
+ * same message.
  */
 
 const MAX_MESSAGE_LENGTH = 150;
 
-/** Why a Pod that is not ready does not run; null where it is only being created. */
+/** Returns why an unready Pod does not run, or null if the Pod is only being created. */
 export function podProblem(pod: KubeObject): PodProblem | null {
   const status = objectAt(pod, "status");
   const scheduled = condition(status, "PodScheduled");
@@ -31,7 +32,7 @@ export function containerStatuses(pod: KubeObject): JsonObject[] {
   return ["initContainerStatuses", "containerStatuses"].flatMap((list) => objectsAt(objectAt(pod, "status"), list));
 }
 
-/** The container has ended although it should not, and does not run again yet. */
+/** Returns true if the container has ended although it should not, and is not running again yet. */
 export function isDown(pod: KubeObject, container: JsonObject): boolean {
   const state = objectAt(container, "state");
   if (objectAt(state, "waiting")["reason"] === "CrashLoopBackOff") return true;
@@ -39,7 +40,7 @@ export function isDown(pod: KubeObject, container: JsonObject): boolean {
   return exitCode !== undefined && (exitCode !== 0 || runsForever(pod, container));
 }
 
-/** `container till exited with code 137 (OOMKilled)`. */
+/** Returns a text such as `container till exited with code 137 (OOMKilled)`. */
 export function describeExit(container: JsonObject): string {
   const { exitCode, reason } = lastExitOf(container);
   const code = exitCode === undefined ? "" : ` with code ${String(exitCode)}`;
@@ -47,7 +48,7 @@ export function describeExit(container: JsonObject): string {
   return `container ${String(container["name"])} exited${code}${isTelling ? ` (${reason})` : ""}`;
 }
 
-/** Empty where the container has never ended. */
+/** Returns an empty object if the container has never ended. */
 export function lastExitOf(container: JsonObject): JsonObject {
   const state = objectAt(container, "state");
   return objectAt("terminated" in state ? state : objectAt(container, "lastState"), "terminated");
@@ -57,7 +58,7 @@ function containerProblem(pod: KubeObject, status: JsonObject): PodProblem | nul
   const container = String(status["name"]);
   const hasRestarted = numberAt(status, "restartCount") > 0;
   if (isDown(pod, status)) {
-    // During a back-off, the kubelet shows the container as terminated or as waiting, in turns.
+    // During a backoff, the kubelet shows the container alternately as terminated and as waiting.
     return { kind: "crashed", container, words: `${hasRestarted ? "CrashLoopBackOff: " : ""}${describeExit(status)}` };
   }
   const state = objectAt(status, "state");
@@ -74,10 +75,12 @@ function probeOf({ started }: JsonObject): string {
 
 function describeWait(container: string, waiting: JsonObject): string {
   const { reason } = waiting;
-  // The kubelet changes between these two with each attempt. Their messages can have signed URLs.
+  // The kubelet alternates between these two reasons with each attempt. Their messages can contain
+  // signed URLs, so they are not quoted.
   if (reason === "ErrImagePull" || reason === "ImagePullBackOff")
     return `ImagePullBackOff: container ${container} cannot pull its image`;
-  // This message names a missing Secret or key. Others can quote a command or its environment.
+  // This message names a missing Secret or key. Other messages can quote a command or its
+  // environment.
   if (reason === "CreateContainerConfigError") return quote(waiting);
   return `${String(reason)}: container ${container} cannot start`;
 }
@@ -92,7 +95,10 @@ function runsForever(pod: KubeObject, container: JsonObject): boolean {
   return spec["restartPolicy"] === "Always" && (init ?? spec)["restartPolicy"] === "Always";
 }
 
-/** The first sentence: the next ones are about preemption, or have numbers of this moment. */
+/**
+ * Quotes only the first sentence. The following sentences are about preemption, or contain numbers
+ * that keep changing.
+ */
 function quote({ reason, message }: JsonObject): string {
   const [sentence = ""] = typeof message === "string" ? message.split(/\.(?: |$)| \(pod: /) : [];
   return sentence === "" ? String(reason) : `${String(reason)}: ${sentence.slice(0, MAX_MESSAGE_LENGTH)}`;

@@ -10,12 +10,15 @@ import { condition, numberAt } from "./conditions.ts";
 import { pod as podHealth, STARTING } from "./health-workloads.ts";
 import { containerStatuses } from "./pod-problem.ts";
 
-/** A termination message can be the end of a log, which says last why its program ended. */
+/**
+ * A termination message can be the end of a log. Its last part is kept, because that says why the
+ * program ended.
+ */
 const LOG_MAX_LENGTH = 500;
 
 /**
- * A Pod as `kubectl get pods` shows it, with the reason why it does not run. This is for the hub,
- * so it has no termination message.
+ * Describes a Pod as `kubectl get pods` does, with the reason why it does not run. The result goes
+ * to the hub, so it contains no termination message.
  */
 export function podStatus(pod: KubeObject): SitePod {
   const spec = objectAt(pod, "spec");
@@ -38,7 +41,10 @@ export function podStatus(pod: KubeObject): SitePod {
   };
 }
 
-/** On a node that is down, the status is the last word of a kubelet that no longer answers. */
+/**
+ * On a node that is down, a Pod's status is only the last report of a kubelet that no longer
+ * answers.
+ */
 export function currentPodStatus(pod: KubeObject, downNodes: readonly DownNode[]): SitePod {
   const last = podStatus(pod);
   const down = downNodes.find(({ name }) => name === objectAt(pod, "spec")["nodeName"]);
@@ -53,8 +59,8 @@ export function currentPodStatus(pod: KubeObject, downNodes: readonly DownNode[]
 }
 
 /**
- * In the words of the scheduler, the kubelet, or the program that ended; null where the Pod runs,
- * has completed or is starting.
+ * Returns why the Pod does not run, quoting the scheduler, the kubelet or the program that ended.
+ * Returns null if the Pod runs, has completed or is starting.
  */
 export function podReason(pod: KubeObject): string | null {
   return reasonOf(pod, exitWithMessage);
@@ -92,7 +98,7 @@ function exitOf({ reason, exitCode }: JsonObject): string {
   return `${String(reason ?? "ended")} (exit code ${String(exitCode)})`;
 }
 
-/** `Error (exit code 1): cannot open the database`. */
+/** Returns a text such as `Error (exit code 1): cannot open the database`. */
 function exitWithMessage(terminated: JsonObject): string {
   const { message } = terminated;
   const text = typeof message === "string" ? message.trim() : "";

@@ -10,7 +10,7 @@ import type { FailureCause } from "../store/store.ts";
 import type { Suspect } from "./pod-health.ts";
 import { containerStatuses, lastExitOf } from "./pod-problem.ts";
 
-/** The rollback waits for this. */
+/** The timeout is short, because the rollback waits until the cause has been read. */
 const TIMEOUT_MS = 5_000;
 const LOG_LIMITS = { lines: 50, maxBytes: 8192 };
 const MAX_WARNINGS = 5;
@@ -43,13 +43,14 @@ function whenLate(): never {
   throw new AppError("unreachable", `the API server did not answer within ${TIMEOUT_MS / 1000} s`);
 }
 
-/** `FailedMount: ...`, the newest last. */
+/** Returns texts such as `FailedMount: ...`, the newest last. */
 async function readWarnings(kube: CauseDeps["kube"], suspect: Suspect): Promise<string[]> {
   let newest: { version: number; text: string }[] = [];
   await eachObject(kube, { apiVersion: "v1", kind: "Event" }, suspect.workload.ref.namespace, (event) => {
     if (event["type"] !== "Warning" || !isAbout(event, suspect)) return;
     const text = plainText(`${String(event["reason"])}: ${String(event["message"])}`.slice(0, MAX_WARNING_LENGTH));
-    // Unlike its timestamps, the resource version does not depend on a clock.
+    // Events are sorted by resource version, which does not depend on a clock as their timestamps
+    // do.
     newest = [...newest, { version: Number(event.metadata["resourceVersion"]), text }]
       .toSorted((a, b) => a.version - b.version)
       .slice(-MAX_WARNINGS);
@@ -57,7 +58,7 @@ async function readWarnings(kube: CauseDeps["kube"], suspect: Suspect): Promise<
   return [...new Set(newest.map(({ text }) => text.trim()))];
 }
 
-/** Without a Pod, its controller says why it cannot create one. */
+/** If there is no Pod, the events of its controller say why it cannot create one. */
 function isAbout(event: KubeObject, { pod, workload }: Suspect): boolean {
   const { uid, kind, name } = objectAt(event, "involvedObject");
   if (pod !== null) return uid === pod.uid;
@@ -78,7 +79,7 @@ async function readOutput(kube: CauseDeps["kube"], pod: ObservedPod, { problem }
   const status = statuses.find(({ name }) => name === problem?.container) ?? statuses.at(-1);
   if (status === undefined) return null;
   const container = String(status["name"]);
-  // While a container is down, its present log is that of the run that crashed.
+  // While a container is down, its current log is still the log of the run that crashed.
   const previous = problem?.kind === "crashed" && "running" in objectAt(status, "state");
   const text = (await kube.readLog(pod.ref, { container, previous, ...LOG_LIMITS }))?.trimEnd() ?? "";
   const { message } = lastExitOf(status);

@@ -3,8 +3,9 @@ import { type Backoff, backoffMs } from "../../shared/backoff.ts";
 const REOPEN: Backoff = { firstMs: 250, maxMs: 30_000, jitter: "half" };
 
 /**
- * The delay before a watch is opened again: none after one that worked, then exponential and half
- * of it random. After a Retry-After (seconds), the watches of all kinds are spread over a second.
+ * Returns the delay before a watch is reopened. There is none after a watch that worked. After
+ * failures, it grows exponentially, and half of it is random. After a Retry-After, which is in
+ * seconds, the watches of all kinds are spread over one more second.
  */
 export function watchDelayMs(attempts: number, retryAfter: number | undefined, random: number): number {
   const jittered = attempts === 0 ? 0 : backoffMs(REOPEN, attempts, random);

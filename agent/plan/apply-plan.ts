@@ -11,19 +11,21 @@ import type { InventoryRow, JobRecord } from "../store/store.ts";
 import type { CommittedObjects } from "./committed-objects.ts";
 import type { OwnershipByBundle } from "./ownership.ts";
 
-/** What to do in the cluster, as data. The executor decides nothing. */
+/**
+ * Describes what to do in the cluster, as plain data. The executor makes no decisions of its own.
+ */
 export interface ApplyPlan {
   readonly bundle: string;
   readonly digest: string;
-  /** Sorted by stage. The steps of one stage may run in any order. */
+  /** The steps are sorted by stage. The steps of one stage may run in any order. */
   readonly steps: readonly Step[];
   /** Objects that need a later plan. */
   readonly waiting: readonly WaitingObject[];
   /** Objects that the version does not have, and that stay for now. They do not delay an update. */
   readonly leftOver: readonly WaitingObject[];
-  /** Why the version is not applied completely; null where it is. */
+  /** This says why the version is not applied completely. It is null if the version is applied. */
   readonly notApplied: string | null;
-  /** No step may delete other volume claims than these. */
+  /** No step may delete a volume claim that this list does not allow. */
   readonly allow: PruneAllow;
   /** The last irreversible phase that is complete, or in which a Job has changed data. */
   readonly irreversiblePhase: string | null;
@@ -31,17 +33,22 @@ export interface ApplyPlan {
   /** The failure of an object that later phases wait for. */
   readonly failedPhase: string | null;
   /**
-   * Objects that were changed since their last apply. `message`: why one stays so; empty where it
-   * is healed.
+   * Objects that were changed since their last apply. `message` says why an object is not healed,
+   * and is empty if it is.
    */
   readonly drifted: readonly { readonly object: string; readonly message: string }[];
 }
 
-/** A Job of an irreversible phase that was started and has no stored result: it may succeed. */
+/**
+ * A Job of an irreversible phase that was started and has no stored result, so it may still
+ * succeed.
+ */
 export interface OpenJob {
   readonly object: string;
   readonly phase: string;
-  /** Kubernetes calls it failed, so its result is due in a moment. */
+  /**
+   * This is true if Kubernetes reports the Job as failed, so that its result is due in a moment.
+   */
   readonly isFailing: boolean;
 }
 
@@ -57,14 +64,23 @@ export type Step =
       readonly opened?: DecryptedObject;
       readonly hash: string;
       readonly because: ApplyReason;
-      /** What is sent depends on fields that others own. */
+      /**
+       * The live object must be read first, because what is sent depends on fields that other
+       * managers own.
+       */
       readonly readFirst?: true;
-      /** Where an immutable field differs: delete it and create it again, or leave it as it is. */
+      /**
+       * If an immutable field differs, the object is either deleted and created again, or left as
+       * it is.
+       */
       readonly ifImmutable?: "recreate" | "keep";
-      /** Changes of these fields are no drift. */
+      /** Changes of these fields are not drift. */
       readonly overlooked?: IgnoredFields;
       readonly restart?: RestartRole;
-      /** What others had filled in. It is sent where the object would otherwise lack it. */
+      /**
+       * The `caBundle` fields that other clients had filled in. They are sent if the object would
+       * otherwise lack them.
+       */
       readonly caBundles?: CaBundles;
     }
   /** Reports drift that is not healed. */
@@ -77,7 +93,7 @@ export type Step =
       readonly hash: string;
       readonly overlooked?: IgnoredFields;
     }
-  /** Creates a Job. Its start is stored before. */
+  /** Creates a Job, after its start has been stored. */
   | {
       readonly do: "start";
       readonly stage: number;
@@ -94,14 +110,20 @@ export type Step =
       readonly ref: ObjectRef;
       readonly uid: string;
       /**
-       * `finished`: a Job with a stored result. `predecessor`: a Job of an older version with the
-       * same name. `blocking`: an outdated Pod that its StatefulSet waits for.
+       * `finished` is a Job with a stored result. `predecessor` is a Job of an older version with
+       * the same name. `blocking` is an outdated Pod that its StatefulSet waits for.
        */
       readonly because: "pruned" | "finished" | "predecessor" | "blocking";
-      /** Of an autoscaler: the workload that gets the replicas of the bundle again. */
+      /**
+       * If the object is an autoscaler, this is the workload that gets the bundle's number of
+       * replicas again.
+       */
       readonly releases?: ObjectRef;
     }
-  /** Deletes the inventory row of an object that is not ours. `gone`: the object was deleted. */
+  /**
+   * Deletes only the inventory row, and leaves the cluster as it is. `gone` is true if the object
+   * was already deleted.
+   */
   | { readonly do: "forget"; readonly stage: number; readonly ref: ObjectRef; readonly gone: boolean };
 
 export function isPruning(step: Step): boolean {
@@ -119,17 +141,17 @@ export interface WaitingObject {
     | "deletion"
     | "apply"
     | "breaker"
-    | "protected" // never deleted without permission
-    | "handover" // another bundle takes it over
-    | "taken" // belongs to another bundle
-    | "order" // an object that comes before is not ready
-    | "phase" // an earlier phase is not complete
-    | "job"; // a person must check what a Job has done
+    | "protected" // The object is never deleted without permission.
+    | "handover" // Another bundle takes the object over.
+    | "taken" // The object belongs to another bundle.
+    | "order" // An object that must come first is not ready.
+    | "phase" // An earlier phase is not complete.
+    | "job"; // A person must check what a Job has done.
   readonly object: string;
   readonly message: string;
 }
 
-/** A message of the API server already starts with the object. */
+/** A message about an error of the API server already starts with the name of the object. */
 export function describeWaiting({ object, message }: WaitingObject): string {
   return message.startsWith(object) ? message : `${object} ${message}`;
 }
@@ -140,41 +162,45 @@ export interface PlanInput {
   desired: RenderedBundle;
   live: LiveView;
   inventory: readonly InventoryRow[];
-  /** Name and health of each desired object, in their order. */
+  /** The name and health of each desired object, in the order of the objects. */
   health: readonly (readonly [string, HealthVerdict])[];
   isUpdating: boolean;
-  /** The desired version is committed, or a rollback to it is complete. */
+  /** This is true if the desired version is committed, or a rollback to it is complete. */
   isSettled: boolean;
   committed: CommittedObjects;
-  /** Empty once the version is settled: drift is healed in all phases at once. */
+  /** This is empty once the version is settled, because drift is healed in all phases at once. */
   phases: readonly Phase[];
   /**
-   * `run`: this update runs all Jobs. `reruns`: it runs these for their new secret values.
-   * `records`: the Jobs of the last updates.
+   * `run` is true if this update runs all Jobs. `reruns` lists the Jobs that it runs because their
+   * secret values have changed. `records` has the Jobs of the last updates.
    */
   jobs: { run: boolean; reruns?: readonly string[]; records: readonly JobRecord[] };
-  /** By object. */
+  /** The key is the name of the object. */
   caBundles?: Readonly<Record<string, CaBundles>>;
-  /** Of the other bundles. */
+  /** The objects that the other bundles own. */
   ownership: OwnershipByBundle;
-  /** Objects that failed in the last apply, by name. `until`: monotonic, ms. */
+  /** The objects that failed in the last apply, by name. `until` is a monotonic time in ms. */
   backoff: ReadonlyMap<string, { until: number; message: string }>;
   /** Drifted objects that are not healed now, by name. */
   toleratedDrift: ReadonlyMap<string, ToleratedDrift>;
-  /** The share of the inventory that one plan may delete, 0 to 1. */
+  /** The share of the inventory that one plan may delete, from 0 to 1. */
   pruneShare: number;
   /** Protected objects that may be deleted. */
   allow: PruneAllow;
-  /** The version removes its bundle. Otherwise a version without objects deletes nothing. */
+  /**
+   * This is true if the version removes its bundle. Otherwise, a version without objects deletes
+   * nothing.
+   */
   removesBundle: boolean;
-  /** The Deployment in which this agent runs; null where a bundle cannot upgrade it. */
+  /** The Deployment in which this agent runs, or null if a bundle cannot upgrade the agent. */
   ownDeployment: string | null;
-  /** Monotonic, ms. */
+  /** A monotonic time in ms. */
   now: number;
 }
 
 /**
- * A drifted object that stays as it is until it changes again, or until this time: monotonic, ms.
+ * A drifted object that stays as it is until it changes again, or until `until`, a monotonic time
+ * in ms.
  */
 export interface ToleratedDrift extends Fingerprint {
   until: number;

@@ -6,7 +6,10 @@ import type { ObjectContext } from "./object-context.ts";
 import { isOwnedBy } from "./ownership.ts";
 import { stageOf } from "./stages.ts";
 
-/** What must be done so that an object is as desired; null where it is. */
+/**
+ * Returns what must be done to bring an object to its desired state, or null if it is in that
+ * state.
+ */
 export function applyStep(context: ObjectContext, input: PlanInput): Step | WaitingObject | null {
   const { desired, toleratedDrift, now } = input;
   const { wanted, name, row, observed } = context;
@@ -51,15 +54,16 @@ function waitingReason({ name, observed }: ObjectContext, input: PlanInput): Wai
 }
 
 /**
- * Others may own ignored fields, the number of replicas, the size of a volume, and the stored
- * versions of a definition. These are read before the apply.
+ * Other clients may own ignored fields, the number of replicas, the size of a volume, and the
+ * stored versions of a CRD. Such an object is read before the apply.
  */
 function hasForeignFields({ wanted, row, observed }: ObjectContext, hasIgnoredFields: boolean): boolean {
   const { ref, object } = wanted;
   if (observed?.replicas === "scaled") return true;
   const setsReplicas = objectAt(object, "spec")["replicas"] !== undefined;
   if (observed?.replicas === "ours" && !setsReplicas) return true;
-  // The first apply was interrupted, and no watch shows an object that existed before.
+  // The first apply was interrupted. The object may have existed before, and no watch would show
+  // it.
   if (row?.uid === null && observed === undefined && setsReplicas) return true;
   const exists = row !== undefined || observed !== undefined;
   return (
@@ -68,8 +72,8 @@ function hasForeignFields({ wanted, row, observed }: ObjectContext, hasIgnoredFi
 }
 
 /**
- * Null where nothing is to be applied. An object that the watches have not listed is compared with
- * the inventory only.
+ * Returns null if nothing needs to be applied. An object that the watches have not listed is
+ * compared only with the inventory.
  */
 function applyReason({ wanted: { ref, hash }, row, observed }: ObjectContext, { live }: PlanInput): ApplyReason | null {
   if (row === undefined) return observed === undefined ? "absent" : "changed";
@@ -82,14 +86,14 @@ function applyReason({ wanted: { ref, hash }, row, observed }: ObjectContext, { 
 }
 
 /**
- * Drift needs a successful apply before. An interrupted heal is `unsettled`, and still has the
- * hashes of that apply.
+ * An object can drift only after a successful apply. An interrupted heal is `unsettled`, and its
+ * row still has the hashes of that apply.
  */
 function isDrift(because: ApplyReason, row: InventoryRow | undefined): boolean {
   return row !== undefined && row.fields !== null && because !== "changed";
 }
 
-/** Why the drift is not healed now; null where it is. */
+/** Returns why the drift is not healed now, or null if it is healed. */
 function toleratedMessage(
   observed: ObservedObject | undefined,
   tolerated: ToleratedDrift | undefined,

@@ -4,13 +4,16 @@ import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { stageOf } from "./stages.ts";
 
-/** Old Pods are often not ready for a moment while their neighbour is replaced. */
+/**
+ * An old Pod counts as broken only after this time, because Pods are often unready for a moment
+ * while another Pod of their StatefulSet is replaced.
+ */
 const NOT_READY_MS = 30_000;
 
 /**
- * A StatefulSet waits for a Pod that is not ready, even where its template has changed since. So a
- * rollback or a fix needs the deletion of that Pod. Its volumes stay. Call this for an object that
- * is applied; null where no Pod blocks it.
+ * A StatefulSet waits for an unready Pod, even if its template has changed since. So a rollback or
+ * a fix must delete that Pod. The Pod's volumes stay. Call this for an object that is already
+ * applied. Returns null if no Pod blocks the object.
  */
 export function blockingPodStep(context: ObjectContext, input: PlanInput): Step | WaitingObject | null {
   const { wanted, name, verdict } = context;
@@ -32,7 +35,10 @@ export function blockingPodStep(context: ObjectContext, input: PlanInput): Step 
 
 export const POD_RIGHTS_FIX = "delete that Pod, or run `skerry-agent install` to give the agent this right";
 
-/** The last one, as the controller also starts there. `isProven`: the template is committed. */
+/**
+ * Returns the Pod with the highest ordinal, where the controller starts too. `isProven` means that
+ * the template belongs to the committed version.
+ */
 function blockingPod(
   { wanted, name, observed }: ObjectContext,
   { live, now }: PlanInput,
@@ -40,7 +46,7 @@ function blockingPod(
 ): ObservedPod | undefined {
   const revision = observed?.podRevision;
   const pods = live.pods?.get(name) ?? [];
-  // A new template must not spread to more Pods while one with it is not ready.
+  // A new template must not spread to more Pods while a Pod with that template is not ready.
   const isUnderWay = pods.some((pod) => pod.deleting || (pod.revision === revision && !pod.isReady));
   if (revision === undefined || (isUnderWay && !isProven)) return undefined;
   const spec = objectAt(wanted.object, "spec");

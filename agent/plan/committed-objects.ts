@@ -5,9 +5,9 @@ import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { BundleState, InventoryRow, Revision } from "../store/store.ts";
 
 /**
- * The hashes of the objects of the committed revision, by name. All else in the inventory is the
- * work of versions that failed, and must not stop a later one. Null where the revision is not on
- * disk: then all objects count as committed.
+ * The hashes of the objects of the committed revision, by name. Everything else in the inventory
+ * comes from failed versions, and must not block a later version. The value is null if the revision
+ * is not on disk, and all objects then count as committed.
  */
 export type CommittedObjects = ReadonlyMap<string, string> | null;
 
@@ -27,8 +27,9 @@ export function committedObjects(
 }
 
 /**
- * What to do where the API server refuses to change an immutable field; null: the version fails.
- * The committed version has no `recreate` rule for what a later version did, so this needs none.
+ * Decides what to do if the API server refuses to change an immutable field. Null means that the
+ * version fails. Undoing the change of a version that was never committed needs no `recreate` rule,
+ * because the committed version could not have foreseen that change.
  */
 export function immutableRemedy(
   { ref, hash, recreate }: RenderedObject,

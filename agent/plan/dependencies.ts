@@ -11,8 +11,8 @@ import { isNamespaceOrDefinition } from "./stages.ts";
 type Wanted = RenderedBundle["objects"][number];
 
 /**
- * Returns the indexes of the objects that must be healthy before an object is applied: its
- * namespace, the definition of its kind, and the workloads behind the services that it calls. A
+ * Returns the indexes of the objects that must be healthy before an object is applied. These are
+ * its namespace, the CRD of its kind, and the workloads behind the Services that it calls. A
  * webhook without a running backend would refuse the very workloads that it waits for.
  */
 export function dependenciesOf(desired: Pick<RenderedBundle, "objects">): (wanted: Wanted) => readonly number[] {
@@ -24,7 +24,7 @@ export function dependenciesOf(desired: Pick<RenderedBundle, "objects">): (wante
       namespaces.set(ref.name, index);
       continue;
     }
-    // Its name is always `<plural>.<group>`.
+    // The name of a CRD is always `<plural>.<group>`.
     const group = ref.name.slice(ref.name.indexOf(".") + 1);
     definitions.set(group, [...(definitions.get(group) ?? []), index]);
   }
@@ -55,7 +55,7 @@ function calledServices(object: KubeObject): CalledService[] {
   return services.flatMap(({ namespace, name }) => (name === undefined ? [] : [{ namespace, name }]));
 }
 
-/** Indexes of the called services and of the workloads that their selectors match. */
+/** Returns the indexes of the called Services, and of the workloads that their selectors match. */
 function workloadsBehind(called: readonly CalledService[], objects: readonly Wanted[]): number[] {
   const services = objects.filter(
     ({ ref }) =>

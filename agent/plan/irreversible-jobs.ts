@@ -7,14 +7,17 @@ import type { ObjectContext } from "./object-context.ts";
 import { isJob } from "./stages.ts";
 
 export interface IrreversibleJobs {
-  /** The index of the last irreversible phase in which a Job has changed data; -1 without one. */
+  /**
+   * The index of the last irreversible phase in which a Job has changed data, or -1 if there is
+   * none.
+   */
   passedPhase: number;
   openJob: OpenJob | null;
 }
 
 /**
- * What the Jobs of irreversible phases have done. A Job changes data whether or not its phase
- * completes, so each Job counts on its own.
+ * Finds out what the Jobs of irreversible phases have done. A Job changes data whether or not its
+ * phase completes, so each Job counts on its own.
  */
 export function irreversibleJobs(input: PlanInput, contexts: readonly ObjectContext[]): IrreversibleJobs {
   const result: IrreversibleJobs = { passedPhase: -1, openJob: null };
@@ -45,7 +48,10 @@ function countsAsSucceeded(
   return podsOfJob(name, record, live).some((pod) => (pod.hasEnded ? pod.problem === null : isLost(pod)));
 }
 
-/** The request to create the Job has failed, and the cluster shows that the Job does not exist. */
+/**
+ * Returns true if the request to create the Job has failed, and the cluster shows that the Job does
+ * not exist.
+ */
 function wasRefused({ wanted, name, observed }: ObjectContext, { uid }: JobRecord, input: PlanInput): boolean {
   const isAbsent = observed === undefined && unseenReason(input.live, wanted.ref) === undefined;
   return uid === null && isAbsent && input.backoff.has(name);

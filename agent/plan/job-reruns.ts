@@ -5,7 +5,8 @@ import type { PlanInput } from "./apply-plan.ts";
 
 /**
  * Adds the Jobs that an update runs because their secret values differ from those of their last
- * run. This holds in a rollback, too: the old password must return to the server that checks it.
+ * run. This also applies to a rollback, because the server that checks a password must get the old
+ * password back.
  */
 export function withReruns(
   jobs: PlanInput["jobs"],
@@ -20,7 +21,8 @@ export function withReruns(
     if (last !== undefined) return last === secretValues ? [] : [name];
     // A site that has lost its disk cannot tell with which values the Job has run.
     if (state?.committed == null) return jobs.run ? [] : [name];
-    // An older agent ran the Job. The hash covers the values.
+    // An older agent ran the Job and recorded no values. The hash of the object covers the values,
+    // so it is compared instead.
     const isSameVersion = state.committed.digest === desired.digest;
     return isSameVersion && (committed?.get(name) ?? hash) !== hash ? [name] : [];
   });
@@ -28,7 +30,10 @@ export function withReruns(
   return { ...jobs, reruns, records: jobs.records.filter(({ object }) => !reruns.includes(formatRef(object))) };
 }
 
-/** Whether the update runs this Job, unless its record says that it has run. */
+/**
+ * Returns true if the update runs this Job. The caller must still check whether a record shows that
+ * the Job has run.
+ */
 export function isJobDue(name: string, { run, reruns = [] }: PlanInput["jobs"]): boolean {
   return run || reruns.includes(name);
 }

@@ -15,7 +15,7 @@ import { isJobDue } from "./job-reruns.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { stageOf } from "./stages.ts";
 
-/** The record of a Job that this version has started. */
+/** Returns the record of the Job if this version has started it. */
 export function jobRecordOf({ ref }: { ref: ObjectRef }, { desired, jobs }: PlanInput): JobRecord | undefined {
   const name = formatRef(ref);
   return jobs.records.find(({ object, digest }) => digest === desired.digest && formatRef(object) === name);
@@ -26,14 +26,17 @@ export function podsOfJob(name: string, { uid }: JobRecord, live: LiveView): Obs
   return (live.pods?.get(name) ?? []).filter(({ revision }) => revision === uid);
 }
 
-/** False where this version runs no Jobs: a Job with this name then belongs to another version. */
+/**
+ * Returns false if this version does not run the Job. A live Job with this name then belongs to
+ * another version.
+ */
 export function isJobOfVersion(wanted: { ref: ObjectRef }, input: PlanInput): boolean {
   return isJobDue(formatRef(wanted.ref), input.jobs) || jobRecordOf(wanted, input) !== undefined;
 }
 
 /**
- * A Job runs once in an upgrade, even where the agent is killed or the Job is deleted: its start is
- * stored before it is created, and its result before it is deleted.
+ * A Job runs once in an upgrade, even if the agent is killed or the Job is deleted. To ensure that,
+ * its start is stored before it is created, and its result is stored before it is deleted.
  */
 export function jobStep(context: ObjectContext, input: PlanInput): Step | WaitingObject | null {
   const { wanted, name, row, observed } = context;
@@ -74,7 +77,9 @@ function startJob(context: ObjectContext, input: PlanInput): Step | WaitingObjec
   return startStep(wanted, digest);
 }
 
-/** A Job that was started with other secret values does not stand for one with these. */
+/**
+ * A Job that was started with other secret values does not count as a run with the current values.
+ */
 function starterOf({ secretValues }: ObjectContext["wanted"], digest: string): string {
   return secretValues === undefined ? digest : `${digest}/${secretValues}`;
 }

@@ -5,8 +5,8 @@ import type { InventoryRow } from "../store/store.ts";
 import type { PlanInput } from "./apply-plan.ts";
 
 /**
- * A desired object with everything known about it. Looked up once, because lookups by name dominate
- * the time of a plan.
+ * A desired object with everything that is known about it. It is looked up only once, because
+ * lookups by name dominate the time that planning takes.
  */
 export interface ObjectContext {
   wanted: RenderedBundle["objects"][number];
@@ -16,7 +16,7 @@ export interface ObjectContext {
   verdict: HealthVerdict;
 }
 
-/** In the order of the bundle. */
+/** The result is in the order of the bundle's objects. */
 export function objectContexts(
   { desired, live, health }: PlanInput,
   rows: ReadonlyMap<string, InventoryRow>,

@@ -1,16 +1,16 @@
 /** The objects that one bundle of the site has or will have, by object name. */
 export interface BundleOwnership {
-  /** Objects of the running version; null where its content is not available. */
+  /** The objects of the running version, or null if its content is not available. */
   runs: ReadonlySet<string> | null;
-  /** Objects of the version that will start next; null where there is none on disk. */
+  /** The objects of the version that will start next, or null if there is none on disk. */
   wants: ReadonlySet<string> | null;
-  /** The next version is not on disk yet, so its objects are unknown. */
+  /** This is true if the next version is not on disk yet, so that its objects are unknown. */
   isComing: boolean;
 }
 
 export type OwnershipByBundle = ReadonlyMap<string, BundleOwnership>;
 
-/** The bundle that has this object or will take it over. */
+/** Returns the bundle that owns this object or will take it over. */
 export function owningBundle(name: string, ownership: OwnershipByBundle): string | null {
   for (const [bundle, { runs, wants }] of ownership) {
     if (runs?.has(name) === true || wants?.has(name) === true) return bundle;
@@ -18,14 +18,14 @@ export function owningBundle(name: string, ownership: OwnershipByBundle): string
   return null;
 }
 
-/** A bundle with an unknown next version. */
+/** Returns a bundle whose next version is not on disk yet. */
 export function pendingBundle(ownership: OwnershipByBundle): string | null {
   return [...ownership].find(([, { isComing }]) => isComing)?.[0] ?? null;
 }
 
 /**
- * Whether the bundle that an object is labelled with still has it. A bundle without known content
- * keeps its objects.
+ * Returns true if the bundle in an object's label still owns the object. A bundle whose content is
+ * unknown keeps its objects.
  */
 export function isOwnedBy(bundle: string, name: string, ownership: OwnershipByBundle): boolean {
   const owner = ownership.get(bundle);
@@ -34,13 +34,13 @@ export function isOwnedBy(bundle: string, name: string, ownership: OwnershipByBu
 
 export interface OwnershipConflict {
   message: string;
-  /** The other bundle will release the object with its next version. */
+  /** This is true if the other bundle will release the object with its next version. */
   isTemporary: boolean;
 }
 
 /**
- * The first object that another bundle has. A permanent conflict is returned before a temporary
- * one.
+ * Finds the first object that another bundle owns. A permanent conflict takes precedence over a
+ * temporary one.
  */
 export function findOwnershipConflict(
   names: ReadonlySet<string>,

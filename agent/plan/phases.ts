@@ -5,15 +5,19 @@ import { irreversibleJobs } from "./irreversible-jobs.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { isNamespaceOrDefinition } from "./stages.ts";
 
-/** What each object needs, in the order of the bundle; null where it is as desired. */
+/**
+ * What each object needs, in the order of the bundle. An entry is null if the object is as desired.
+ */
 export type ObjectSteps = readonly (Step | WaitingObject | null)[];
 
 export interface PhaseProgress extends Pick<ApplyPlan, "irreversiblePhase" | "openJob" | "failedPhase"> {
-  /** Why an object must wait for an earlier phase; null where it need not. */
+  /** Returns why an object must wait for an earlier phase, or null if it need not wait. */
   waitMessage(index: number): string | null;
 }
 
-/** Configuration comes no later than the first workload that restarts for it. */
+/**
+ * A ConfigMap or Secret is applied no later than the first workload that restarts when it changes.
+ */
 function phasesOfObjects(contexts: readonly ObjectContext[], phases: readonly Phase[]): number[] {
   const neededIn = new Map<string, number>();
   for (const { wanted } of contexts) {
@@ -56,7 +60,7 @@ export function phaseProgress(input: PlanInput, contexts: readonly ObjectContext
   };
 }
 
-/** Why an object is not applied or not healthy. */
+/** Returns why an object is not applied or not healthy. */
 export function incompleteMessage(index: number, contexts: readonly ObjectContext[], steps: ObjectSteps): string {
   const { name, verdict } = contexts[index] as ObjectContext;
   const step = steps[index] ?? null;

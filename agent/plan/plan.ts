@@ -48,7 +48,8 @@ export function plan(input: PlanInput): ApplyPlan {
   for (const { wanted, name } of contexts) if (!isJob(wanted.ref) || isJobOfVersion(wanted, input)) rows.delete(name);
   const reached = steps.length + waiting.length > 0 ? "started" : milestoneOnceApplied(input);
   const pruned = prune(input, rows, reached, inTheWay);
-  // After the commit, a prune must not interrupt the time for which the version has been healthy.
+  // After the site has committed the version, pruning must not interrupt the time for which the
+  // version has been healthy.
   if (reached !== "started") (input.isSettled ? pruned.leftOver : waiting).unshift(...pruned.waiting);
   // An object that cannot be deleted is left over, so only the first attempt delays the update.
   const firstAttempt = pruned.steps.find(({ ref }) => !input.isSettled && !input.backoff.has(formatRef(ref)));
@@ -68,8 +69,8 @@ export function plan(input: PlanInput): ApplyPlan {
 }
 
 /**
- * Services that must give up a node port or address first. The API server is left to refuse one
- * that the version names twice, or that two Services exchange.
+ * Returns the Services that must first give up a node port or address. If the version names a port
+ * or address twice, or two Services exchange one, it is left to the API server to refuse that.
  */
 function servicesToWaitFor(
   step: Step,
@@ -90,7 +91,7 @@ function milestoneOnceApplied({ isSettled, health }: PlanInput): Milestone {
   return health.every(([, verdict]) => verdict.health === "healthy") ? "healthy" : "applied";
 }
 
-/** Prefers a cause to an object that only waits for its turn. */
+/** Prefers a real cause to an object that only waits for other objects. */
 function notAppliedMessage(
   next: Step | undefined,
   waiting: readonly WaitingObject[],
@@ -106,8 +107,8 @@ function notAppliedMessage(
 }
 
 /**
- * Returns why an object must wait for others, independent of its phase: all objects wait for new
- * namespaces and definitions, and some for objects that they depend on.
+ * The returned function says why an object must wait for others, whatever its phase. All objects
+ * wait for new namespaces and CRDs, and some also wait for objects that they depend on.
  */
 function dependencyCheck(
   input: PlanInput,
@@ -121,13 +122,13 @@ function dependencyCheck(
     const isAssumed = !input.isUpdating && unseenReason(input.live, wanted.ref) !== undefined;
     return steps[index] === null && (isAssumed || verdict.health === "healthy");
   };
-  // One that is blocked itself delays only the objects that depend on it.
+  // A namespace or CRD that is blocked itself delays only the objects that depend on it.
   const firstPending = contexts.findIndex(({ wanted, verdict }, index) => {
     const step = steps[index] ?? null;
     if (!isNamespaceOrDefinition(wanted.ref) || isReady(index)) return false;
     return step === null ? verdict.health === "progressing" : "do" in step;
   });
-  // Pods that restart before their configuration is applied would test the old one.
+  // Pods that restart before their new configuration is applied would test the old configuration.
   const configsOf = ({ restart }: ObjectContext["wanted"]): number[] =>
     restart?.is === "workload" && input.isUpdating
       ? restart.reads

@@ -11,21 +11,23 @@ import { isCustomResource, isJob, isUsedByPods, stageOf } from "./stages.ts";
 const PRUNE_STAGE = 100;
 const BEFORE_ALL_STAGES = -1;
 
-/** How far a version has come, in this order. */
+/** A version reaches these milestones in this order. */
 const MILESTONES = ["started", "applied", "healthy", "committed"] as const;
 export type Milestone = (typeof MILESTONES)[number];
 
 interface PrunedObject {
   name: string;
   ref: ObjectRef;
-  /** The committed version does not have it, so no rollback needs it. */
+  /**
+   * This is true if the committed version does not have the object, so that no rollback needs it.
+   */
   isAbandoned: boolean;
-  /** An object of the version cannot be applied until it is gone. */
+  /** This is true if an object of the version cannot be applied until this object is gone. */
   isInTheWay: boolean;
   step: Step | WaitingObject;
 }
 
-/** As in `ApplyPlan`. */
+/** The fields have the same meaning as in `ApplyPlan`. */
 interface PrunePlan {
   steps: Step[];
   waiting: WaitingObject[];
@@ -33,8 +35,9 @@ interface PrunePlan {
 }
 
 /**
- * Deletes objects that the version does not have. `rows`: their inventory; nothing else is ever
- * pruned. `inTheWay`: names of those that an apply waits for.
+ * Plans the deletion of objects that the version does not have. `rows` are their inventory rows,
+ * and nothing else is ever pruned. `inTheWay` has the names of the objects whose deletion an apply
+ * waits for.
  */
 export function prune(
   input: PlanInput,
@@ -47,7 +50,8 @@ export function prune(
     const ref = row.object;
     const isAbandoned = input.committed?.has(name) === false && !isProtected(ref);
     const forget = { do: "forget", stage: PRUNE_STAGE, ref, gone: false } as const;
-    // The cluster has never accepted it and does not show its kind: a mistake of a failed version.
+    // The cluster has never accepted this object and does not show its kind, so the object was a
+    // mistake in a failed version.
     const isUnknown = reached === "committed" && row.uid === null && unseenReason(input.live, ref) !== undefined;
     return {
       name,
@@ -64,19 +68,22 @@ export function prune(
     if (breaker !== null && isDeletion(object) && !object.isAbandoned) continue;
     const step = stepNow(object, input, reached, lastStage);
     if ("do" in step) result.steps.push(step);
-    // An object that cannot be seen may exceed `prune.share`.
+    // The update waits for an object that cannot be observed, because its deletion could exceed
+    // `prune.share`.
     else if (step.reason === "watch" && input.committed?.has(object.name) !== false) result.waiting.push(step);
     else result.leftOver.push(step);
   }
   return result;
 }
 
-/** An object stays the same one when a version writes it with another `apiVersion`. */
+/** An object keeps its identity when a version writes it with another `apiVersion`. */
 export function identityOf(ref: ObjectRef): string {
   return `${groupKindOf(ref)} ${ref.namespace}/${ref.name}`;
 }
 
-/** The identities of desired objects that may be among the rows under another `apiVersion`. */
+/**
+ * Returns the identities of desired objects that may be among the rows under another `apiVersion`.
+ */
 function successorsOf({ desired }: PlanInput, rows: ReadonlyMap<string, InventoryRow>): ReadonlySet<string> {
   const names = new Set([...rows.values()].map(({ object }) => object.name));
   return new Set(
@@ -88,11 +95,15 @@ function isDeletion({ step }: PrunedObject): boolean {
   return "do" in step && step.do === "delete";
 }
 
-/** Abandoned objects do not count: a failed version must not use up the share of the next one. */
+/**
+ * Stops the pruning if it would exceed `prune.share`. Abandoned objects do not count, because a
+ * failed version must not use up the share of the next version.
+ */
 function breakerOf(objects: readonly PrunedObject[], input: PlanInput): WaitingObject | null {
   const { desired, pruneShare, removesBundle } = input;
   const count = objects.filter((object) => isDeletion(object) && !object.isAbandoned).length;
-  // The objects of both versions: the same number in a dry run, before the commit and after it.
+  // The total counts the objects of both versions, so it is the same in a dry run, and before and
+  // after the site commits the version.
   const kept = objects.filter(({ step, isAbandoned }) => !("do" in step || isAbandoned)).length;
   const total = desired.objects.length + count + kept;
   if (count === 0 || ((desired.objects.length > 0 || removesBundle) && count <= pruneShare * total)) return null;
@@ -114,8 +125,9 @@ function stepNow(object: PrunedObject, input: PlanInput, reached: Milestone, las
 }
 
 /**
- * Old Pods and a rollback need the old objects until the commit. Objects go earlier only where they
- * may keep the version from running. Jobs of a version that was given up must stop at once.
+ * Old Pods and a rollback need the old objects until the site commits the version. An object is
+ * deleted earlier only if it may keep the version from running. The Jobs of a failed version must
+ * stop at once.
  */
 function dueAt(object: PrunedObject, { live, removesBundle }: PlanInput): Milestone {
   const { name, ref, isAbandoned, isInTheWay, step } = object;
@@ -155,7 +167,10 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   return { do: "delete", stage, ref, uid: observed.uid, because: "pruned", ...(releases && { releases }) };
 }
 
-/** The workload of an autoscaler, where the version has it without any autoscaler. */
+/**
+ * Returns the target of a pruned autoscaler, if the version has that workload without any
+ * autoscaler.
+ */
 function releasedWorkload(target: ObjectRef | undefined, { desired }: PlanInput): ObjectRef | undefined {
   if (target === undefined) return undefined;
   const isTarget = (ref: ObjectRef | undefined) => ref !== undefined && identityOf(ref) === identityOf(target);
@@ -163,7 +178,7 @@ function releasedWorkload(target: ObjectRef | undefined, { desired }: PlanInput)
   return desired.objects.find(({ ref }) => isTarget(ref))?.ref;
 }
 
-/** An object that must stay, and would be deleted with this namespace. */
+/** Returns an object that must stay, but would be deleted with this namespace. */
 function objectToKeepIn(namespace: ObjectRef, { live, desired }: PlanInput): string | null {
   if (groupKindOf(namespace) !== "Namespace") return null;
   const staying = [...live.objects.values()].filter(
@@ -174,7 +189,7 @@ function objectToKeepIn(namespace: ObjectRef, { live, desired }: PlanInput): str
 }
 
 /**
- * Custom resources may have finalizers, so their controllers and definitions stay until they are
+ * Custom resources may have finalizers, so their controllers and CRDs stay until the resources are
  * gone.
  */
 function lastAllowedStage(objects: readonly PrunedObject[]): number {

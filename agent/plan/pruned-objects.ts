@@ -7,11 +7,14 @@ import { identityOf } from "./prune.ts";
  * snapshot. A deleted object then returns with its old UID, so the site remembers these UIDs.
  */
 
-/** The kind of each remembered object needs a watch, so the memory ends. */
+/**
+ * Pruned objects are forgotten after this time, because the kind of each remembered object needs a
+ * watch.
+ */
 const REMEMBER_MS = 30 * 86_400_000;
 const MAX_REMEMBERED = 500;
 
-/** `now`: wall clock, ms. */
+/** `now` is the time of the wall clock in ms. */
 export function recentlyPruned({ pruned = [] }: BundleState, now: number): DeletedObject[] {
   return pruned.filter(({ at }) => now - at < REMEMBER_MS);
 }
@@ -22,7 +25,10 @@ export function withPruned(state: BundleState, rows: readonly InventoryRow[], no
   return { ...state, pruned: [...older, ...added].slice(-MAX_REMEMBERED) };
 }
 
-/** Inventory rows for the objects that have returned. With these, the plan prunes them again. */
+/**
+ * Returns inventory rows for pruned objects that have reappeared, so that the plan prunes them
+ * again.
+ */
 export function returnedObjects(
   bundle: string,
   pruned: readonly DeletedObject[],

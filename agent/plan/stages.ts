@@ -1,9 +1,9 @@
 import { groupKindOf, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 
 /**
- * The order in which kinds are applied, after Helm's install order. Prune uses the reverse order:
- * webhooks are deleted before their backends, custom resources before their controllers and
- * definitions, and namespaces last.
+ * Kinds are applied in this order, which follows Helm's install order. Pruning uses the reverse
+ * order, so webhooks are deleted before their backends, custom resources before their controllers
+ * and CRDs, and namespaces last.
  */
 const STAGES: readonly (readonly string[])[] = [
   [
@@ -43,18 +43,24 @@ export function stageOf(ref: ObjectRef): number {
   return BY_KIND.get(groupKindOf(ref)) ?? (isCustomResource(ref) ? CUSTOM_RESOURCE_STAGE : DEFAULT_STAGE);
 }
 
-/** Configuration, rights, services and all else that is applied before the workloads. */
+/**
+ * Returns true for configuration, RBAC objects, Services and everything else that is applied before
+ * the workloads.
+ */
 export function isUsedByPods(ref: ObjectRef): boolean {
   return stageOf(ref) < DEFAULT_STAGE;
 }
 
-/** Groups of Kubernetes itself have no dot, or end in `.k8s.io`. */
+/** The API groups of Kubernetes itself have no dot, or end in `.k8s.io`. */
 export function isCustomResource({ apiVersion }: ObjectRef): boolean {
   const [group = ""] = apiVersion.split("/");
   return group.includes(".") && !group.endsWith(".k8s.io");
 }
 
-/** The API server refuses other objects until these exist, so they ignore the phases. */
+/**
+ * The API server refuses other objects until their namespace and CRD exist, so these two kinds
+ * ignore the phases.
+ */
 export function isNamespaceOrDefinition(ref: ObjectRef): boolean {
   // The kind is compared first, because that is faster for most objects.
   if (ref.kind === "Namespace") return ref.apiVersion === "v1";

@@ -40,12 +40,12 @@ import type { Site } from "./site.ts";
 import { readTrustedTime, recordClockChange, startedMessage } from "./site-time.ts";
 import { answerTrial } from "./trial-host.ts";
 
-/** The parts of one running agent, and how they notify each other. */
+/** Creates the parts of one running agent, and connects their notifications. */
 export class Agent {
   private readonly config: AgentConfig;
   private readonly site: Site;
   private readonly identity: SiteIdentity;
-  /** Random id of this start. */
+  /** A random id for this start of the agent. */
   private readonly boot = randomBytes(8).toString("hex");
   private readonly startedAt: string;
   private trust: Trust;
@@ -60,7 +60,7 @@ export class Agent {
   private readonly facts: FactsWatcher;
   private readonly puller: Puller;
   private readonly loop: ReconcileLoop;
-  /** Only an agent in the cluster has them. */
+  /** Only an agent that runs in the cluster manages images. */
   private readonly images: { mirror: SiteMirror; loop: ImageLoop } | undefined;
   private readonly stopAdopting: () => Promise<void>;
   private stopServing = () => {};
@@ -133,7 +133,8 @@ export class Agent {
     this.stopServing = this.serveStatus();
     await this.clockSync.check();
     store.addEvents([{ at: this.startedAt, kind: "started", words: startedMessage(this.time()) }]);
-    // The pull that brings a new root reports this, unless the agent was stopped just then.
+    // Normally the pull that brings a new root reports this, but the agent may have been stopped at
+    // that moment.
     if (this.trust.record === null && store.latestRecord() !== null) {
       const message = "the stored site record is not valid under the current root: no new version is accepted";
       store.addEvents([{ at: formatTimestamp(clock.now()), kind: "refused", code: "record", words: message }]);
@@ -146,7 +147,7 @@ export class Agent {
     this.puller.pullNow();
   }
 
-  /** Closes the shared parts, too. */
+  /** Also closes the shared parts in `Site`. */
   async stop(): Promise<void> {
     const { backupLive, sources, kube, store } = this.site;
     this.site.failover?.onPauseChange(() => {});

@@ -9,7 +9,7 @@ import { parseQuantity } from "../../shared/kubernetes/quantity.ts";
 import { clusterNode, mayRunOn } from "../images/nodes.ts";
 import { condition } from "../observe/conditions.ts";
 
-/** Null for a node that is ready. */
+/** Returns null for a node that is ready. */
 export function asDownNode(node: KubeObject): DownNode | null {
   const place = clusterNode(node);
   if (place.isReady) return null;

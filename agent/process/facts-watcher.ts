@@ -21,23 +21,35 @@ import { asDownNode } from "./down-nodes.ts";
 
 const MINUTE_MS = 60_000;
 const DISKS_EVERY_MS = 10 * MINUTE_MS;
-/** Each costs a report. A disk that gets fuller is always reported. */
+/**
+ * More free space is reported only this often, because each change causes a report. A disk that
+ * gets fuller is always reported.
+ */
 const RISES_A_DAY = 4;
-/** The key of the agent's volume among the names of nodes. */
+/** In `disks`, this key stands for the agent's volume. The other keys are names of nodes. */
 const VOLUME = "";
 
 export interface FactsWatcherDeps {
   kube: Pick<Kube, "watch"> & Rights & Servers;
   clock: Clock;
   log: Log;
-  /** Percent that is free on the agent's volume. Null for an agent outside of the cluster. */
+  /**
+   * Returns the free space on the agent's volume in percent. It is null for an agent outside of the
+   * cluster.
+   */
   volumeFree: (() => number | null) | null;
-  /** Only for an agent in a Pod. */
+  /** This is set only for an agent in a Pod. */
   place?: SiteFacts["agent"];
   onChange(): void;
-  /** Comes before `onChange`. Empty where no node is ready: the cause may be a version. */
+  /**
+   * This is called before `onChange`. The list is empty if no node is ready, because a version may
+   * then be the cause.
+   */
   onDownNodes?(nodes: readonly DownNode[]): void;
-  /** The hub learns the error of the clock from the time in a report. */
+  /**
+   * This is called when the wall clock jumps, because the hub learns the clock's error only from
+   * the time in a report.
+   */
   onClockJump(): void;
 }
 
@@ -50,17 +62,23 @@ function watchedNode(node: KubeObject): WatchedNode {
   return { ...observeNode(node), down: asDownNode(node), mayTakeAgent: isPlaceForAgent(clusterNode(node)) };
 }
 
-/** Keeps the facts of the machines up to date. Without the rights for some, it has the others. */
+/**
+ * Keeps the facts about the machines up to date. If the agent lacks the permission for some facts,
+ * it still collects the others.
+ */
 export class FactsWatcher {
   private readonly deps: FactsWatcherDeps;
   private readonly stopped = new AbortController();
   private readonly rises: RateLimit;
   private cancelTick = () => {};
   private isWatching = false;
-  /** By name; null until the API server has answered. */
+  /** The nodes by name. It is null until the API server has answered. */
   private nodes: Map<string, WatchedNode> | null = null;
   private readonly disks = new Map<string, number>();
-  /** Of the kubelets, by node. The last one stays while a kubelet does not answer. */
+  /**
+   * The certificates of the kubelets, by node. The last known certificate stays while a kubelet
+   * does not answer.
+   */
   private readonly certificates = new Map<string, Validity>();
   private disksReadAt = Number.NEGATIVE_INFINITY;
   private mayListNodes = true;
@@ -79,7 +97,9 @@ export class FactsWatcher {
     return this.facts;
   }
 
-  /** Repeats every minute, so an agent that may not watch nodes lists them again. */
+  /**
+   * Runs again every minute, so that an agent that may list but not watch nodes still sees changes.
+   */
   start(): void {
     const { clock, onClockJump } = this.deps;
     this.cancelTick = clock.after(MINUTE_MS, () => this.start());
@@ -131,7 +151,10 @@ export class FactsWatcher {
     if (!this.stopped.signal.aborted) this.publish();
   }
 
-  /** A kubelet that does not answer keeps its last step: its disk may be the reason. */
+  /**
+   * A node whose kubelet does not answer keeps its last value, because a full disk may be the
+   * reason.
+   */
   private async readNodeDisks(): Promise<void> {
     const { kube, log } = this.deps;
     const nodes = [...(this.nodes ?? [])];

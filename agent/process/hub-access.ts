@@ -20,15 +20,17 @@ interface HubAccessDeps {
   session: HubSession;
   boot: string;
   trust(): Trust;
-  /** The agent may not act for now, so another one may have taken its place. */
+  /** Returns true while the agent may not act, because another agent may have taken its place. */
   isPaused(): boolean;
-  /** The hub is connected. */
+  /** This is called when the hub is connected. */
   onUp(): void;
-  /** Unverified. */
+  /** Receives roots that are not verified yet. */
   onRoots(message: TrustMessage): void;
 }
 
-/** A newer agent that ends without giving the connection back keeps it for this long. */
+/**
+ * If a newer agent ends without returning the connection, this agent takes it back after this time.
+ */
 const LEND_MS = 90_000;
 
 /** The connection to a hub that the root names. A newer agent may borrow it for a moment. */
@@ -39,14 +41,20 @@ export class HubAccess {
   /** The hub of the last connection. */
   private url: string | null = null;
   private link: Link | null = null;
-  /** Why there is no connection; null while there is one, or no attempt has ended. */
+  /**
+   * This says why there is no connection. It is null while there is one, and before the first
+   * attempt has ended.
+   */
   private problem: string | null = null;
   private readonly rootFetcher: RootFetcher;
-  /** The address that the installer has left, and the version of the Secret that has it. */
+  /**
+   * The hub address that the installer has left in the backup Secret, and the resource version of
+   * that Secret.
+   */
   private installed: { version: string; url: string | undefined } | null = null;
-  /** Ends the loan; null where the connection is not lent. */
+  /** Cancels the timer of the loan. It is null if the connection is not lent. */
   private cancelLoan: (() => void) | null = null;
-  /** The connection is opened again when the pause ends. */
+  /** If this is true, the connection is opened again when the pause ends. */
   private waitsForPauseEnd = false;
 
   constructor(deps: HubAccessDeps) {
@@ -64,19 +72,19 @@ export class HubAccess {
     return this.link?.connected === true;
   }
 
-  /** `heardAt`: the last answer of the hub. null where the site uses no hub. */
+  /** `heardAt` is the time of the hub's last answer. Returns null if the site uses no hub. */
   status(heardAt: string | null): Status["hub"] {
     const { address, connected, problem } = this;
     if (address === null) return null;
     return { url: this.url ?? address.hubs[0].url, connected, heardAt, ...(problem !== null && { problem }) };
   }
 
-  /** Call it when a server does not have the certificate of the hub. */
+  /** Call this when a server does not present the hub's certificate. */
   fetchRoots(webAddress: string): void {
     this.rootFetcher.fetch(webAddress);
   }
 
-  /** Undefined where the site is not connected to the hub at this `https://host:port`. */
+  /** Returns undefined if the site is not connected to the hub at this `https://host:port`. */
   askForFile(webAddress: string, request: FileRequest): Promise<FileAnswer> | undefined {
     const { url, link } = this;
     return url !== null && webAddressOf({ url }) === webAddress ? link?.askForFile?.(request) : undefined;
@@ -86,7 +94,7 @@ export class HubAccess {
     return this.link?.bytes ?? { up: 0, down: 0 };
   }
 
-  /** The root names the hubs, so a new root may move the site to another one. */
+  /** The root names the hubs, so a new root may move the site to another hub. */
   onTrustChange(): void {
     const address = hubAddress(this.deps.config, this.deps.trust().root?.document.hubs ?? []);
     if (address === undefined || equalJson(this.address, address)) return;
@@ -95,7 +103,10 @@ export class HubAccess {
     if (this.cancelLoan === null) this.open(this.deps.config);
   }
 
-  /** Closes the connection, because a hub that sees two at once takes the site for a clone. */
+  /**
+   * Closes the connection, because a hub that sees two connections at once takes the site for a
+   * clone.
+   */
   async lend(): Promise<PasswordCounter> {
     this.cancelLoan?.();
     this.cancelLoan = this.deps.site.clock.after(LEND_MS, () => this.takeBack());
@@ -103,7 +114,7 @@ export class HubAccess {
     return { ...this.counter };
   }
 
-  /** Connects at once. */
+  /** Ends the loan, and reconnects without a delay. */
   takeBack(): void {
     if (this.cancelLoan === null) return;
     this.cancelLoan();
@@ -112,8 +123,9 @@ export class HubAccess {
   }
 
   /**
-   * A paused agent keeps its connection, to tell the hub what is wrong. It opens no new one: that
-   * would end the connection of a successor, and the hub would take the site for a clone.
+   * A paused agent keeps its connection, to tell the hub what is wrong. It opens no new connection,
+   * because that would end the connection of a successor, and the hub would take the site for a
+   * clone.
    */
   onPauseChange(): void {
     if (this.deps.isPaused()) {
@@ -132,7 +144,10 @@ export class HubAccess {
     await this.link?.close();
   }
 
-  /** The hub may have moved while the site was offline. A newer root must name the address. */
+  /**
+   * The hub may have moved while the site was offline. The site only fetches roots from the
+   * installer's address, and connects to it once a newer root names it.
+   */
   private async askInstalledAddress(): Promise<void> {
     const { kube, storage } = this.deps.site;
     const version = storage.watchedVersion();

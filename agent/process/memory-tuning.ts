@@ -3,21 +3,25 @@ import { runInNewContext } from "node:vm";
 
 const CHECK_MS = 500;
 /**
- * Heap growth since the last collection that starts another one while the process is busy, bytes.
+ * While the process is busy, a garbage collection starts when the heap has grown by this many bytes
+ * since the last one.
  */
 const BUSY_MIN_GROWTH = 8 * 1024 * 1024;
 /**
- * The process is idle after this many checks with at most this growth, bytes. A full collection
- * takes up to 100 ms.
+ * The process counts as idle after this many checks in which the heap grew by at most
+ * `IDLE_MAX_GROWTH` bytes. A full collection takes up to 100 ms.
  */
 const IDLE_CHECKS = 10;
 const IDLE_MAX_GROWTH = 64 * 1024;
-/** Allocations since the last idle collection that start another one, bytes. */
+/**
+ * While the process is idle, a garbage collection starts when this many bytes have been allocated
+ * since the last idle collection.
+ */
 const IDLE_MIN_ALLOCATED = 1.5 * 1024 * 1024;
 
 /**
- * Keeps the heap of the process small, for as long as it runs. By default V8 compiles hot code to
- * machine code and keeps a heap as large as the last update needed. Measurements:
+ * Keeps the heap small for the lifetime of the process. By default, V8 compiles hot code to machine
+ * code, and keeps a heap as large as the last update needed. The measurements are in
  * `docs/decisions/0013-agent-memory.md`.
  */
 export function tuneMemory(): void {

@@ -8,19 +8,18 @@ import { CLOCK_NOT_SYNCED } from "../status/status.ts";
 import type { AgentStore } from "../store/store.ts";
 import { type TrustedTime, trustedTime } from "../target/trusted-time.ts";
 
-/** The time that decisions use. Events carry the time of the wall clock instead. */
+/** Returns the time that decisions use. Events carry the time of the wall clock instead. */
 export function readTrustedTime(clock: Clock, sync: ClockSync, store: AgentStore): TrustedTime {
   return trustedTime({ now: clock.now(), synced: sync.synced }, Math.max(BUILT_AT, store.minimumTime()));
 }
 
-/** The message of the event that the agent started. */
 export function startedMessage({ synced }: TrustedTime): string {
   return synced ? `agent ${VERSION}` : `agent ${VERSION}; ${CLOCK_NOT_SYNCED}`;
 }
 
 /**
- * Records that the clock became synced, or lost its synchronisation. If storing fails, `status`
- * still shows it.
+ * Records that the clock has gained or lost its synchronisation. If the event cannot be stored,
+ * `status` still shows the state of the clock.
  */
 export function recordClockChange(
   store: Pick<AgentStore, "addEvents">,

@@ -8,9 +8,9 @@ import type { TrialState } from "../reconcile/trial-state.ts";
 import type { Counters } from "../status/counters.ts";
 import type { AgentStore } from "../store/store.ts";
 
-/** An agent that can move between nodes pauses while it cannot renew its right to act. */
+/** An agent that can move between nodes pauses while it cannot renew the failover Lease. */
 export interface Pause {
-  /** Why the agent may not act for now; null where it may. */
+  /** Returns why the agent may not act at the moment, or null if it may. */
   pauseReason(): string | null;
   /** `listener` is called when a pause begins or ends. */
   onPauseChange(listener: () => void): void;
@@ -27,19 +27,19 @@ export interface Site {
   counters: Counters;
   /** The backup of keys and version marks in the cluster. */
   storage: BackupStorage;
-  /** Watches that backup. */
+  /** Watches the Secret with the backup. */
   backupLive: LiveState;
   reportKey: ReportKey;
   boxKey: BoxKey;
-  /** The present content of `hub.caFile`. */
+  /** Returns the current content of `hub.caFile`. */
   ownCa(): string | undefined;
   store: AgentStore;
-  /** In the order in which they are asked. */
+  /** The sources are asked in this order. */
   sources: readonly Source[];
   trial: TrialState;
-  /** Only where the agent can move between nodes. */
+  /** This is set only if the agent can move between nodes. */
   failover?: Pause | null;
-  /** Only for an agent in a Pod. */
+  /** This is set only for an agent in a Pod. */
   place?: { node: string; canMove: boolean };
   /** Opens a folder that is laid out as a mirror. */
   openSource(folder: string): Source;

@@ -6,11 +6,11 @@ import type { Puller } from "../sources/puller.ts";
 import type { HubAccess } from "./hub-access.ts";
 
 /**
- * What a newer agent on trial asks the one that acts, at the socket in their data folder. Both may
- * be of different releases, so unknown keys are ignored.
+ * A newer agent on trial sends these requests to the acting agent, through the socket in their
+ * shared data folder. The two may be of different releases, so unknown keys are ignored.
  */
 const trialRequest = z.discriminatedUnion("ask", [
-  /** Shows in the health of the new Deployment. */
+  /** The message is shown in the health of the new Deployment. */
   z.object({ ask: z.literal("say"), message: z.string() }),
   z.object({ ask: z.literal("borrow-hub") }),
   z.object({ ask: z.literal("return-hub"), reached: z.boolean() }),
@@ -21,15 +21,18 @@ const trialRequest = z.discriminatedUnion("ask", [
 ]);
 export type TrialRequest = z.infer<typeof trialRequest>;
 
-/** `boot`: the boot nonce to use. `works`: whether the acting agent itself gets through. */
+/**
+ * `boot` is the boot nonce that the newer agent must use. `works` says whether the acting agent
+ * itself reaches the hub or a source.
+ */
 export interface TrialAnswer {
   boot?: string;
-  /** Of the last password with this nonce. */
+  /** The number in the last password with this nonce. */
   number?: number;
   works?: boolean;
 }
 
-/** How long the acting agent tries what the newer one could not do. */
+/** The acting agent tries for this long to do what the newer agent could not. */
 const CHECK_MS = 30_000;
 const POLL_MS = 250;
 const MAX_MESSAGE_LENGTH = 500;
@@ -42,8 +45,8 @@ interface TrialHostDeps {
 }
 
 /**
- * Answers a newer agent. What neither of them can do says nothing about the new version, so its
- * deadline starts again.
+ * Answers a newer agent on trial. A check that both agents fail says nothing about the new version,
+ * so the deadline of that version starts again.
  */
 export async function answerTrial(body: unknown, deps: TrialHostDeps): Promise<TrialAnswer> {
   const request = trialRequest.parse(body);

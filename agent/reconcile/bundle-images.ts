@@ -12,7 +12,10 @@ import { type BundleResolver, mayStillStart } from "./bundle-resolver.ts";
 import type { ImageLoop } from "./image-loop.ts";
 
 interface BundleImagesDeps {
-  /** undefined for an agent outside of the cluster, which has no image for holders. */
+  /**
+   * This is undefined for an agent outside of the cluster, which has no image of its own for holder
+   * Pods.
+   */
   imageLoop: Pick<ImageLoop, "stateOf"> | undefined;
   resolver: Pick<BundleResolver, "content" | "committed">;
   recordEvent(event: EventDraft): void;
@@ -20,11 +23,14 @@ interface BundleImagesDeps {
 
 const UNCHECKED: ImageState = { state: "downloading", message: "checking which images the nodes have" };
 
-/** Which revisions of one bundle need their images on the nodes, and how far they are. */
+/**
+ * Tracks which revisions of one bundle need their images on the nodes, and how far the downloads
+ * are.
+ */
 export class BundleImages {
   private readonly bundle: string;
   private readonly deps: BundleImagesDeps;
-  /** By revision, so that the previous one need not stay rendered. */
+  /** The workloads are cached by revision, so that the previous revision need not stay rendered. */
   private readonly workloads = new Map<string, readonly WorkloadImages[]>();
   private next: readonly DesiredState[] = [];
   private refusedDigests: readonly string[] = [];
@@ -40,13 +46,19 @@ export class BundleImages {
     return imageLoop.stateOf(revisionKey(revision)) ?? UNCHECKED;
   }
 
-  /** A first version that brings its namespace can download only after it has started. */
+  /**
+   * A first version that creates its own namespace can download its images only after it has
+   * started.
+   */
   isFirstDownload(state: BundleState | null, trust: Trust): boolean {
     if (state === null || state.committed !== null || state.state === "failed") return false;
     return this.stateOf(state.running, trust).state === "downloading";
   }
 
-  /** `desired`: what the site is to run, and to prepare. `reported` has no state that is normal. */
+  /**
+   * `desired` has the revisions that the site is to run and to prepare. `reported` has only the
+   * image states that are worth reporting.
+   */
   update(
     state: BundleState | null,
     desired: readonly DesiredState[],
@@ -82,7 +94,9 @@ export class BundleImages {
     return [state.running, state.committed, isRemoved ? null : state.previous].filter((revision) => revision !== null);
   }
 
-  /** The download goes on when the hub withdraws a version for a pause or a closed window. */
+  /**
+   * A download continues when the hub withdraws a version because of a pause or a closed window.
+   */
   private nextRevisions(state: BundleState | null, desired: readonly DesiredState[], trust: Trust): DesiredState[] {
     const mayStart = (revision: DesiredState): boolean =>
       !revision.ended && revision.onDisk?.inScope === true && (state === null || mayStillStart(state, revision));

@@ -40,11 +40,11 @@ export interface BundleReconcilerDeps extends PlanApplierDeps {
   site: string;
   unseal: Unseal;
   trial: TrialState;
-  /** Only an agent in the cluster has one. */
+  /** Only an agent in the cluster has an image loop. */
   imageLoop?: Pick<ImageLoop, "stateOf" | "want" | "stop"> | undefined;
 }
 
-/** State transitions and applied plans in one call of `reconcile`. */
+/** One call of `reconcile` makes at most this many state transitions and applied plans. */
 const MAX_ROUNDS = 8;
 const MIN_WAKE_MS = 10;
 const UPDATE_WAKE_MS = 200;
@@ -66,7 +66,7 @@ export class BundleReconciler {
   private readonly causes: CauseTracker;
   private readonly handover: Handover;
 
-  /** `onChange`: the result of a check has changed. */
+  /** `onChange` is called when the result of a check has changed. */
   constructor(bundle: string, deps: BundleReconcilerDeps, onChange: () => void = () => {}) {
     const { recordEvent } = this;
     this.bundle = bundle;
@@ -81,7 +81,7 @@ export class BundleReconciler {
     this.handover = new Handover(deps.trial);
   }
 
-  /** Repeats until nothing is left to do now. Returns null where nothing runs. */
+  /** Repeats until nothing is left to do now. Returns null if no version of the bundle runs. */
   async reconcile(context: DecisionContext): Promise<BundleReportInput | null> {
     const { store, clock } = this.deps;
     const { trust } = context;
@@ -107,7 +107,8 @@ export class BundleReconciler {
       if (state === null) return null;
       if (evaluation !== null && this.saveObservations(state, evaluation, now)) continue;
 
-      // Nothing is applied during a suspension, and at its end everything at once.
+      // Nothing is applied during a suspension. The backoffs are cleared, so that everything is
+      // applied at once when it ends.
       if (context.suspension != null && !isMoving(state)) this.applier.forgetWaits();
       else if (evaluation !== null && evaluation.plan.steps.length > 0) {
         this.progress = afterPlan(this.progress, await this.applier.apply(state, evaluation.plan));
@@ -117,7 +118,10 @@ export class BundleReconciler {
     }
   }
 
-  /** Milliseconds until the next call of `reconcile` is due; null: only after a change. */
+  /**
+   * Returns the time in ms until the next call of `reconcile` is due, or null if only a change
+   * requires one.
+   */
   wakeIn(state: BundleState | undefined): number | null {
     const { clock } = this.deps;
     const monotonic = clock.monotonic();
@@ -130,7 +134,7 @@ export class BundleReconciler {
     return delays.length === 0 ? null : Math.max(MIN_WAKE_MS, Math.min(...delays));
   }
 
-  /** After a pause of the agent, an update goes on as it does after a restart. */
+  /** After a pause of the agent, an update continues as it does after a restart. */
   resume(): void {
     this.progress = this.storedProgress();
     this.applier.forgetWaits();
@@ -141,7 +145,10 @@ export class BundleReconciler {
     return newProgress(clock.monotonic(), store.bundleState(this.bundle)?.spentMs);
   }
 
-  /** Stores what the next process cannot find out again. Returns false where nothing is new. */
+  /**
+   * Stores what the agent could not find out again after a restart. Returns false if nothing was
+   * stored.
+   */
   private saveObservations(state: BundleState, { caBundles }: Evaluation, now: number): boolean {
     const { store } = this.deps;
     const spent = Math.floor(spentMs(this.progress, now));
@@ -154,7 +161,7 @@ export class BundleReconciler {
     return true;
   }
 
-  /** Null where the content of the running version is not on disk. */
+  /** Returns null if the content of the running version is not on disk, or cannot be rendered. */
   private evaluate(state: BundleState, { trust, ownership }: DecisionContext): Evaluation | null {
     const { store, live, clock, trial } = this.deps;
     const { retries, drift } = this.applier;
@@ -184,7 +191,10 @@ export class BundleReconciler {
     return isUpdating(state) ? checked : drift.otherTools.withHealth(checked, now);
   }
 
-  /** Until the objects of an update are healthy, Pods of the old version could answer a check. */
+  /**
+   * During an update, checks start only when the objects are healthy. Before that, Pods of the old
+   * version could answer them.
+   */
   private withChecks(evaluation: Evaluation, rendered: RenderedBundle, updates: boolean): Evaluation {
     const { manifest, isApplied, summary } = evaluation;
     if (!updates || (isApplied && summary.verdict.health === "healthy"))
@@ -218,11 +228,11 @@ export class BundleReconciler {
     return this.causes.withCause(decision, evaluation, this.progress.permanentFailure !== null);
   }
 
-  /** Returns false where the decision changes nothing now. */
+  /** Returns false if the decision changes nothing now. */
   private saveDecision(state: BundleState | null, decision: Decision): boolean {
     const { store, clock, log } = this.deps;
     const transition = transitionOf(this.bundle, state, decision, formatTimestamp(clock.now()));
-    // What runs is still healed while a decision cannot be stored.
+    // While the disk cannot store a decision, the running version is still healed.
     if (transition === null || store.diskFailure() !== null) return false;
     const { effect, next, event } = transition;
     const { digest, version } = next.running;
@@ -232,7 +242,7 @@ export class BundleReconciler {
     }
     store.transaction(effect, () => {
       store.saveBundleState(next);
-      // A commit is the only event that raises the version marks.
+      // Committing a version is the only event that raises the version marks.
       if (event?.kind === "committed") store.raiseVersionMarks(this.bundle, next.running);
       if (event !== null) this.recordEvent({ digest, ...event });
     });
@@ -265,7 +275,7 @@ export class BundleReconciler {
     };
   }
 
-  /** Why the running version could not be compared with the cluster. */
+  /** Returns why the running version could not be compared with the cluster. */
   private missingContent({ running }: BundleState, trust: Trust): string {
     const content = this.resolver.content(running, trust);
     if (content === null || !("renderError" in content)) return RUNNING_NOT_ON_DISK;

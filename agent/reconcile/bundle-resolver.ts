@@ -19,11 +19,14 @@ import type { TrustedTime } from "../target/trusted-time.ts";
 
 /** What the decisions about one bundle depend on, apart from its own state. */
 export interface DecisionContext {
-  /** The bundle's item of the current assignment set; null where it has none. */
+  /** The bundle's item in the current assignment set, or null if the set has none. */
   assignment: { item: Assignment; expires: string; boot?: string | undefined } | null;
-  /** The site has no hub and takes the newest version on its disk. */
+  /** This is true if the site has no hub, and takes the newest version on its disk. */
   adopt: boolean;
-  /** A version that a person at the site adopted, until the hub sends another assignment set. */
+  /**
+   * A version that a person at the site has adopted. It counts until the hub sends another
+   * assignment set.
+   */
   adoption: Adoption | null;
   trust: Trust;
   time: TrustedTime;
@@ -34,7 +37,7 @@ export interface DecisionContext {
   versionMarksKnown: boolean;
   /** Versions that the other bundles of the site have committed. */
   committedByOthers: ReadonlyMap<string, CommittedVersion>;
-  /** Objects that the other bundles have in the cluster or will have. */
+  /** The objects that the other bundles own or will own. */
   ownership: OwnershipByBundle;
 }
 
@@ -72,8 +75,8 @@ export class BundleResolver {
   }
 
   /**
-   * The desired state: adopted by a person, assigned by the hub, or the newest version on disk.
-   * Null where there is none.
+   * Returns the desired state, or null if there is none. An adoption by a person comes first, then
+   * the hub's assignment, and then, without a hub, the newest version on disk.
    */
   resolve(context: DecisionContext): DesiredState | null {
     const { assignment, adopt, adoption } = context;
@@ -83,7 +86,7 @@ export class BundleResolver {
     return adopt ? this.resolveNewest(context) : null;
   }
 
-  /** Adopting changes the version only: the values stay those of the running revision. */
+  /** An adoption changes only the version, and keeps the values of the running revision. */
   private resolveAdoption({ digest, id }: Adoption, context: DecisionContext): DesiredState | null {
     const record = context.trust.record?.number;
     if (record === undefined) return null;
@@ -119,7 +122,8 @@ export class BundleResolver {
   }
 
   /**
-   * The version that other bundles may depend on; null where the committed one removes the bundle.
+   * Returns the version that other bundles may depend on. Returns null if no version is committed,
+   * or if the committed version removes the bundle.
    */
   committed({ committed }: BundleState, trust: Trust): CommittedVersion | null {
     if (committed === null) return null;
@@ -128,8 +132,8 @@ export class BundleResolver {
   }
 
   /**
-   * The objects that this bundle has in the cluster, and those of the version that it will run
-   * next.
+   * Returns the objects that this bundle has in the cluster, and the objects of the version that it
+   * will run next.
    */
   ownershipOf(state: BundleState | null, context: DecisionContext): BundleOwnership {
     const { trust } = context;
@@ -142,7 +146,7 @@ export class BundleResolver {
     return { runs, wants: objectNames(content), isComing };
   }
 
-  /** Called after a commit. */
+  /** Call this after the site has committed a version. */
   deleteOldVersions(state: BundleState): void {
     this.renderedBundles.evictAllBut(state.running);
     deleteOldVersions(this.store, state);
@@ -185,7 +189,8 @@ function requirementMessage(
 }
 
 /**
- * False for the running revision, a failed one, and a downgrade that the assignment does not allow.
+ * Returns false for the running revision, for a downgrade that the assignment does not allow, and
+ * for a failed revision without `retry`.
  */
 export function mayStillStart({ running, failed }: BundleState, desired: DesiredState): boolean {
   if (isSameRevision(running, desired)) return false;
@@ -195,7 +200,7 @@ export function mayStillStart({ running, failed }: BundleState, desired: Desired
 
 const OBJECT_NAMES = new WeakMap<RenderedBundle, ReadonlySet<string>>();
 
-/** Null where the content is not on disk or cannot be rendered. */
+/** Returns null if the content is not on disk, or cannot be rendered. */
 function objectNames(content: BundleContent | null): ReadonlySet<string> | null {
   if (content === null || "renderError" in content) return null;
   const { rendered } = content;

@@ -5,13 +5,16 @@ import type { Decision } from "../target/decide.ts";
 import type { DesiredState } from "../target/desired-state.ts";
 import type { Evaluation } from "./evaluate.ts";
 
-/** What the rest of the agent reads of a bundle between two cycles. No decision about it does. */
+/**
+ * What the rest of the agent reads of a bundle between two cycles. No decision about the bundle
+ * depends on this view.
+ */
 export interface BundleView {
   readonly bundle: string;
-  /** Of the running manifest, as this process last loaded it. */
+  /** These values come from the running version's manifest, as this process last loaded it. */
   readonly running: { createdAt: string; maxHoldMs: number } | null;
   readonly observed: ObservedObjects | null;
-  /** Null where no version is desired. */
+  /** This is null if no version is desired. */
   readonly lastDecision: (BundleDecision & { desired: DesiredState }) | null;
 }
 

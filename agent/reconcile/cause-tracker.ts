@@ -18,7 +18,7 @@ interface Evidence {
 /** Finds out why an update fails, before the rollback deletes the Pods that show it. */
 export class CauseTracker {
   private readonly deps: Deps;
-  /** The last failed attempt of each Job, because a Job that gives up can delete its Pods. */
+  /** Keeps the last failed attempt of each Job, because a Job that gives up can delete its Pods. */
   private readonly attempts = new Map<string, Evidence>();
 
   constructor(deps: Deps) {
@@ -26,8 +26,9 @@ export class CauseTracker {
   }
 
   /**
-   * Takes every decision of a bundle, and adds the cause to one that gives a version up.
-   * `isRefused`: the API server refused an object, which is cause enough.
+   * This method must see every decision of a bundle, and adds the cause to a decision that gives up
+   * a version. `isRefused` means that the API server refused an object, which already explains the
+   * failure.
    */
   async withCause(decision: Decision, evaluation: Evaluation | null, isRefused: boolean): Promise<Decision> {
     if (decision.do === "start" || decision.do === "commit") this.attempts.clear();
@@ -52,7 +53,10 @@ export class CauseTracker {
     this.attempts.set(name, { suspect, cause: this.read(suspect) });
   }
 
-  /** The Pod of a Job can be gone right after its last crash. Then the log before that stays. */
+  /**
+   * The Pod of a Job can be gone right after its last crash. In that case, the log of the earlier
+   * attempt is kept.
+   */
   private async read(suspect: Suspect): Promise<FailureCause> {
     const [earlier, cause] = await Promise.all([this.attempts.get(suspect.name)?.cause, readCause(suspect, this.deps)]);
     return cause.log.length === 0 && earlier !== undefined && earlier.log.length > 0 ? earlier : cause;
@@ -64,7 +68,7 @@ export class CauseTracker {
       ...plan.waiting.map(({ object }) => object),
       ...plan.steps.map(({ ref }) => formatRef(ref)),
     ]);
-    // A workload is not the cause where something else is worse.
+    // A workload is not the cause if another object is in a worse state.
     const worst = summary.verdict.health;
     const suspect = suspects.find(
       ({ name, verdict }) => verdict.health === worst && (isJob(name) || !unapplied.has(name)),

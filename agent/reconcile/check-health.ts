@@ -13,8 +13,8 @@ interface CheckContext {
 }
 
 /**
- * Counts each check as one more object, so hubs of all versions take it as health. An unhealthy
- * object decides first: it is the likely cause of a check that fails.
+ * Counts each check as one more object, so that hubs of all versions treat it as health. An
+ * unhealthy object takes precedence, because it is the likely cause of a failing check.
  */
 export function withCheckHealth(evaluation: Evaluation, context: CheckContext): Evaluation {
   const { manifest, summary, health, suspects } = evaluation;
@@ -45,8 +45,8 @@ function objectNameOf({ name, service }: HealthCheck): string {
 }
 
 /**
- * The Pod that an HTTP check asks in place of its Service, while a workload of another version
- * waits to be pruned and could answer.
+ * Returns the Pod that an HTTP check must ask instead of its Service. That is necessary while a
+ * workload of another version waits to be pruned and could answer.
  */
 export function podToAsk(
   check: HealthCheck,
@@ -62,7 +62,10 @@ export function podToAsk(
   return hasLeftover ? checkedWorkloads(check, { objects, live })[0]?.pod?.ref : undefined;
 }
 
-/** Those behind the Service, each with a ready Pod. A query can be about any workload. */
+/**
+ * Returns the workloads behind the check's Service, each with a ready Pod. A Prometheus query can
+ * be about any workload.
+ */
 function checkedWorkloads(
   { service, http }: HealthCheck,
   { objects, live }: Omit<CheckContext, "verdictOf">,

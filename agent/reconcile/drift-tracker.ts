@@ -6,8 +6,8 @@ import type { ToleratedDrift } from "../plan/apply-plan.ts";
 import { OtherTools } from "./other-tools.ts";
 
 /**
- * Remembers, for one bundle, which drifted objects are healed and which stay as they are. Times are
- * monotonic, ms.
+ * Remembers, for one bundle, which drifted objects are healed and which stay as they are. All times
+ * are monotonic, in ms.
  */
 export class DriftTracker {
   /** Drifted objects that are not healed now, by name. */
@@ -54,26 +54,26 @@ export class DriftTracker {
     this.rejectedHeals.add(object);
   }
 
-  /** Called when an update has ended. */
+  /** Call this when an update has ended. */
   retryRejected(): void {
     for (const object of this.rejectedHeals) this.toleratedDrift.delete(object);
     this.rejectedHeals.clear();
   }
 
-  /** Called when another revision is to run. */
+  /** Call this when another revision is about to run. */
   clear(): void {
     this.toleratedDrift.clear();
     this.rejectedHeals.clear();
     this.histories.clear();
   }
 
-  /** When contested objects may be healed again. */
+  /** Returns the times when contested objects may be healed again. */
   retryTimes(): number[] {
     return [...this.toleratedDrift.values()].map(({ until }) => until).filter(Number.isFinite);
   }
 }
 
-/** An object without different fields counts as one field. */
+/** If no single field differs, the whole object counts as one field. */
 function fieldNames(differences: readonly FieldDifference[]): string[] {
   return differences.length === 0 ? [""] : differences.map(({ field }) => field);
 }

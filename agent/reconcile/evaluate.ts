@@ -22,17 +22,22 @@ export interface Evaluation extends Omit<PodHealth, "health" | "awaited"> {
   flags: BundleContent["flags"];
   plan: ApplyPlan;
   summary: HealthSummary;
-  /** Of each object, by its name. */
+  /** The name and health of each object. */
   health: PlanInput["health"];
-  /** What others have filled into the webhooks of the revision, by object. */
+  /**
+   * The `caBundle` fields that other clients have filled into the revision's webhooks, by object.
+   */
   caBundles: Record<string, CaBundles>;
-  /** Every object is as desired. */
+  /** This is true if every object is as desired. */
   isApplied: boolean;
-  /** A node that is down, where the revision waits for nothing else. */
+  /** Names a node that is down, if the revision waits for nothing else. */
   awaitedNode: string | null;
-  /** The Deployment of another agent that the revision has; null for most bundles. */
+  /**
+   * If the revision contains the Deployment of another agent, this is its name. It is null for most
+   * bundles.
+   */
   newAgent: string | null;
-  /** The revision has the Deployment of this agent. */
+  /** This is true if the revision contains the Deployment of this agent. */
   hasOwnAgent: boolean;
   /** Why this revision can never run here. */
   refusal: { code: ErrorCode; message: string } | null;
@@ -46,9 +51,9 @@ export interface EvaluationContext {
   backoff: PlanInput["backoff"];
   toleratedDrift: PlanInput["toleratedDrift"];
   ownership: OwnershipByBundle;
-  /** Monotonic, ms. */
+  /** A monotonic time in ms. */
   now: number;
-  /** When this process began the last update: monotonic, ms. */
+  /** The monotonic time in ms when this process began the last update. */
   updateBeganAt?: number;
 }
 
@@ -62,8 +67,8 @@ export function evaluate(
   const isRollback = state.state === "reverting" || state.state === "stuck";
   const newAgent = newAgentOf(rendered, context.trial);
   const hasOwnAgent = rendered.objects.some(({ ref }) => isAgentIn(ref, context.trial.deployment));
-  // The agent that `skerry-agent install` started runs on, so a failed successor has nothing to
-  // return to: its Deployment goes.
+  // The agent that `skerry-agent install` started keeps running. So a failed successor has no
+  // version to roll back to, and its Deployment is deleted.
   const isFailedAgent = newAgent !== null && state.state === "failed";
   const desired = isFailedAgent ? { ...rendered, objects: [] } : rendered;
   const recorded = { run: state.up === true, records: state.jobs ?? [] };
@@ -81,13 +86,14 @@ export function evaluate(
   const caBundles = injectedCaBundles(state.caBundles ?? {}, rendered, context.live);
   const result = plan({
     ...context,
-    // The old agent is not pruned while it may have to take back.
+    // The old agent is not pruned while it may have to take the site back.
     inventory: context.inventory.filter(({ object }) => !isAgentIn(object, context.trial.predecessor)),
     desired,
     health: observed,
     isUpdating: moves,
     isSettled: isSettled(state),
-    // After a commit, the objects to prune are those of the previous version. None is abandoned.
+    // Once the version is committed, the objects to prune are those of the previous version, so
+    // none of them is abandoned.
     committed: state.state === "committed" ? null : context.committed,
     phases: isSettled(state) ? [] : (manifest.phases ?? []),
     jobs,
@@ -100,7 +106,8 @@ export function evaluate(
   const isApplied = result.notApplied === null;
   const health = isSettled(state) ? withUnapplied(observed, result) : observed;
   const pods = { ...ofPods, awaitedNode: onlyAwaitedNode(awaited, health, result) };
-  // The summary names the first: a workload that waits for a node only where nothing else is wrong.
+  // The summary names the first unhealthy object. A workload that waits for a node comes first only
+  // if nothing else is wrong.
   const rank = (name: string): number => (awaited.has(name) ? (pods.awaitedNode === null ? 1 : -1) : 0);
   const summary = summariseHealth(awaited.size === 0 ? health : health.toSorted(([a], [b]) => rank(a) - rank(b)));
   return {
@@ -132,7 +139,7 @@ function onlyAwaitedNode(
   return isExplained ? node : null;
 }
 
-/** An object that the agent cannot put back is not healthy, whatever its status says. */
+/** An object that the agent cannot restore is not healthy, whatever its status says. */
 function withUnapplied(health: Evaluation["health"], { waiting }: ApplyPlan): Evaluation["health"] {
   if (waiting.length === 0) return health;
   const messages = new Map(waiting.map(({ object, message }) => [object, message]));
@@ -165,7 +172,10 @@ function withTrialMessage(summary: HealthSummary, { message }: TrialState): Heal
   return { ...summary, verdict: { ...verdict, reason: `${verdict.reason}: ${message}` } };
 }
 
-/** An update or rollback that will end by its deadline. A suspension lets it go on. */
+/**
+ * Returns true during an update or rollback that will end by its deadline. A suspension does not
+ * interrupt it.
+ */
 export function isMoving(state: BundleState): boolean {
   return isUpdating(state) && state.state !== "stuck";
 }

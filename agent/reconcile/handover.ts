@@ -3,12 +3,16 @@ import { type Decision, type DecisionInput, decide } from "../target/decide.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { TrialState } from "./trial-state.ts";
 
-/** On probation the agent must see soon that it has passed, or that the old one took back. */
+/**
+ * On probation, the agent must notice quickly that it has passed, or that the old agent has taken
+ * the site back.
+ */
 const PROBATION_WAKE_MS = 1_000;
 
 /**
- * `decide`, with the rules for a version of the agent: only the new agent commits it, and only the
- * old one gives it up. So the hub sees a success only after the new agent has acted.
+ * Wraps `decide` with the rules for a version that upgrades the agent. Only the new agent commits
+ * such a version, and only the old agent gives it up. So the hub sees a success only after the new
+ * agent has acted.
  */
 export class Handover {
   private readonly trial: TrialState;
@@ -17,7 +21,7 @@ export class Handover {
     this.trial = trial;
   }
 
-  /** `now`: monotonic, ms. */
+  /** `now` is a monotonic time in ms. */
   decide(input: DecisionInput, evaluation: Pick<Evaluation, "newAgent" | "hasOwnAgent"> | null, now: number): Decision {
     if (this.trial.predecessor !== null && evaluation?.hasOwnAgent === true) return this.decideOnProbation(input);
     if (evaluation?.newAgent == null) return decide(input);
@@ -40,7 +44,8 @@ export class Handover {
     const decision = decide(input);
     const state = input.bundleState?.state;
     const hasPassed = decision.do === "commit" && state === "verifying";
-    // After a repair by `skerry-agent install`, another agent acts than the committed one.
+    // After a repair with `skerry-agent install`, the acting agent is not the agent of the
+    // committed version, so it must hand over.
     const isDue = decision.do === "stay" && state === "committed" && input.progress.health.health === "healthy";
     if (hasPassed || isDue) this.trial.onSuccessor(successor, input.progress.deadlineMs);
     return hasPassed ? blocked("moving") : decision;

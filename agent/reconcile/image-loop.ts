@@ -8,18 +8,27 @@ interface ImageLoopDeps {
   keeper: Pick<ImageKeeper, "sync">;
   clock: Clock;
   log: Log;
-  /** A state has changed. */
+  /** This is called when the image state of a revision has changed. */
   onChange(): void;
 }
 
 const MIN_PAUSE_MS = 500;
-/** Shorter than the kubelet's first backoff, during which it shows why a pull failed. */
+/**
+ * This is shorter than the kubelet's first backoff, during which the Pod's status shows why a pull
+ * failed.
+ */
 const WAITING_PAUSE_MS = 5_000;
 const RESTING_PAUSE_MS = 60_000;
-/** For about a second after its start, an API server refuses users that do have the right. */
+/**
+ * A new `unprotected` state is checked again after this time. For about a second after its start,
+ * an API server refuses even users that have the permission.
+ */
 const CONFIRM_AFTER_MS = 2_000;
 
-/** Runs the image keeper outside of the reconcile cycle: often after a change, seldom at rest. */
+/**
+ * Runs the image keeper outside of the reconcile cycle. Passes are frequent after a change, and
+ * rare when nothing changes.
+ */
 export class ImageLoop {
   private readonly deps: ImageLoopDeps;
   private readonly runner: SerialRunner;
@@ -35,12 +44,12 @@ export class ImageLoop {
     this.runner = new SerialRunner(deps.clock, () => this.run());
   }
 
-  /** undefined until a pass has seen this revision. */
+  /** Returns undefined until a pass has seen this revision. */
   stateOf(key: string): ImageState | undefined {
     return this.states.get(key);
   }
 
-  /** Replaces all that was wanted before. */
+  /** Replaces the list of wanted revisions. */
   want(wanted: readonly WantedImages[], namespaces: readonly string[]): void {
     this.wanted = wanted;
     this.namespaces = namespaces;

@@ -8,10 +8,13 @@ import type { BundleState } from "../store/store.ts";
 import type { BundleResolver } from "./bundle-resolver.ts";
 import { isUpdating } from "./evaluate.ts";
 
-/** Only signed documents decide whether logs may leave: the version, and the site's record. */
+/**
+ * Only signed documents decide whether logs may leave the site. These are the version and the site
+ * record.
+ */
 export function logSourceOf(state: BundleState, resolver: Pick<BundleResolver, "content">, trust: Trust): LogSource {
   const { bundle, running, committed } = state;
-  // A manifest is the same with all records and values.
+  // The manifest of a version is the same for all site records and values.
   const contentOf = ({ digest }: { digest: string }): BundleContent | null =>
     resolver.content({ ...running, digest }, trust);
   const refusalOf = (revision: { digest: string }): string | null => {
@@ -22,7 +25,7 @@ export function logSourceOf(state: BundleState, resolver: Pick<BundleResolver, "
     return `${bundle} ${manifest.version} does not allow logs to leave this site: its owners must sign a version whose \`logs.sites\` selects it`;
   };
   const failed = state.failed.at(-1);
-  // On the way back, Pods of a newer version still run, and that one may forbid logs.
+  // During a rollback, Pods of the newer version still run, and that version may forbid logs.
   const left = state.state === "reverting" || state.state === "stuck" ? failed : committed;
   const isGoingBack = isUpdating(state) && state.up !== true && left != null;
   const content = contentOf(running);

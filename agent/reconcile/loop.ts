@@ -41,38 +41,44 @@ import { SerialRunner } from "./serial-runner.ts";
 import { TARGET_REFUSAL_ID } from "./target-refusal.ts";
 
 const RETRY_MS = 5_000;
-/** The hub takes a site that downloads in silence for offline. */
+/**
+ * A site reports at least this often during a download, because the hub would take a silent site
+ * for offline.
+ */
 const DOWNLOAD_REPORT_MS = 120_000;
 
 export interface ReconcileLoopDeps extends BundleReconcilerDeps {
-  /** Bytes free on the disk; null where that is not known. */
+  /** Returns the free disk space in bytes, or null if it is unknown. */
   freeBytes(): number | null;
   hubSession: HubSession;
   backupSync: BackupSync;
   holdTracker: Pick<HoldTracker, "update" | "message">;
   repairTracker?: Pick<RepairTracker, "update" | "message" | "suspensions">;
   boot: string;
-  /** The site has no hub and takes the newest version on its disk. */
+  /** This is true if the site has no hub, and takes the newest version on its disk. */
   adopt: boolean;
-  /** Why the agent may not act for now; null where it may. */
+  /** Returns why the agent may not act at the moment, or null if it may. */
   pauseReason?(): string | null;
   time(): TrustedTime;
   trust(): Trust;
-  /** The current assignment set; null where the site has none. */
+  /** Returns the current assignment set, or null if the site has none. */
   assignments(): AssignmentSet | null;
-  /** Digests that are assigned or running and not on disk. */
+  /** Receives the digests of versions that are assigned or running, but not on disk. */
   onMissingVersions(digests: readonly string[]): void;
 }
 
-/** What one cycle works with: read once when it begins. */
+/** The inputs of one cycle, which are read once when it begins. */
 interface Cycle {
   trust: Trust;
   assignments: AssignmentSet | null;
   time: TrustedTime;
   maintenanceHold: MaintenanceHold | "unknown" | null;
-  /** By bundle, as stored when the cycle began. */
+  /** The state of each bundle, as it was stored when the cycle began. */
   states: ReadonlyMap<string, BundleState>;
-  /** What each bundle has committed and claims in the cluster; updated when a bundle changes. */
+  /**
+   * What each bundle has committed, and which objects it owns. Both maps are updated when a bundle
+   * changes.
+   */
   committed: Map<string, CommittedVersion>;
   ownership: Map<string, BundleOwnership>;
 }
@@ -106,7 +112,7 @@ export class ReconcileLoop {
     await this.deps.imageLoop?.stop();
   }
 
-  /** The report of the last cycle; null before the first. */
+  /** Returns the report of the last cycle, or null before the first cycle. */
   latestReport(): UnnumberedReport | null {
     return this.lastReport;
   }
@@ -115,7 +121,7 @@ export class ReconcileLoop {
     return [...this.bundles.values()].map(({ view }) => view);
   }
 
-  /** Version and digest that are assigned or adopted, by bundle. */
+  /** Returns the assigned or adopted version and digest of each bundle. */
   desiredVersions(): ReadonlyMap<string, { version: string; digest: string }> {
     const assigned = (this.deps.assignments()?.items ?? []).filter(({ mode }) => mode === "run");
     const adopted = this.views().flatMap(({ bundle, lastDecision }) => {
@@ -137,7 +143,9 @@ export class ReconcileLoop {
       .map((state) => repairSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust()));
   }
 
-  /** The longest time for which a running bundle lets the site postpone an update, ms. */
+  /**
+   * Returns the longest time, in ms, for which a running bundle lets the site postpone an update.
+   */
   longestHoldMs(): number {
     const limits = this.views().map(({ running }) => running?.maxHoldMs ?? maxHoldMs({}));
     return limits.length === 0 ? maxHoldMs({}) : Math.max(...limits);
@@ -168,12 +176,13 @@ export class ReconcileLoop {
     }
   }
 
-  /** Silence would leave the last report, and with it "healthy", at the hub. */
+  /** Without a new report, the hub would keep showing the last one, which may say "healthy". */
   private reportFailure(message: string): void {
     const { assignments, clock, log } = this.deps;
     try {
       const report = this.lastReport ?? this.storedReport();
-      // The first error stays: each new text would be a report, whose ack starts the next cycle.
+      // The first error is kept. Each new text would cause a report, whose ack would start the next
+      // cycle.
       const failure = report.problem?.kind === "cycle" ? report.problem : { kind: "cycle" as const, message };
       const problem = this.diskProblem() ?? failure;
       this.setReport(
@@ -185,7 +194,7 @@ export class ReconcileLoop {
     }
   }
 
-  /** What the database alone says, for an agent that has not finished a cycle. */
+  /** Builds a report from the database alone, for an agent that has not finished a cycle yet. */
   private storedReport(): UnnumberedReport {
     const { store, trust, assignments, time } = this.deps;
     const marks = store.versionMarks();
@@ -222,8 +231,8 @@ export class ReconcileLoop {
     const cycle = this.readSite();
     const bundles = this.activeBundles(cycle);
     this.forgetAllExcept(bundles);
-    // The claims of all bundles must be known before the first one is reconciled. A single bundle
-    // has no others.
+    // The ownership of all bundles must be known before the first bundle is reconciled. With a
+    // single bundle, there can be no conflict.
     if (bundles.size > 1) for (const bundle of bundles) this.updateOwnership(cycle, bundle, cycle.states.get(bundle));
     const results: BundleReportInput[] = [];
     for (const bundle of bundles) {
@@ -256,7 +265,7 @@ export class ReconcileLoop {
     };
   }
 
-  /** Bundles that are assigned, running, or may be adopted. */
+  /** Returns the bundles that are assigned, are running, or may be adopted. */
   private activeBundles({ assignments, states, trust: { record } }: Cycle): Set<string> {
     const { store, adopt } = this.deps;
     const assigned = (assignments?.items ?? []).map(({ bundle }) => bundle);
@@ -293,7 +302,8 @@ export class ReconcileLoop {
       trust,
       time,
       boot,
-      // A maintenance hold postpones updates. Preparing one changes nothing in the cluster.
+      // A maintenance hold postpones updates. It does not stop a preparation, which changes nothing
+      // in the cluster.
       maintenanceHold: mode === "run" ? maintenanceHold : null,
       suspension: mode === "run" ? (repairTracker?.message(bundle) ?? null) : null,
       versionMarksKnown: backupSync.areVersionMarksKnown(),
@@ -310,7 +320,9 @@ export class ReconcileLoop {
     return created;
   }
 
-  /** A bundle may have waited for a version that another one committed later in the same cycle. */
+  /**
+   * A bundle may have waited for a version that another bundle committed later in the same cycle.
+   */
   private wakeIfCommitsChanged(): void {
     const commits = this.deps.store
       .bundleStates()
@@ -384,7 +396,8 @@ export class ReconcileLoop {
   ): void {
     const { store, onMissingVersions } = this.deps;
     const content = { versions: store.versions(), refusals: store.refusals() };
-    // Nothing can be stored on a full disk. With room, the versions are missing again, and fetched.
+    // Nothing can be stored on a full disk, so nothing is fetched. Once there is free space, the
+    // versions count as missing again.
     const needed = store.diskFailure() === null ? [...neededDigests(store, assignments).values()].flat() : [];
     onMissingVersions(missingDigests(content.versions, needed));
     const stale = staleSince(trust, content, time);
@@ -412,8 +425,8 @@ export class ReconcileLoop {
       boot,
       assignment: assignments === null ? null : [assignments.term, assignments.number],
       root: trust.root?.document.number ?? 0,
-      // A record that the current root no longer accepts is still the newest one that this site
-      // has.
+      // A site record that the current root no longer accepts is still the newest record that this
+      // site has.
       record: trust.record?.number ?? store.latestRecord()?.number ?? 0,
       head: trust.head?.number ?? null,
       now: clock.now(),

@@ -1,7 +1,7 @@
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import type { AgentStore } from "../store/store.ts";
 
-/** Digests of the versions that are assigned, running or committed, by bundle. */
+/** Returns the digests of the versions that are assigned, running or committed, by bundle. */
 export function neededDigests(store: AgentStore, assignments: AssignmentSet | null): Map<string, string[]> {
   const needed = new Map<string, string[]>();
   const add = (bundle: string, digest: string) => needed.set(bundle, [...(needed.get(bundle) ?? []), digest]);
@@ -13,7 +13,10 @@ export function neededDigests(store: AgentStore, assignments: AssignmentSet | nu
   return needed;
 }
 
-/** Numbers of the site records that a revision in use is rendered with, and of the newest one. */
+/**
+ * Returns the numbers of the site records that the revisions in use are rendered with, and the
+ * number of the newest record.
+ */
 export function neededRecords(store: AgentStore, assignments: AssignmentSet | null): Set<number> {
   const revisions = store.bundleStates().flatMap(({ running, committed, previous }) => [running, committed, previous]);
   const needed = [...revisions, ...(assignments?.items ?? [])].flatMap((revision) => revision?.record ?? []);

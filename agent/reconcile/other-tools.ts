@@ -8,19 +8,25 @@ import type { Evaluation } from "./evaluate.ts";
 const QUIET_MS = 65 * 60_000;
 
 /**
- * Remembers the objects that Flux or Argo CD still applies. Such a tool deletes them, with their
- * data, when they leave its repository. Times are monotonic, ms.
+ * Remembers the objects that Flux or Argo CD still applies. Such a tool deletes these objects, with
+ * their data, when they leave its repository. All times are monotonic, in ms.
  */
 export class OtherTools {
   private readonly writes = new Map<string, { manager: string; until: number }>();
 
-  /** `until`: how long the drift stays. Until then, the tool sees no reason to write again. */
+  /**
+   * `until` is the time until which the drift stays. Before then, the tool has no reason to write
+   * again.
+   */
   recordDrift(object: string, differences: readonly FieldDifference[], until: number): void {
     const manager = differences.find(({ by }) => by !== null && isGitOpsManager(by))?.by;
     if (manager != null) this.writes.set(object, { manager, until: until + QUIET_MS });
   }
 
-  /** These objects are not healthy. This is not for updates: a rollback would not stop the tool. */
+  /**
+   * Marks the objects that another tool applies as not healthy. It is not used during updates,
+   * because a rollback would not stop the tool.
+   */
   withHealth(evaluation: Evaluation, now: number): Evaluation {
     for (const [object, { until }] of this.writes) if (until <= now) this.writes.delete(object);
     if (this.writes.size === 0) return evaluation;

@@ -28,7 +28,10 @@ export interface PlanApplierDeps {
   counters: Counters;
 }
 
-/** After this time no further step of a plan starts, so that the other bundles get their turn. */
+/**
+ * After this time, no further step of a plan starts, so that the other bundles are not kept
+ * waiting.
+ */
 const MAX_APPLY_MS = 15_000;
 
 /** Applies the plans of one bundle, and remembers which objects must wait before the next try. */
@@ -61,12 +64,12 @@ export class PlanApplier {
     };
   }
 
-  /** When objects that wait may be applied again: monotonic, ms. */
+  /** Returns the monotonic times, in ms, when waiting objects may be applied again. */
   retryTimes(): number[] {
     return [...[...this.retries.waiting.values()].map(({ until }) => until), ...this.drift.retryTimes()];
   }
 
-  /** The next plan waits for nothing. */
+  /** Clears all backoffs and limits of heals, so that the next plan waits for nothing. */
   forgetWaits(): void {
     this.retries.clear();
     this.drift.clear();
@@ -98,8 +101,8 @@ export class PlanApplier {
   }
 
   /**
-   * An object that the API server does not let us put back must not fail an update that does not
-   * change the object. Returns true where the update goes on without it.
+   * If the API server refuses to restore an object, that must not fail an update that does not
+   * change the object. Returns true if the update continues without the object.
    */
   private tolerateFailedHeal(state: BundleState, failed: FailedStep): boolean {
     const { store, live } = this.deps;

@@ -32,13 +32,13 @@ export interface PreparerDeps {
   clock: Clock;
   random: Random;
   log: Log;
-  /** Bytes free on the disk; null where that is not known. */
+  /** Returns the free disk space in bytes, or null if it is unknown. */
   freeBytes(): number | null;
-  /** A dry run has ended. */
+  /** This is called when a dry run has ended. */
   onChange(): void;
 }
 
-/** A bundle of which a version is to be prepared. */
+/** A request to prepare a version of a bundle. */
 export interface PrepareRequest {
   bundle: string;
   resolver: BundleResolver;
@@ -58,14 +58,14 @@ type Result = Pick<Preparation, "code" | "words" | "diff" | "basis">;
 interface Target {
   bundle: string;
   desired: DesiredState;
-  /** No dry run before this time: monotonic, ms. */
+  /** No dry run starts before this monotonic time, in ms. */
   pauseUntil: number;
   attempts: number;
 }
 
 /**
- * Checks by dry runs whether the cluster would accept a version before it starts: one at a time,
- * outside of the reconcile cycle.
+ * Uses dry runs to check whether the cluster would accept a version before it starts. It checks one
+ * version at a time, outside of the reconcile cycle.
  */
 export class Preparer {
   private readonly deps: PreparerDeps;
@@ -78,7 +78,7 @@ export class Preparer {
     this.deps = deps;
   }
 
-  /** Starts a dry run where one is due. Returns the results so far, for the report. */
+  /** Starts a dry run if one is due. Returns the results so far, for the report. */
   update(requests: readonly PrepareRequest[]): PreparedRevision[] {
     this.wakeAt = null;
     const stored = new Map(this.deps.store.preparations().map((preparation) => [preparation.bundle, preparation]));
@@ -91,7 +91,10 @@ export class Preparer {
     });
   }
 
-  /** Milliseconds until the next call of `update` is due; null: only after a change. */
+  /**
+   * Returns the time in ms until the next call of `update` is due, or null if only a change
+   * requires one.
+   */
   wakeIn(): number | null {
     return this.wakeAt === null ? null : Math.max(10, this.wakeAt - this.deps.clock.monotonic());
   }
@@ -222,7 +225,7 @@ export class Preparer {
     return this.save(target, { code, words: message, diff: null, basis: "" });
   }
 
-  /** Records an event where the result is a new one. */
+  /** Records an event only if the result is new. */
   private save({ bundle, desired: { digest, values, record, run } }: Target, result: Result): Preparation {
     const { store, clock, log } = this.deps;
     const before = store.preparations().find((preparation) => preparation.bundle === bundle);
@@ -240,7 +243,8 @@ export class Preparer {
   }
 
   /**
-   * Why the sources' content of this version was refused under the current root and site record.
+   * Returns why this version was refused when it was pulled, under the current root and site
+   * record.
    */
   private pullRefusal(digest: string, { root, record }: Trust): { code: ErrorCode; message: string } | null {
     const { store } = this.deps;
@@ -276,7 +280,10 @@ function renderedContent(content: BundleContent | null): RenderedContent | null 
   return content === null || "renderError" in content ? null : content;
 }
 
-/** Messages of an API server may differ in ports and times only. */
+/**
+ * Ignores digits in error messages, because two messages of an API server may differ only in ports
+ * and times.
+ */
 function isSameResult(a: Preparation, b: Preparation): boolean {
   const comparable = ({ code, words }: Preparation) => (code === null ? words : words.replaceAll(/\d+/g, ""));
   return a.code === b.code && comparable(a) === comparable(b);

@@ -8,20 +8,21 @@ export const CONTENT_MISSING: HealthVerdict = { health: "progressing", reason: "
 const RECOVERY_MS = 120_000;
 
 /**
- * What this process remembers of how a bundle's running revision goes. Only the time spent of the
- * deadline is stored; every other time counts again after a restart. Times are monotonic, ms.
+ * What this process remembers about the progress of a bundle's running revision. Only the time that
+ * has been used of the deadline is stored, and every other time starts again after a restart. Times
+ * are monotonic, in ms.
  */
 export interface Progress {
   readonly beganAt: number;
-  /** The deadline counts from here. A download is not part of it, nor the wait for a node. */
+  /** The deadline counts from this time. It excludes downloads, and the wait for a node. */
   readonly deadlineFrom: number;
-  /** What earlier processes have used of the deadline. */
+  /** How much of the deadline earlier processes have used. */
   readonly spentBeforeMs: number;
   readonly healthySince: number | null;
   readonly permanentFailure: UpdateProgress["permanentFailure"];
-  /** When an object's health changes with time alone. */
+  /** The times at which the health of an object changes without any event. */
   readonly recoveryTimes: readonly number[];
-  /** When the desired version may start: wall clock, ms. */
+  /** The wall-clock time, in ms, when the desired version may start. */
   readonly earliestStart: number | null;
   readonly isPlanUnfinished: boolean;
 }
@@ -42,7 +43,7 @@ export function newProgress(now: number, spentBeforeMs = 0): Progress {
   };
 }
 
-/** `evaluation` is null where the version is not on disk. */
+/** `evaluation` is null if the version is not on disk. */
 export function afterEvaluation(
   progress: Progress,
   evaluation: Pick<Evaluation, "isApplied" | "summary" | "crashedAt" | "recoveryTimes" | "awaitedNode"> | null,
@@ -54,7 +55,7 @@ export function afterEvaluation(
     ...((isDownloading || evaluation?.awaitedNode != null) && { deadlineFrom: now, spentBeforeMs: 0 }),
     healthySince: isHealthy ? Math.max(progress.healthySince ?? now, evaluation.crashedAt) : null,
     recoveryTimes: evaluation?.recoveryTimes ?? [],
-    // The new plan has the steps that were left.
+    // The new plan contains the steps that the last plan did not get to.
     isPlanUnfinished: false,
   };
 }
@@ -63,7 +64,7 @@ export function afterDecision(progress: Progress, decision: Decision, isClockSyn
   return { ...progress, earliestStart: decision.do === "stay" && isClockSynced ? decision.until : null };
 }
 
-/** The first permanent failure stays: later ones can be its results. */
+/** The first permanent failure is kept, because later failures can be its consequences. */
 export function afterPlan(progress: Progress, { permanentFailure, isPlanUnfinished }: PlanResult): Progress {
   return { ...progress, permanentFailure: progress.permanentFailure ?? permanentFailure, isPlanUnfinished };
 }
@@ -76,7 +77,10 @@ export function spentMs({ deadlineFrom, spentBeforeMs }: Progress, now: number):
   return spentBeforeMs + now - deadlineFrom;
 }
 
-/** Milliseconds until time alone can change a decision. Those that have passed are negative. */
+/**
+ * Returns the delays in ms after which time alone can change a decision. A delay is negative if its
+ * time has passed.
+ */
 export function dueIn(progress: Progress, now: { monotonic: number; wall: number }): number[] {
   const delays = progress.recoveryTimes.map((time) => time - now.monotonic);
   if (progress.earliestStart !== null) delays.push(progress.earliestStart - now.wall);
@@ -84,7 +88,7 @@ export function dueIn(progress: Progress, now: { monotonic: number; wall: number
   return delays;
 }
 
-/** The progress as `decide` takes it. */
+/** Converts the progress into the input of `decide`. */
 export function updateProgress(progress: Progress, evaluation: Evaluation | null, now: number): UpdateProgress {
   const health = evaluation?.manifest.health;
   const unknownJob = evaluation?.plan.waiting.find(({ reason }) => reason === "job");

@@ -9,8 +9,9 @@ import { TARGET_REFUSAL_ID } from "./target-refusal.ts";
 const MAX_REPORTED = 16;
 
 /**
- * Refused versions that the report names: those that no source has delivered since. One that is
- * older than the committed version, or meant for other sites, matters only if it is `needed`.
+ * Returns the refused versions for the report, which are those that no source has delivered since.
+ * A version that is older than the committed version, or is meant for other sites, is included only
+ * if it is `needed`.
  */
 export function refusedVersions(
   {

@@ -9,7 +9,9 @@ import { isMoving } from "./evaluate.ts";
 
 const RESTARTABLE: ReadonlySet<string> = new Set(["Deployment.apps", "StatefulSet.apps", "DaemonSet.apps"]);
 
-/** Only signed documents decide what the hub may repair: the version, and the site's record. */
+/**
+ * Only signed documents decide what the hub may repair. These are the version and the site record.
+ */
 export function repairSourceOf(
   state: BundleState,
   resolver: Pick<BundleResolver, "content">,

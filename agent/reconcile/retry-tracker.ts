@@ -4,15 +4,18 @@ import { type Failure, failureMessage, isPermanent, retryDelayMs } from "../appl
 import { isUnblocking, type Step } from "../plan/apply-plan.ts";
 
 const MAX_LOGGED_FAILURES = 20;
-/** A StatefulSet can create a deleted Pod with the old template again. It has this long to run. */
+/**
+ * A StatefulSet can recreate a deleted Pod with the old template. The new Pod gets this much time
+ * before it is deleted again.
+ */
 const POD_PAUSE_MS = 60_000;
 
 interface Retry {
-  /** Monotonic, ms. */
+  /** A monotonic time in ms. */
   until: number;
   attempts: number;
   message: string;
-  /** Retrying does not help as long as the object stays the same. */
+  /** This is true if retrying does not help as long as the object stays the same. */
   isPermanent: boolean;
 }
 
@@ -20,7 +23,7 @@ export interface FailedStep extends Retry {
   step: Step;
   name: string;
   failure: Failure;
-  /** Permanent, and the attempt before was not. */
+  /** This is true if this failure is permanent, and the previous attempt's failure was not. */
   isNewlyPermanent: boolean;
 }
 
@@ -43,7 +46,10 @@ export class RetryTracker {
     for (const [name, { until }] of this.byName) if (until <= now && !planned.has(name)) this.byName.delete(name);
   }
 
-  /** All objects share one `random` (0 to 1), so that what failed together is retried together. */
+  /**
+   * All objects share one `random` value between 0 and 1, so that objects that failed together are
+   * retried together.
+   */
   recordResults(steps: readonly Step[], failures: readonly Failure[], now: number, random: number): FailedStep[] {
     const failureByName = new Map(failures.map((failure) => [failure.object, failure]));
     return steps.flatMap((step): FailedStep[] => {

@@ -1,12 +1,15 @@
 import type { Clock } from "../../shared/ports.ts";
 
-/** Longest pause after a run, ms. A long run spends most of its time waiting for the cluster. */
+/**
+ * The pause after a run is at most this long, because a long run spends most of its time waiting
+ * for the cluster.
+ */
 const MAX_PAUSE_MS = 100;
 
 /**
- * Runs a task on request, one run at a time. Requests during a run start one more run. After each
- * run follows a pause of the same length, so that a stream of changes is handled in few runs and
- * the rest of the process gets its share.
+ * Runs a task on request, one run at a time. Requests during a run cause one more run. Each run is
+ * followed by a pause of the same length, so that a stream of changes is handled in few runs, and
+ * the rest of the process gets CPU time.
  */
 export class SerialRunner {
   private readonly clock: Clock;
@@ -14,7 +17,7 @@ export class SerialRunner {
   private running: Promise<void> | null = null;
   private isRequested = false;
   private isStopped = false;
-  /** Monotonic, ms. */
+  /** A monotonic time in ms. */
   private pauseUntil = Number.NEGATIVE_INFINITY;
   private endPause = () => {};
   private cancelTimer = () => {};
@@ -28,11 +31,14 @@ export class SerialRunner {
   wake(): void {
     if (this.isStopped) return;
     this.isRequested = true;
-    // Deferred, so that changes from the same network packet are handled in one run.
+    // The run is deferred, so that changes from the same network packet are handled in one run.
     this.running ??= Promise.resolve().then(() => this.runRequested());
   }
 
-  /** Requests a run after `ms`. Replaces the timer before; the next run cancels it. */
+  /**
+   * Requests a run after `ms`. This replaces the previous timer, and the next run cancels the
+   * timer.
+   */
   wakeIn(ms: number): void {
     if (this.isStopped) return;
     this.cancelTimer();
@@ -57,8 +63,8 @@ export class SerialRunner {
       const endedAt = this.clock.monotonic();
       this.pauseUntil = endedAt + Math.min(endedAt - startedAt, MAX_PAUSE_MS);
     }
-    // No `await` may stand between the last check of `isRequested` and this line: a request would
-    // be lost.
+    // There must be no `await` between the last check of `isRequested` and this line, or a request
+    // could be lost.
     this.running = null;
   }
 

@@ -5,14 +5,15 @@ import type { Decision } from "../target/decide.ts";
 import type { DesiredState } from "../target/desired-state.ts";
 
 /**
- * Marks the refusal of a desired state among those of sources. Ids of versions contain no blanks.
+ * This id distinguishes the refusal of a desired state from refusals of a source's content. It
+ * cannot collide, because the ids of versions contain no spaces.
  */
 export const TARGET_REFUSAL_ID = "what is wanted here";
 
 /**
- * Stores that the desired state is refused, and records an event when the version or the reason is
- * a new one. During an update the last refusal stays, because nothing is decided then about the
- * next version.
+ * Stores that the desired state is refused, and records an event if the version or the reason is
+ * new. During an update the last refusal stays, because nothing is decided about the next version
+ * then.
  */
 export function recordTargetRefusal(
   store: AgentStore,

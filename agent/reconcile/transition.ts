@@ -12,7 +12,7 @@ export interface Transition {
   event: EventDraft | null;
 }
 
-/** The transition that a decision asks for; null where the state stays. */
+/** Returns the transition that a decision asks for, or null if the state stays the same. */
 export function transitionOf(
   bundle: string,
   state: BundleState | null,

@@ -1,27 +1,33 @@
 /**
- * What the acting agent knows of its own Deployment, and of the trial of a newer agent. The trial
- * itself changes it.
+ * What the acting agent knows about its own Deployment, and about the trial of a newer agent. The
+ * trial changes this state.
  */
 export interface TrialState {
   /**
-   * The Deployment in which this agent runs; null where neither `skerry-agent install` nor a bundle
-   * made it.
+   * The Deployment in which this agent runs. It is null unless `skerry-agent install` or a bundle
+   * created that Deployment.
    */
   readonly deployment: string | null;
   /**
-   * Called in each cycle in which a newer agent, in this Deployment, has passed its trial.
-   * `deadlineMs`: how long it may act until it must have committed its version.
+   * This is called in each cycle in which the newer agent in `deployment` has passed its trial.
+   * `deadlineMs` is how long that agent may act before it must have committed its version.
    */
   onSuccessor(deployment: string, deadlineMs: number): void;
-  /** While this agent is on probation: the Deployment of the old one, which can take back. */
+  /**
+   * While this agent is on probation, this is the Deployment of the old agent, which can take the
+   * site back.
+   */
   predecessor: string | null;
-  /** This agent has passed its probation. */
+  /** This is true once this agent has passed its probation. */
   isProven: boolean;
-  /** This agent took the site back from a newer one, and has not yet given that version up. */
+  /**
+   * This is set if this agent has taken the site back from a newer agent, and has not yet given up
+   * that agent's version.
+   */
   takenBack: { from: string; message: string } | null;
-  /** What the newer agent said last. */
+  /** The last message of the newer agent. */
   message: string | null;
-  /** The deadline of the newer agent counts from here at the earliest: monotonic, ms. */
+  /** The deadline of the newer agent counts from this monotonic time, in ms, at the earliest. */
   postponedAt: number;
 }
 

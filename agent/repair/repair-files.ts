@@ -8,17 +8,17 @@ import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Log } from "../../shared/ports.ts";
 import { NO_REPAIRS, type RepairHistory, repairHistory } from "./repair-history.ts";
 
-/** `bundle`: null for all. `forMs`: 0 ends the suspension. */
+/** A `bundle` of null means all bundles. A `forMs` of 0 ends the suspension. */
 const localRequest = z.object({ bundle: z.nullable(z.string()), forMs: z.int().check(z.gte(0)), note: z.string() });
 export type LocalRequest = z.infer<typeof localRequest>;
 
 const REQUEST_FILE = /^suspend-\d+-[0-9a-f]+\.json$/;
 
-/** The history is not in the database, so that an older agent can still open that. */
+/** The history is kept in a file, so that an older agent can still open the database. */
 export interface RepairFiles {
   load(): RepairHistory;
   save(history: RepairHistory): void;
-  /** Oldest first. */
+  /** Returns the oldest request first. */
   requests(): { file: string; request: LocalRequest | null }[];
   remove(file: string): void;
 }
@@ -45,7 +45,7 @@ export function repairFiles(dataDir: string, log: Log): RepairFiles {
   };
 }
 
-/** A file, so that it works while the agent is stopped. Throws `storage`. */
+/** The request is a file, so that it also works while the agent is stopped. Throws `storage`. */
 export function writeLocalRequest(dataDir: string, request: LocalRequest, now: number): void {
   const file = join(dataDir, `suspend-${String(now).padStart(15, "0")}-${randomBytes(4).toString("hex")}.json`);
   try {

@@ -3,8 +3,9 @@ import { formatDuration } from "../../shared/format-duration.ts";
 import { type ReportedSuspension, SUSPENSION_NOTE_MAX_LENGTH } from "../../shared/messages/suspension.ts";
 
 /**
- * The restarts and suspensions of a site, and the limits for a hub. All times are in ms of running
- * time: the monotonic clock, added up over all starts of the agent. No wall clock can change it.
+ * This module keeps the restarts and suspensions of a site, and enforces the limits for a hub. All
+ * times are in ms of running time, which is the monotonic clock added up over all starts of the
+ * agent. The wall clock has no influence on it.
  */
 
 const MINUTE_MS = 60_000;
@@ -14,15 +15,17 @@ const RESTARTS_PER_DAY = 6;
 const SUSPENSIONS_PER_PERIOD = 20;
 
 const suspension = z.object({
-  /** Null: all bundles, also new ones. */
+  /** Null means all bundles, including new ones. */
   bundle: z.nullable(z.string()),
   by: z.enum(["hub", "site"]),
   note: z.string(),
   from: z.number(),
   to: z.number(),
-  /** Until then it counts against the time that the bundle allows the hub. */
+  /** Until this time, the suspension counts against the time that the bundle allows the hub. */
   keepUntil: z.number(),
-  /** The end in RFC 3339; null where the clock was not synced at the start. */
+  /**
+   * The end of the suspension in RFC 3339, or null if the clock was not synchronised when it began.
+   */
   until: z.nullable(z.string()),
 });
 export type Suspension = z.infer<typeof suspension>;
@@ -40,7 +43,10 @@ export function activeSuspensions({ now, suspensions }: RepairHistory): Suspensi
   return suspensions.filter(({ to }) => to > now);
 }
 
-/** `syncedTime`: the wall clock, if it is synced. It covers the time in which no agent ran. */
+/**
+ * `syncedTime` is the wall clock, if it is synchronised. It accounts for the time in which no agent
+ * ran.
+ */
 export function advance(before: RepairHistory, passedMs: number, syncedTime: number | null): RepairHistory {
   const now = before.now + passedMs;
   const restarts = before.restarts.filter(({ at }) => at > now - DAY_MS);
@@ -57,11 +63,17 @@ export function endSuspensions(history: RepairHistory, isMeant: (suspension: Sus
 
 export interface SuspendRequest extends Pick<Suspension, "bundle" | "by" | "note"> {
   forMs: number;
-  /** What the bundle allows the hub; 0 for people at the site, whose time is not counted. */
+  /**
+   * How long the bundle allows the hub to suspend it. It is 0 for people at the site, whose time is
+   * not counted.
+   */
   allowedMs: number;
 }
 
-/** It replaces the last one from the same side. */
+/**
+ * The new suspension replaces the previous suspension of this bundle by the same party, which is
+ * the hub or the site.
+ */
 export function withSuspension(before: RepairHistory, request: SuspendRequest, until: string | null): RepairHistory {
   const { bundle, by, note, forMs, allowedMs } = request;
   const { now, restarts, suspensions } = endSuspensions(before, (each) => each.bundle === bundle && each.by === by);
@@ -70,12 +82,12 @@ export function withSuspension(before: RepairHistory, request: SuspendRequest, u
   return { now, restarts, suspensions: [...suspensions, { bundle, by, note, from: now, to, keepUntil, until }] };
 }
 
-/** Long enough that a hub cannot add suspensions up to one without an end. */
+/** The period is long enough that a hub cannot chain suspensions into an endless one. */
 function periodMs(allowedMs: number): number {
   return Math.max(DAY_MS, allowedMs);
 }
 
-/** Why the hub may not suspend the bundle for so long now; null where it may. */
+/** Returns why the hub may not suspend the bundle for this long now, or null if it may. */
 export function suspendLimit({ now, suspensions }: RepairHistory, request: SuspendRequest): string | null {
   const { bundle, forMs, allowedMs } = request;
   const earlier = suspensions.filter((each) => each.by === "hub" && each.bundle === bundle);
@@ -88,7 +100,7 @@ export function suspendLimit({ now, suspensions }: RepairHistory, request: Suspe
   return `${bundle} allows the hub to suspend it for ${formatMs(allowedMs)} within ${period}${left}`;
 }
 
-/** Why the hub may not restart the workload now; null where it may. */
+/** Returns why the hub may not restart the workload now, or null if it may. */
 export function restartLimit({ now, restarts }: RepairHistory, workload: string): string | null {
   const times = restarts.filter((each) => each.workload === workload).map(({ at }) => at);
   const tryAgain = (at: number) => `try again in ${formatMs(at - now)}`;

@@ -13,9 +13,9 @@ import { healthAfterRestart, restartWorkload, whyNoRestart } from "./restart-wor
 export interface RepairSource {
   bundle: string;
   version: string;
-  /** Those that can be restarted. */
+  /** The workloads that can be restarted. */
   workloads: readonly ObjectRef[];
-  /** What the owners have signed for this site. */
+  /** The repairs that the bundle's owners have signed for this site. */
   allowed: BundleManifest["repair"];
   isMoving: boolean;
 }
@@ -62,7 +62,8 @@ async function restart(
   const title = `${kind} ${namespace}/${name}`;
   const live = await kube.get(ref);
   if (live === null) return { refused: `${title} does not exist in the cluster` };
-  // No `await` from the check to the count, so that two requests cannot both pass.
+  // There must be no `await` between the check and the count, so that two requests cannot both
+  // pass.
   const obstacle = whyNoRestart(live) ?? restartLimit(tracker.update(), formatRef(ref));
   if (obstacle !== null) return { refused: `${title} is not restarted: ${obstacle}` };
   tracker.countRestart(bundle, formatRef(ref));
@@ -87,7 +88,7 @@ function suspend(request: Request<"suspend">, sources: readonly RepairSource[], 
   return { words: results.map(({ isDone, message }) => (isDone ? message : `not suspended: ${message}`)).join("; ") };
 }
 
-/** The end of a suspension undoes an emergency edit, so the hub can end only its own. */
+/** The end of a suspension undoes emergency edits, so the hub can end only its own suspensions. */
 function resume({ bundles }: Request<"resume">, { tracker }: RepairDeps): RepairResult {
   const isMeant = ({ by, bundle }: Suspension) => by === "hub" && (bundles?.includes(bundle ?? "") ?? true);
   const ended = activeSuspensions(tracker.update()).filter(isMeant);
@@ -102,7 +103,7 @@ function notAllowed({ bundle, version }: RepairSource, what: string, key: string
   return `${bundle} ${version} does not allow ${what} at this site: its owners must sign a version with \`repair.${key}\``;
 }
 
-/** A hub must not make an update fail, or stop it half way. */
+/** A hub must not make an update fail, or stop it halfway. */
 function isMoving({ bundle }: RepairSource): string {
   return `an update or rollback of ${bundle} is under way: try again when it has ended`;
 }

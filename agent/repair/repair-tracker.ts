@@ -23,11 +23,17 @@ import {
 } from "./repair-history.ts";
 
 const POLL_MS = 1_000;
-/** Stored ahead during a suspension, so that it also ends for an agent that is killed often. */
+/**
+ * During a suspension, the running time is stored this far in advance, so that the suspension also
+ * ends for an agent that is killed often.
+ */
 const SAVE_AHEAD_MS = 60_000;
-/** Without a suspension, lost time only makes the limits for the hub last longer. */
+/**
+ * Without a suspension, the history is saved rarely, because lost time only makes the limits for
+ * the hub last longer.
+ */
 const IDLE_SAVE_MS = 3_600_000;
-/** Limit of a report. */
+/** A report allows no longer text. */
 const MAX_MESSAGE_LENGTH = 200;
 
 interface RepairTrackerDeps {
@@ -36,7 +42,7 @@ interface RepairTrackerDeps {
   clock: Clock;
   log: Log;
   isClockSynced(): boolean;
-  /** A suspension has begun or ended. */
+  /** This is called when a suspension has begun or ended. */
   onChange(): void;
 }
 
@@ -45,9 +51,9 @@ export class RepairTracker {
   private readonly deps: RepairTrackerDeps;
   private history: RepairHistory;
   private updatedAt: number;
-  /** Running time. */
+  /** The running time at which the history is saved next. */
   private saveAt = 0;
-  /** A request whose file cannot be deleted counts only once. */
+  /** Remembers processed files, so that a request whose file cannot be deleted counts only once. */
   private readonly taken = new Set<string>();
   private cancelTimer = () => {};
 
@@ -58,7 +64,7 @@ export class RepairTracker {
     this.schedule();
   }
 
-  /** The history as of now. */
+  /** Brings the history up to date, and returns it. */
   update(): RepairHistory {
     const { clock, files, isClockSynced } = this.deps;
     const now = clock.monotonic();
@@ -75,14 +81,17 @@ export class RepairTracker {
     return this.history;
   }
 
-  /** As of the last update; null where the bundle is not suspended. Without a bundle: of all. */
+  /**
+   * Describes the suspensions of a bundle as of the last `update`, or returns null if it has none.
+   * Without `bundle`, it describes the suspensions of all bundles.
+   */
   message(bundle?: string): string | null {
     const suspended = this.suspensions();
     const meant = bundle === undefined ? suspended : suspensionsOf({ suspended }, bundle);
     return describeSuspensions(meant)?.slice(0, MAX_MESSAGE_LENGTH).toWellFormed() ?? null;
   }
 
-  /** As of the last update. */
+  /** Returns the active suspensions as of the last `update`. */
   suspensions(): ReportedSuspension[] {
     return activeSuspensions(this.history).map(reportedOf);
   }
@@ -107,7 +116,7 @@ export class RepairTracker {
     this.cancelTimer();
   }
 
-  /** People at the site can also end what the hub has begun. */
+  /** People at the site can also end a suspension that the hub has begun. */
   private take({ bundle, forMs, note }: LocalRequest): void {
     if (forMs > 0) this.suspend({ bundle, by: "site", note, forMs, allowedMs: 0 });
     else this.resume((each) => bundle === null || each.bundle === bundle);
@@ -136,7 +145,8 @@ export class RepairTracker {
   private save(): void {
     const { now } = this.history;
     const ends = activeSuspensions(this.history).map(({ to }) => to);
-    // Not past an end, so that the next start still reports it.
+    // The stored time stays before the end of each suspension, so that the agent still reports that
+    // end after a restart.
     const savedUntil = Math.min(now + SAVE_AHEAD_MS, ...ends.map((to) => to - 1));
     this.saveAt = now + (ends.length === 0 ? IDLE_SAVE_MS : SAVE_AHEAD_MS);
     const stored = ends.length === 0 ? this.history : { ...this.history, now: savedUntil };

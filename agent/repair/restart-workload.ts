@@ -7,17 +7,26 @@ import type { AsJson, Metadata } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 import { healthOf } from "../observe/health.ts";
 
-/** No apply of a bundle owns the annotation, so it is no drift, and no later apply removes it. */
+/**
+ * This manager owns the annotation. So the annotation is not drift, and no later apply of the
+ * bundle removes it.
+ */
 const MANAGER = "skerry-restart";
 const ANNOTATION = "skerry.dev/restarted";
 
-/** Less than the hub waits for an answer (20 s), more than it reuses a list of objects (10 s). */
+/**
+ * This is less than the hub waits for an answer (20 s), and more than the hub caches a list of
+ * objects (10 s).
+ */
 const WAIT_MS = 12_000;
 const POLL_MS = 1_000;
-/** A container without a readiness probe is ready for a moment before it crashes. */
+/**
+ * The workload must be ready in this many consecutive polls, because a container without a
+ * readiness probe is ready for a moment before it crashes.
+ */
 const READY_POLLS = 3;
 
-/** Why a new Pod template would not replace all Pods; null where it does. */
+/** Returns why a new Pod template would not replace all Pods, or null if it would. */
 export function whyNoRestart(workload: KubeObject): string | null {
   const spec = objectAt(workload, "spec");
   const strategy = objectAt(spec, "updateStrategy");
@@ -27,10 +36,10 @@ export function whyNoRestart(workload: KubeObject): string | null {
   return Number(objectAt(strategy, "rollingUpdate")["partition"] ?? 0) > 0 ? "its updates have a partition" : null;
 }
 
-/** As `kubectl rollout restart`: the controller replaces the Pods, as in an update. */
+/** Works like `kubectl rollout restart`, so the controller replaces the Pods as in an update. */
 export async function restartWorkload(live: KubeObject, ref: ObjectRef, kube: Pick<Kube, "apply">): Promise<void> {
   const { apiVersion, kind, namespace, name } = ref;
-  // An object never has the same resource version twice, whatever the clock says.
+  // The resource version is always a new value, even if the clock is wrong.
   const annotations = { [ANNOTATION]: String(live.metadata["resourceVersion"]) };
   const patch = {
     apiVersion,
@@ -41,7 +50,10 @@ export async function restartWorkload(live: KubeObject, ref: ObjectRef, kube: Pi
   await kube.apply(patch, { manager: MANAGER, force: true, dryRun: false });
 }
 
-/** The health of a restarted workload, as soon as it is good, or when the hub needs its answer. */
+/**
+ * Returns the health of a restarted workload as soon as it is healthy, or when the hub needs its
+ * answer.
+ */
 export async function healthAfterRestart(
   ref: ObjectRef,
   { kube, clock }: { kube: Pick<Kube, "get">; clock: Clock },

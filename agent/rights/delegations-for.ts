@@ -1,7 +1,7 @@
 import type { Delegation, RootDocument } from "../../shared/documents/root.ts";
 import { overlapsAnyPattern } from "../../shared/documents/schema-types.ts";
 
-/** The delegations of bundles that match one of these names or patterns. */
+/** Returns the delegations of the bundles that match one of these names or patterns. */
 export function delegationsFor({ bundles }: RootDocument, names: readonly string[]): Delegation[] {
   return bundles.filter(({ pattern }) => overlapsAnyPattern(names, pattern));
 }

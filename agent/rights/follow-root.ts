@@ -16,14 +16,15 @@ interface RootFollowerDeps {
 }
 
 /**
- * Gives the agent the rights that a new root or site record asks for, where the installer has
- * allowed it to do that.
+ * Gives the agent the permissions that a new root or site record asks for, if the installer has
+ * allowed the agent to do that.
  */
 export class RootFollower {
   private readonly deps: RootFollowerDeps;
   private cancelRetry = () => {};
   /**
-   * One after the other, so that the rights of an older root never replace those of a newer one.
+   * The applies run one after the other, so that the permissions of an older root never replace
+   * those of a newer root.
    */
   private lastApply: Promise<void> = Promise.resolve();
   private calls = 0;

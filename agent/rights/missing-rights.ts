@@ -1,13 +1,16 @@
 import { type JsonObject, type KubeObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Right, Rights } from "../kube/kube.ts";
 
-/** For a person: Kubernetes lets the agent grant only rights that it has. */
+/**
+ * A person must run this command, because Kubernetes lets the agent grant only permissions that it
+ * already has.
+ */
 export const GRANT_COMMAND =
   "kubectl -n skerry-system exec svc/skerry-agent -- skerry-agent rbac --config /etc/skerry/agent.yaml | kubectl apply -f -";
 
 /**
- * Which rights of these Roles and ClusterRoles the agent does not have, as text. One verb of each
- * rule is enough, because `rbac` and `install` grant whole rules.
+ * Describes the permissions in these Roles and ClusterRoles that the agent lacks. It is enough to
+ * check one verb of each rule, because `rbac` and `install` grant whole rules.
  */
 export async function missingRights(objects: readonly KubeObject[], api: Rights): Promise<string[]> {
   const missing: string[] = [];

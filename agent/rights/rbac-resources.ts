@@ -27,12 +27,13 @@ const NAMESPACED: Readonly<Record<string, readonly string[]>> = {
 
 interface ResourceGroup {
   group: string;
-  /** Names of its resources; `["*"]` for all of them. */
+  /** The names of the group's resources. `["*"]` means all of them. */
   plurals: readonly string[];
 }
 
 /**
- * `pattern`: `Deployment.apps`, `*.apps` or `*`, which stands for all built-in namespaced kinds.
+ * `pattern` is a kind such as `Deployment.apps`, a group such as `*.apps`, or `*`, which stands for
+ * all built-in namespaced kinds.
  */
 export function resourceGroups(pattern: string): ResourceGroup[] {
   if (pattern === "*")
@@ -45,14 +46,15 @@ export function resourceGroups(pattern: string): ResourceGroup[] {
 }
 
 /**
- * Whether only its definition says if this kind has a namespace. A wildcard covers none without.
+ * Returns true if only the CRD can tell whether this kind is namespaced. A wildcard never covers
+ * cluster-scoped kinds.
  */
 export function mayBeClusterWide(kind: string): boolean {
   const group = kind.split(".").slice(1).join(".");
   return !kind.startsWith("*") && NAMESPACED[group] === undefined && group !== "helm.cattle.io";
 }
 
-/** Resource names are regular English plurals, except for one. */
+/** Resource names are regular English plurals, except for `endpoints`. */
 function plural(kind: string): string {
   const lower = kind.toLowerCase();
   if (lower === "endpoints") return lower;

@@ -23,15 +23,16 @@ const ACCOUNT = { kind: "ServiceAccount", name: NAME, namespace: AGENT_NAMESPACE
 /** Namespaces that every cluster has. */
 const BUILTIN_NAMESPACES: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public", "kube-node-lease"]);
 /**
- * The same as in deploy/agent.yaml, so that applying one file does not change what the other sets.
+ * These labels match deploy/agent.yaml, so that applying one file does not change what the other
+ * file sets.
  */
 const OWN_LABELS = { "pod-security.kubernetes.io/enforce": "privileged" };
 
 export type Rule = AsJson<V1PolicyRule> & { apiGroups: string[]; resources: string[] };
 
 /**
- * The backup of the site's keys and version marks, and the Leases that hold updates back and name
- * the agent that acts.
+ * These rules cover the backup of the site's keys and version marks, the Lease that holds updates,
+ * and the Lease that names the acting agent.
  */
 const OWN_RULES: readonly Rule[] = [
   rule("", ["secrets"], ["get", "list", "watch", "create", "patch"], ["skerry-site"]),
@@ -39,11 +40,12 @@ const OWN_RULES: readonly Rule[] = [
   rule("coordination.k8s.io", ["leases"], ["get", "create", "patch"], ["skerry-agent"]),
 ];
 
-/** With these kinds the agent can start any Pod already, so `POD_RULES` add little power. */
+/** With these kinds, the agent can already start any Pod, so `POD_RULES` add little power. */
 const STARTS_PODS = /^(?:\*|Pod|ReplicationController|[^.]+\.(?:apps|batch))$/;
 
 /**
- * To keep images on the nodes, to replace the Pods of a failed version, and to say why they failed.
+ * The agent needs these rules to keep images on the nodes, to replace the Pods of a failed version,
+ * and to say why they failed.
  */
 const POD_RULES: readonly Rule[] = [
   rule("", ["pods"], MANAGE_VERBS),
@@ -54,14 +56,18 @@ const POD_RULES: readonly Rule[] = [
 
 export interface RbacManifests {
   objects: KubeObject[];
-  /** Rights that are wider than the root asks for, and rights that are missing. */
+  /**
+   * The notes describe permissions that are wider than the root asks for, and permissions that are
+   * missing.
+   */
   notes: string[];
 }
 
 /**
- * The least rights that an agent needs for these delegations. `clusterWide`: custom kinds that are
- * not namespaced. `required` leaves out the rights without which an agent still installs versions:
- * sites that 0.2.0 installed do not have them.
+ * Returns the least permissions that an agent needs for these delegations. `clusterWide` lists the
+ * custom kinds that are not namespaced. The extent `required` leaves out the permissions that an
+ * agent does not need to install versions, because sites that were installed with 0.2.0 do not have
+ * them.
  */
 export function rbacFor(
   delegations: readonly Delegation[],
@@ -81,7 +87,7 @@ export function rbacFor(
     const rules = namespacedKinds.flatMap(manageRules);
     if (extent === "all" && kinds.some((kind) => STARTS_PODS.test(kind))) {
       rules.push(...POD_RULES);
-      // The Pods that keep images take a program from the image of the agent's Deployment.
+      // Holder Pods use the agent's image, which the agent reads from its own Deployment.
       rulesByNamespace.get(AGENT_NAMESPACE)?.push(rule("apps", ["deployments"], ["get"]));
     }
     // Only the Job of a k3s HelmChart shows whether the chart is installed.
@@ -117,8 +123,9 @@ export function rbacFor(
 }
 
 /**
- * For an agent that follows the root. No person says which custom kinds have no namespace, and the
- * definition may come later with the bundle, so it gets those kinds in the whole cluster.
+ * Returns the permissions for an agent that follows the root. No person says which custom kinds are
+ * cluster-scoped, and their CRDs may arrive later with the bundle. So the agent gets these kinds in
+ * the whole cluster.
  */
 export function rbacToFollow(delegations: readonly Delegation[]): RbacManifests {
   return rbacFor(delegations, delegations.flatMap(({ kinds }) => kinds).filter(mayBeClusterWide));
@@ -129,7 +136,7 @@ function namespaceOf(name: string): KubeObject {
   return { apiVersion: "v1", kind: "Namespace", metadata: { name, ...labels } } satisfies AsJson<V1Namespace>;
 }
 
-/** RBAC can limit all verbs but `list` and `watch` to named namespaces. */
+/** RBAC can limit all verbs except `list` and `watch` to named namespaces. */
 function namespaceRules(namespaces: readonly string[]): Rule[] {
   const hasPattern = namespaces.some((namespace) => namespace.endsWith("*"));
   return [

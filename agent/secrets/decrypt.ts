@@ -8,8 +8,8 @@ import type { VerifiedBundle } from "../../shared/verify/bundle.ts";
 import { decryptSops, withLocation } from "./sops.ts";
 
 /**
- * Uses the values and group keys in the site record, which are encrypted for `box`. Throws `key`
- * for another one.
+ * Uses the values and group keys in the site record, which are encrypted for the box key `box`.
+ * Throws `key` if they are encrypted for another key.
  */
 export function decryptSecrets(bundle: VerifiedBundle, record: SiteRecord, box: AgeIdentity): DecryptedSecrets {
   return new Map([...decryptFiles(bundle, record, box), ...decryptValues(bundle, record, box)]);

@@ -10,22 +10,25 @@ import {
   type SopsMetadata,
 } from "../../shared/kubernetes/sops-secret.ts";
 
-/** `MACOnlyEncryptedInitialization` of SOPS: the start of a MAC over encrypted values only. */
+/**
+ * SOPS starts a MAC over only the encrypted values with these bytes, and calls them
+ * `MACOnlyEncryptedInitialization`.
+ */
 const MAC_ONLY_ENCRYPTED = Buffer.from("8a3fd2ad54ce66527b1034f3d147be0b0b975b3bf44f72c6fdadec8176f27d69", "hex");
 const DATA_KEY_BYTES = 32;
 const TAG_BYTES = 16;
 
 /**
  * Decrypts a Secret in the format of SOPS (getsops/sops `sops.go`, `aes/cipher.go`) and checks its
- * MAC. Throws `record` where the site has no group that can decrypt it, `key` for a wrong key, and
- * `signature` after a change. No error contains plaintext.
+ * MAC. Throws `record` if the site has no group that can decrypt it, `key` for a wrong key, and
+ * `signature` if the file was changed. No error contains plaintext.
  */
 export function decryptSops(file: KubeObject, groups: ReadonlyMap<string, AgeIdentity>, where: string): KubeObject {
   const { metadata, object } = readSopsSecret(file, where);
   const key = dataKey(metadata, groups, where);
   const mac = createHash("sha512");
-  // Kustomize adds the namespace after SOPS has computed the MAC. The signature of the bundle
-  // protects it.
+  // Kustomize adds the namespace after SOPS has computed the MAC. The bundle's signature still
+  // protects the namespace.
   const macWithoutNamespace = createHash("sha512");
   if (metadata.mac_only_encrypted === true) mac.update(MAC_ONLY_ENCRYPTED);
   const decryptValue = (value: Json, path: readonly string[]): Json => {
@@ -88,7 +91,7 @@ function decrypt({ data, iv, tag }: EncryptedValue, key: Uint8Array, context: st
   }
 }
 
-/** The bytes of an unencrypted value in the MAC (`ToBytes` of SOPS). */
+/** Returns the bytes that an unencrypted value contributes to the MAC, like `ToBytes` in SOPS. */
 function macBytesOf(value: Json): Buffer {
   if (value === null) return Buffer.alloc(0);
   if (typeof value === "boolean") return Buffer.from(value ? "True" : "False");

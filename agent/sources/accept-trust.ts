@@ -8,7 +8,8 @@ import { acceptOrRefuse, type RefusalSink, recordRefusal } from "./record-refusa
 import { loadRecord, type SiteIdentity, type Trust, verifyHead } from "./trust.ts";
 
 /**
- * Accepts the documents of a message from the hub. They pass the same checks as those of a source.
+ * Accepts the documents in a message from the hub. They pass the same checks as documents from a
+ * source.
  */
 export function acceptRelayedTrust(
   refusals: RefusalSink,
@@ -21,7 +22,7 @@ export function acceptRelayedTrust(
   return head === undefined ? next : acceptNewHead(refusals, next, fromRelay(head));
 }
 
-/** Extends the chain of roots up to the first one that is refused. */
+/** Extends the chain of roots, and stops at the first root that is refused. */
 export function acceptNewRoots(
   refusals: RefusalSink,
   identity: SiteIdentity,
@@ -64,19 +65,21 @@ export function acceptNewRecord(
   const { root } = trust;
   if (root === null) return trust;
   const stored = refusals.store.latestRecord();
-  // A stored record that is no longer valid still sets the lowest number that a new one may have.
+  // A stored record that is no longer valid still sets the lowest number that a new record may
+  // have.
   const held = trust.record ?? (stored === null ? null : loadRecord(stored, identity.site, trust));
   const id = `record ${sha256Hex(document.body)}`;
   const record = acceptOrRefuse(refusals, { bundle: "", id, digest: null, trust }, () =>
     verifyOwnSiteRecord(document, { ...identity, accepted: held }, root),
   );
   if (record === null) return trust;
-  // Stored even when only the signatures are new: a later root may drop the keys of the old ones.
+  // The record is stored even if only its signatures are new, because a later root may drop the
+  // keys of the old signatures.
   refusals.store.saveRecord({ number: record.number, root: root.document.number, document });
   return record.number === trust.record?.number ? trust : { ...trust, record };
 }
 
-/** Ignores the head where the root has no role for it. */
+/** Ignores the head if the root has no role for signing it. */
 export function acceptNewHead(refusals: RefusalSink, trust: Trust, document: SignedDocument): Trust {
   const { root } = trust;
   if (root === null || root.document.roles.head === undefined) return trust;

@@ -43,7 +43,7 @@ export function storeVersion(
   });
 }
 
-/** Verifies the files of a manifest from disk. Throws `digest` for a missing or damaged one. */
+/** Verifies the files of a manifest from disk. Throws `digest` for a missing or damaged file. */
 export function loadFiles(store: AgentStore, manifest: VerifiedManifest): VerifiedBundle {
   const files = new Map<string, VerifiedFile>();
   for (const { sha256 } of manifest.manifest.files) {
@@ -58,7 +58,7 @@ function storedVersion({ manifest, digest, root }: VerifiedManifest): StoredVers
   return { bundle: name, version, digest, pair: [epoch, seq], floor, root };
 }
 
-/** Newest first. */
+/** Returns the newest version first. */
 export function versionsOnDisk(store: AgentStore, bundle: string): StoredVersion[] {
   return store
     .versions()
@@ -66,7 +66,7 @@ export function versionsOnDisk(store: AgentStore, bundle: string): StoredVersion
     .toReversed();
 }
 
-/** Those of the digests that are not on disk. */
+/** Returns the digests whose versions are not on disk. */
 export function missingDigests(versions: readonly StoredVersion[], digests: readonly string[]): string[] {
   const onDisk = new Set(versions.map((version) => version.digest));
   return digests.filter((digest) => !onDisk.has(digest));

@@ -6,7 +6,7 @@ import type { Log } from "../../shared/ports.ts";
 import { requestRoots } from "./request-roots.ts";
 
 export interface RootFetcherOptions {
-  /** Number of the newest root that the site has; null without one. */
+  /** Returns the number of the site's newest root, or null if it has none. */
   newestRoot(): number | null;
   onRoots(message: TrustMessage): void;
   proxy: ProxyEnv;
@@ -14,9 +14,10 @@ export interface RootFetcherOptions {
 }
 
 /**
- * The certificate that the root pins may have changed while the site was offline. Then a newer root
- * pins the present one, and the hub has it. The server has proved nothing, so it is sent no secret,
- * and its roots are verified as those of every source.
+ * Fetches roots from a server whose certificate is not trusted. The hub's certificate may have
+ * changed while the site was offline, and then the hub has a newer root that pins the new
+ * certificate. The server has proved nothing, so it gets no secret, and its roots are verified like
+ * those of every source.
  */
 export class RootFetcher {
   private readonly options: RootFetcherOptions;
@@ -28,7 +29,7 @@ export class RootFetcher {
     this.options = options;
   }
 
-  /** `url`: `https://host:port` of the hub. */
+  /** `url` is the `https://host:port` of the hub. */
   fetch(url: string): void {
     if (this.clients.has(url) || this.isStopped) return;
     const { proxy, log, onRoots } = this.options;

@@ -5,9 +5,9 @@ import { wasTransferredIntact } from "./record-refusal.ts";
 import type { Trust } from "./trust.ts";
 
 /**
- * Since when the sources may be withholding newer versions from this site, ms; null where nothing
- * indicates it. A refused version was not withheld, unless the source did not deliver all of its
- * signed bytes.
+ * Returns the time in ms since which the sources may be withholding newer versions from this site,
+ * or null if nothing indicates that. A refused version does not count as withheld, unless the
+ * source failed to deliver all of its signed bytes.
  */
 export function staleSince(
   { root, record, head }: Trust,

@@ -5,26 +5,29 @@ import { type FileAnswer, type FileRequest, USE_HTTPS } from "../../shared/messa
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";
 import type { Source } from "../../shared/source/source.ts";
 
-/** Where the hub answers everything but MQTT. */
+/** The address at which the hub serves everything except MQTT. */
 export interface HubWebAddress {
-  /** `https://host:port`. */
+  /** The URL has the form `https://host:port`. */
   url: string;
-  /** PEM of the certificates that are trusted; empty: the public authorities. */
+  /** The trusted certificates in PEM. If this is empty, the public authorities are trusted. */
   pins: string;
 }
 
 export interface HubMirrorOptions {
-  /** The hubs with TLS of the newest root. */
+  /** Returns the hubs in the newest root that use TLS. */
   hubs(): readonly HubWebAddress[];
-  /** The server shows another certificate than the pinned one. */
+  /** This is called if the server does not present the pinned certificate. */
   onUntrusted(url: string): void;
   login(nonce: string, host: string): string;
-  /** Over the connection to the hub at `url`. Undefined where the site has none. */
+  /**
+   * Requests a file over the MQTT connection to the hub at `url`. Returns undefined if the site has
+   * no such connection.
+   */
   askForFile?(url: string, request: FileRequest): Promise<FileAnswer> | undefined;
   proxy: ProxyEnv;
 }
 
-/** Port `source` over the hub's own mirror. A poll tries each hub until one answers. */
+/** Opens the hub's own mirror as a source. A poll tries each hub until one answers. */
 export function openHubMirror({ hubs, onUntrusted, login, askForFile, proxy }: HubMirrorOptions): Source {
   let current: { address: HubWebAddress; source: Source } | null = null;
   const source = (): Source => {
@@ -57,7 +60,7 @@ export function openHubMirror({ hubs, onUntrusted, login, askForFile, proxy }: H
         }
       }
       if (errors.length === 0) return source().heads(only);
-      // A hub that stands by refuses the connection, so the answer of another one says more.
+      // A standby hub refuses the connection, so the error from another hub is more informative.
       throw errors.find((error) => error instanceof AppError && error.cause === undefined) ?? errors.at(-1);
     },
     roots: (head, after) => source().roots(head, after),

@@ -8,8 +8,7 @@ import type { AgentConfig } from "../config.ts";
 import { type HubMirrorOptions, openHubMirror } from "./open-hub-mirror.ts";
 
 /**
- * Opens the configured sources. Throws `config` where a file with credentials or a CA cannot be
- * read.
+ * Opens the configured sources. Throws `config` if a file with credentials or a CA cannot be read.
  */
 export function openSources(config: AgentConfig, gitChild: string, hubMirror: HubMirrorOptions): Source[] {
   const { proxy } = hubMirror;

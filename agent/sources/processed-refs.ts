@@ -1,14 +1,17 @@
 /**
- * Results are trusted for a day, so that a source that delivered wrong content for a while is read
- * again.
+ * Results are kept for only a day, so that a source that delivered wrong content for a while is
+ * read again.
  */
 const MAX_AGE_MS = 24 * 3_600_000;
-/** Stored between the refs: since when they count. */
+/**
+ * This key is stored among the refs. Its value is the time since which they have been collected.
+ */
 const SINCE_KEY = "@since";
 
 /**
- * Stored between the refs: the root, and the root and site record, that the content was verified
- * with.
+ * These keys are stored among the refs. `@root` has the number of the root that the documents were
+ * verified with. `@under` has the numbers of the root and the site record that the bundles were
+ * verified with.
  */
 type TrustKey = "@root" | "@under";
 
@@ -44,7 +47,7 @@ export class ProcessedRefs {
     this.processed.set(key, value);
   }
 
-  /** What is to be stored; null where nothing changed. */
+  /** Returns what must be stored, or null if nothing has changed. */
   changes(): ReadonlyMap<string, string> | null {
     const { processed, stored } = this;
     const isSame = processed.size === stored.size && [...processed].every(([ref, head]) => stored.get(ref) === head);

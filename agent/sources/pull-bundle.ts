@@ -27,16 +27,16 @@ export interface BundlePull {
 }
 
 /**
- * Fetches all new versions at a head of `bundles/<name>`, and those of `missing` however old they
- * are. Records what is refused. Returns the first proof that the source delivers other bytes than
- * were signed.
+ * Fetches all new versions at a head of `bundles/<name>`, and the versions in `missing` however old
+ * they are. Records what is refused. Returns the first error that proves that the source delivers
+ * other bytes than were signed.
  */
 export async function pullVersions(work: BundlePull, head: string, missing: Set<string>): Promise<AppError | null> {
   const { refusals, source, trust, bundle } = work;
   const onDisk = new Set(versionsOnDisk(refusals.store, bundle).map(({ digest }) => digest));
   let newVersionsLeft = onDisk.size === 0 ? INITIAL_VERSIONS : Number.POSITIVE_INFINITY;
   let badContent: AppError | null = null;
-  // Newest first: all versions after the first known one are old.
+  // The newest version comes first, so all versions after the first known version are old.
   for (const ref of await source.versions(head)) {
     if (wasRefused(refusals, { bundle, id: ref.id, trust })) continue;
     const document = await fetchManifest(work, ref);
@@ -55,7 +55,8 @@ export async function pullVersions(work: BundlePull, head: string, missing: Set<
 }
 
 /**
- * Records a refusal and returns null where the source names a version and has no manifest for it.
+ * Records a refusal and returns null if the source lists a version, but has no usable manifest for
+ * it.
  */
 async function fetchManifest(work: BundlePull, ref: VersionRef): Promise<SignedDocument | null> {
   try {
@@ -68,7 +69,8 @@ async function fetchManifest(work: BundlePull, ref: VersionRef): Promise<SignedD
 }
 
 /**
- * Errors that concern this version alone. `malformed` means a broken transfer, which is retried.
+ * Returns true for errors that concern only this version. `malformed` means a broken transfer,
+ * which is retried.
  */
 function isVersionError(error: unknown): error is AppError {
   return (
@@ -77,7 +79,7 @@ function isVersionError(error: unknown): error is AppError {
 }
 
 /**
- * Stores a version after a trial render. Returns the refusal; null where the version is now
+ * Stores a version after a trial render. Returns the refusal, or null if the version is now
  * complete on disk.
  */
 async function fetchVersion(work: BundlePull, ref: VersionRef, document: SignedDocument): Promise<AppError | null> {
@@ -101,7 +103,7 @@ async function fetchVersion(work: BundlePull, ref: VersionRef, document: SignedD
   }
 }
 
-/** Null where the signatures are not valid for this bundle. */
+/** Returns null if the signatures are not valid for this bundle. */
 function signedVersionOrder(document: SignedDocument, bundle: string, root: TrustedRoot): VersionOrder | null {
   try {
     const { epoch, seq } = verifyManifest(document, bundle, root).manifest;
@@ -112,7 +114,7 @@ function signedVersionOrder(document: SignedDocument, bundle: string, root: Trus
   }
 }
 
-/** Skips files that are on disk, from another version or an interrupted pull. */
+/** Skips files that are already on disk from another version or from an interrupted pull. */
 async function fetchFiles(
   { refusals: { store }, source }: BundlePull,
   ref: VersionRef,

@@ -21,8 +21,9 @@ import {
 const MAX_BASE_VERSIONS = 3;
 
 /**
- * Fetches the newest version as the difference to one on disk. Returns false where no delta fits or
- * the result is not valid: the version is then fetched completely. Throws when the network fails.
+ * Fetches the newest version as a delta from a version on disk. Returns false if no delta fits or
+ * the result is not valid, and the caller then fetches the whole version. Throws when the network
+ * fails.
  */
 export async function pullDelta(
   context: VerificationContext,

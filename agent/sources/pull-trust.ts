@@ -5,7 +5,7 @@ import type { RefusalSink } from "./record-refusal.ts";
 import type { SiteIdentity, Trust } from "./trust.ts";
 
 /**
- * Fetches the new roots and the head. Throws `not-found` where the source does not have the pinned
+ * Fetches the new roots and the head. Throws `not-found` if the source does not have the pinned
  * root.
  */
 export async function pullRoots(
@@ -15,8 +15,8 @@ export async function pullRoots(
   trust: Trust,
   ref: string,
 ): Promise<Trust> {
-  // The newest known root is fetched again: another root with the same number is a fork of the
-  // chain.
+  // The newest known root is fetched again, because a different root with the same number reveals a
+  // fork of the chain.
   const after = Math.max(0, (trust.root?.document.number ?? 0) - 1);
   const next = acceptNewRoots(refusals, identity, trust, await source.roots(ref, after));
   if (next.root === null) {

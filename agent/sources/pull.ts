@@ -20,15 +20,15 @@ export interface PullInput {
   /** Digests that are assigned or running, by bundle. They are fetched however old they are. */
   neededDigests: ReadonlyMap<string, readonly string[]>;
   clock: { now: number; synced: boolean };
-  /** Also called where the pull fails later. */
+  /** This is called even if a later step of the pull fails. */
   onTrustChange(trust: Trust): void;
 }
 
 export interface PullResult {
   trust: Trust;
-  /** Something was refused, and another source may have a valid copy. */
+  /** This is true if something was refused, in which case another source may have a valid copy. */
   hasRefusals: boolean;
-  /** Proof that the source delivers other bytes than were signed. */
+  /** An error that proves that the source delivers other bytes than were signed. */
   badContent: AppError | null;
 }
 
@@ -39,13 +39,13 @@ interface Pull extends PullInput {
   refusals: RefusalSink;
 }
 
-/** Anybody who can write to a source can add bundles. */
+/** The number is limited, because anybody who can write to a source can add bundles. */
 const MAX_BUNDLES = 256;
 
 /**
- * Fetches what is new in one source: the roots, the record of this site, and the versions of the
- * bundles that the record names. Stores what is valid and records what is refused. Throws when the
- * network fails; what is stored until then stays.
+ * Fetches what is new in one source, which includes the roots, the record of this site, and the
+ * versions of the bundles that the record names. Stores what is valid, and records what is refused.
+ * Throws when the network fails, and keeps what it has stored until then.
  */
 export async function pull(input: PullInput): Promise<PullResult> {
   const { source, store, identity, clock } = input;
@@ -83,8 +83,8 @@ async function pullTrust(
       refs.markProcessed(siteBranch);
     }
   } finally {
-    // One call for both documents: a new root without its record would look as if the site had lost
-    // its record.
+    // There is one call for both documents, because a new root without its record would look as if
+    // the site had lost its record.
     if (trust !== before) onTrustChange(trust);
   }
   if (trust.root !== null) refs.markVerifiedWith("@root", String(trust.root.document.number));

@@ -15,61 +15,67 @@ import { afterFailure, HEALTHY, resetBackoff, type SourceHealth, type SourceStat
 import type { SiteIdentity, Trust } from "./trust.ts";
 
 export interface PullerDeps {
-  /** In the order in which they are asked. */
+  /** The sources are asked in this order. */
   sources: readonly Source[];
   store: AgentStore;
   identity: SiteIdentity;
   clock: Clock;
   random: Random;
   log: Log;
-  /** Milliseconds between polls. */
   pollMs: number;
-  /** The site is connected to a hub that tells it of new documents and versions. */
+  /** Returns true if the site is connected to a hub that announces new documents and versions. */
   hubTellsNews(): boolean;
   isClockSynced(): boolean;
   trust(): Trust;
   /** Digests that are assigned or running, by bundle. */
   neededDigests(): ReadonlyMap<string, readonly string[]>;
   onTrustChange(trust: Trust): void;
-  /** Also after a poll that was skipped. */
+  /** This is also called after a poll that was skipped. */
   onRoundEnd(): void;
 }
 
 /** Limits the rounds that a hub can request. */
 const ROUND_LIMIT = { rounds: 10, inMs: 5_000 };
 /**
- * Anybody on the message bus can relay documents, so useless messages are limited. The last one is
- * processed later.
+ * Anybody with access to the broker can relay documents, so messages that bring nothing new are
+ * rate-limited. The last message is processed later.
  */
 const RELAY_LIMIT = { useless: 6, inMs: 60_000 };
 /** GitLab bans an address that repeats wrong credentials quickly. */
 const DENIED_WAIT_MS = 60_000;
 /** The hub is not trusted, so its silence replaces polls only for this long. */
 const MAX_SILENCE_MS = 6 * 3_600_000;
-/** The default of `poll`. People set a shorter one because they want each of these polls. */
+/**
+ * This is the default of `poll`. Polls at a shorter interval are never skipped, because people who
+ * set one want each of these polls.
+ */
 const MIN_SKIPPED_POLL_MS = 5 * 60_000;
 
 /**
  * Polls the sources, one round at a time. A round ends with the first source that has everything
- * the site needs. Polls are skipped while the hub has no news. After news the next poll takes
- * place at its usual time, so that the sites of a fleet do not download together.
+ * that the site needs. Polls are skipped while the hub announces nothing new. After an
+ * announcement, the next poll still takes place at its usual time, so that the sites of a fleet do
+ * not all download at once.
  */
 export class Puller {
   private readonly deps: PullerDeps;
   private readonly sourceHealth = new Map<Source, SourceHealth>();
-  /** `at`: wall clock, ms. */
+  /** `at` is the time of the wall clock in ms. */
   private readonly lastAttempts = new Map<Source, { at: number; problem?: string }>();
   private round: Promise<void> | null = null;
   private isRequested = false;
   private isStopped = false;
   private lastSuccessAt: number | null = null;
-  /** Start of the last round: monotonic, ms. null where it was incomplete, or news came since. */
+  /**
+   * The monotonic time, in ms, when the last round started. It is null if that round was
+   * incomplete, or if something new has been announced since.
+   */
   private upToDateAt: number | null = null;
   private lastMissing = "";
   private pendingRelay: TrustMessage | null = null;
-  /** Times of the last relayed messages without news: monotonic, ms. */
+  /** The monotonic times, in ms, of the last relayed messages that brought nothing new. */
   private uselessRelaysAt: readonly number[] = [];
-  /** Start times of the last rounds: monotonic, ms. */
+  /** The monotonic times, in ms, at which the last rounds started. */
   private roundsStartedAt: readonly number[] = [];
   private cancelPoll = () => {};
   private cancelRelay = () => {};
@@ -79,8 +85,8 @@ export class Puller {
   }
 
   /**
-   * Starts a round now, or after the current one. Unreachable sources are retried without their
-   * delay.
+   * Starts a round now, or after the current round. Unreachable sources are retried without their
+   * backoff.
    */
   pullNow(): void {
     for (const source of this.deps.sources) this.sourceHealth.set(source, resetBackoff(this.healthOf(source)));
@@ -108,8 +114,8 @@ export class Puller {
   }
 
   /**
-   * Processes documents from the hub after the current pull, which works with the trust from its
-   * start.
+   * Processes documents from the hub. It waits for the current pull, because a pull works with the
+   * trust that it had at its start.
    */
   acceptRelayed(message: TrustMessage): void {
     this.pendingRelay = message;
@@ -138,7 +144,10 @@ export class Puller {
     }
   }
 
-  /** `wellAt`: the last successful pull since the start, wall clock, ms. */
+  /**
+   * `lastSuccessAt` is the wall-clock time, in ms, of the last successful pull since the agent
+   * started.
+   */
   sourceStatus(): { sources: SourceStatus[]; lastSuccessAt: number | null } {
     const sources = this.deps.sources.map((source) => {
       const { at, problem } = this.lastAttempts.get(source) ?? {};
@@ -168,7 +177,7 @@ export class Puller {
       await this.pollIfDue();
     } catch (error) {
       this.expectNews();
-      // Usually a full disk. The next round fetches again what could not be stored.
+      // The usual cause is a full disk. The next round fetches again what could not be stored.
       log.error({ words: formatError(error) }, "source poll failed");
     }
     this.round = null;
@@ -222,15 +231,15 @@ export class Puller {
     try {
       next = acceptRelayedTrust({ store, source: "hub", now: clock.now(), count: 0 }, identity, before, message);
     } catch (error) {
-      // Usually a full disk. The hub sends the documents again after a reconnect, and the sources
-      // have them, too.
+      // The usual cause is a full disk. The hub sends the documents again after a reconnect, and
+      // the sources have them too.
       log.error({ words: formatError(error) }, "cannot store documents from the hub");
     }
     if (next !== before) onTrustChange(next);
     else this.uselessRelaysAt = [...this.uselessRelaysAt, clock.monotonic()].slice(-RELAY_LIMIT.useless);
   }
 
-  /** Returns true where no other source needs to be asked. */
+  /** Returns true if no other source needs to be asked. */
   private async tryPull(source: Source): Promise<boolean> {
     try {
       const { hasRefusals, trust } = await this.pullFrom(source);
@@ -238,7 +247,7 @@ export class Puller {
       return !hasRefusals && trust.record !== null && this.isContentComplete();
     } catch (error) {
       if (isWriteRefused(error)) {
-        // The source has answered: the fault is at this site.
+        // The source has answered, and the fault is at this site.
         this.lastAttempts.set(source, { at: this.deps.clock.now() });
         throw error;
       }
@@ -306,7 +315,7 @@ export class Puller {
     return first === undefined ? 0 : Math.max(0, first + ROUND_LIMIT.inMs - this.deps.clock.monotonic());
   }
 
-  /** Where no source is well, the next round starts with the first retry. */
+  /** If no source is healthy, the next round starts when the first retry is due. */
   private nextPollDelay(): number {
     const { sources, clock, pollMs, random } = this.deps;
     const delay = pollMs * (0.9 + 0.2 * random());

@@ -4,8 +4,8 @@ import type { AgentStore, Refusal } from "../store/store.ts";
 import type { Trust } from "./trust.ts";
 
 /**
- * A source can invent content without end. Above this limit a new refusal replaces the oldest one
- * once that is an hour old, so that neither the database nor the outbox grows.
+ * A source can invent content without end. At this limit, a new refusal is stored only by replacing
+ * the oldest refusal, once that is an hour old. So neither the database nor the outbox grows.
  */
 const MAX_REFUSALS_PER_SOURCE = 256;
 /** A source with more refusals in one pull counts as broken. */
@@ -19,27 +19,27 @@ const SIGNATURE_CODES: ReadonlySet<ErrorCode> = new Set(["signature", "threshold
 /** Where refusals are stored and counted during one pull. */
 export interface RefusalSink {
   store: AgentStore;
-  /** Address of the source. Another one may have valid content under the same id. */
+  /** The address of the source. Another source may have valid content under the same id. */
   source: string;
-  /** Wall clock, ms. */
+  /** The time of the wall clock in ms. */
   now: number;
   count: number;
 }
 
 export interface RefusedItem {
-  /** Empty for a root, a record or a head. */
+  /** This is empty for a root, a site record or a head. */
   bundle: string;
   /** Id of the version at its source, or of the document. */
   id: string;
   digest: string | null;
-  /** Only where the signatures of the manifest are valid. */
+  /** This is set only if the signatures of the manifest are valid. */
   pair?: VersionOrder | null;
   trust: Trust;
 }
 
 /**
  * Stores a refusal, so that the content is not fetched again, and records one event. Throws
- * `too-large` above the limit.
+ * `too-large` if one pull has too many refusals.
  */
 export function recordRefusal(refusals: RefusalSink, item: RefusedItem, error: AppError): void {
   const { store, source, now } = refusals;
@@ -90,7 +90,7 @@ export function acceptOrRefuse<T>(refusals: RefusalSink, item: RefusedItem, chec
   }
 }
 
-/** Whether fetching the content again would only repeat the refusal. */
+/** Returns true if fetching the content again would only repeat the refusal. */
 export function wasRefused(refusals: RefusalSink, { bundle, id, trust }: Omit<RefusedItem, "digest">): boolean {
   const { store, source, now } = refusals;
   const before = store.refusal(bundle, `${source} ${id}`);
@@ -100,8 +100,8 @@ export function wasRefused(refusals: RefusalSink, { bundle, id, trust }: Omit<Re
 }
 
 /**
- * False where the source lacked a file or delivered other bytes than were signed. It may be
- * repaired.
+ * Returns false if the source lacked a file, or delivered other bytes than were signed. Somebody
+ * may repair such a source.
  */
 export function wasTransferredIntact({ code }: Pick<Refusal, "code">): boolean {
   return code !== "digest" && code !== "not-found";

@@ -12,16 +12,16 @@ import { loadRecord, type Trust, type Unseal } from "./trust.ts";
 /** A verified version, rendered with the site record and the values of one revision. */
 export type BundleContent = { manifest: VerifiedBundle["manifest"]; flags: readonly BundleFlag[] } & (
   | { rendered: RenderedBundle; recordFloor?: number }
-  /** It cannot be rendered with this record and these values. */
+  /** The version cannot be rendered with this site record and these values. */
   | { renderError: { code: RefusalCode; message: string } }
 );
 
-/** Enough for the running, committed, previous and desired revision. */
+/** This is enough for the running, committed, previous and desired revision. */
 const MAX_RENDERED = 4;
 
 export type RevisionKey = Pick<Revision, "digest" | "record" | "values" | "given">;
 
-/** Verifies and renders versions from disk, and keeps the ones used last in memory. */
+/** Verifies and renders versions from disk, and keeps the most recently used results in memory. */
 export class RenderedBundleCache {
   private readonly store: AgentStore;
   private readonly site: string;
@@ -36,7 +36,7 @@ export class RenderedBundleCache {
   }
 
   /**
-   * Null where the version or its site record is missing on disk. Throws a refusal where the stored
+   * Returns null if the version or its site record is not on disk. Throws a refusal if the stored
    * content is damaged.
    */
   get(revision: RevisionKey, trust: Trust): BundleContent | null {
@@ -46,7 +46,7 @@ export class RenderedBundleCache {
     const key = revisionKey(revision);
     const cached = this.entries.get(key);
     if (cached !== undefined) {
-      // Moved to the end, because the first entries are evicted.
+      // The entry moves to the end, because the first entries are evicted.
       this.entries.delete(key);
       this.entries.set(key, cached);
       return cached;
@@ -81,7 +81,8 @@ export class RenderedBundleCache {
         where: `${version.bundle} ${version.version}`,
       });
     }
-    // The current root and clock do not count: a committed bundle keeps running.
+    // The version is verified with the root that accepted it, and without the clock, because a
+    // committed bundle must keep running.
     const bundle = loadFiles(store, verifyManifest(document, version.bundle, root));
     const { manifest } = bundle;
     const flags = currentFlags(manifest, document, trust.root ?? root);

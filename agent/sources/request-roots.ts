@@ -6,7 +6,10 @@ import { type TrustMessage, trustMessage } from "../../shared/messages/relayed-d
 
 const MAX_ROOTS = 100;
 
-/** The root chain of a hub, from this number on. Nothing in it is verified yet. */
+/**
+ * Requests a hub's chain of roots, starting at the number `from`. Nothing in the result is verified
+ * yet.
+ */
 export async function requestRoots(client: HttpClient, hub: string, from = 1): Promise<TrustMessage> {
   const url = `${hub}/roots${from === 1 ? "" : `?from=${from}`}`;
   const headers = { "accept-encoding": "gzip" };

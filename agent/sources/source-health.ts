@@ -3,40 +3,43 @@ import type { ErrorCode } from "../../shared/errors.ts";
 
 export interface SourceHealth {
   state: "well" | "unreachable" | "set-aside";
-  /** Failures in a row. */
+  /** The number of consecutive failures. */
   failures: number;
-  /** Monotonic, ms. */
+  /** A monotonic time in ms. */
   retryAt: number;
-  /** The server has asked for the delay, with `Retry-After`. */
+  /** This is true if the server has asked for the delay with `Retry-After`. */
   isRequested?: true;
 }
 
-/** For people. `state` is that of the last attempt. */
+/** The status of a source as it is shown to people. `state` is the result of the last attempt. */
 export interface SourceStatus {
   address: string;
   state: SourceHealth["state"];
-  /** When that attempt ended; null where there was none since this start. */
+  /** When the last attempt ended, or null if there has been none since the agent started. */
   askedAt?: string | null;
-  /** Why it failed. */
+  /** Why the last attempt failed. */
   problem?: string;
 }
 
 export const HEALTHY: SourceHealth = { state: "well", failures: 0, retryAt: 0 };
 
 const FIRST_RETRY_MS = 1_000;
-/** Wrong content is not repaired within seconds. */
+/** This delay is longer, because nobody repairs wrong content within seconds. */
 const FIRST_QUARANTINE_MS = 10_000;
 /** The longest delay, as a multiple of the poll interval. */
 const MAX_RETRY_POLLS = 16;
 
-/** Errors that the source itself causes. All others may come from the network. */
+/**
+ * Returns true for errors that the source itself causes. All other errors may come from the
+ * network.
+ */
 export function isBadContent(code: ErrorCode): boolean {
   return code === "digest" || code === "malformed" || code === "too-large";
 }
 
 /**
  * The delay doubles with each failure. Half of it is random, so that the sites of a fleet do not
- * retry together. It begins after `waitMs`, for which the server has asked.
+ * retry together. It is added to `waitMs`, which is the wait that the server has asked for.
  */
 export function afterFailure(
   before: SourceHealth,
@@ -61,8 +64,8 @@ export function afterFailure(
 }
 
 /**
- * An unreachable source is retried at once. One that is set aside for wrong content keeps its
- * delay, and so does one that has asked for it.
+ * An unreachable source is retried at once. A source keeps its delay if it is quarantined for wrong
+ * content, or has asked for the delay.
  */
 export function resetBackoff(before: SourceHealth): SourceHealth {
   return before.state === "unreachable" && before.isRequested !== true

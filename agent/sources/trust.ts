@@ -8,11 +8,12 @@ import { type VerifiedSiteRecord, verifyOwnSiteRecord, verifySiteRecord } from "
 import type { AgentStore, StoredRecord } from "../store/store.ts";
 
 /**
- * The verified documents that decide what this site accepts. null until a pull has fetched them.
+ * The verified documents that decide what this site accepts. Each is null until a pull has fetched
+ * it.
  */
 export interface Trust {
   /**
-   * All roots since the pinned one, by number. Stored content is verified with the root that
+   * All roots since the pinned root, by number. Stored content is verified with the root that
    * accepted it.
    */
   roots: ReadonlyMap<number, TrustedRoot>;
@@ -42,8 +43,8 @@ export interface SiteIdentity {
 export type Unseal = (bundle: VerifiedBundle, record: VerifiedSiteRecord) => DecryptedSecrets;
 
 /**
- * Verifies the stored documents. Throws where the roots are not valid; an invalid site record
- * counts as missing.
+ * Verifies the stored documents. Throws if the roots are not valid. An invalid site record counts
+ * as missing.
  */
 export function loadTrust(store: AgentStore, identity: SiteIdentity, log: Log): Trust {
   const [pinned, ...later] = store.roots();
@@ -66,15 +67,15 @@ export function loadTrust(store: AgentStore, identity: SiteIdentity, log: Log): 
   }
 }
 
-/** Null where the head is missing or not valid under this root. */
+/** Returns null if the head is missing, or is not valid under this root. */
 export function verifyHead(root: TrustedRoot, document: SignedDocument | null): VerifiedFleetHead | null {
   if (document === null || root.document.roles.head === undefined) return null;
   return nullIfRefused(() => verifyFleetHead(document, root, null));
 }
 
 /**
- * Verifies a stored record with the root that accepted it: running versions must survive a change
- * of keys.
+ * Verifies a stored site record with the root that accepted it, because running versions must
+ * survive a change of signing keys.
  */
 export function loadRecord(
   { document, root }: StoredRecord,

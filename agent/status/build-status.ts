@@ -21,8 +21,8 @@ export interface RunningAgent {
 }
 
 /**
- * `running` is null where no agent runs: then the status comes from the database alone. `now` in
- * ms.
+ * `running` is null if no agent runs, and the status then comes from the database alone. `now` is
+ * in ms.
  */
 export function buildStatus(
   { fleet, site }: { fleet: string; site: string },

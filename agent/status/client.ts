@@ -6,27 +6,29 @@ export function socketPath(dataDir: string): string {
   return join(dataDir, "local", "agent.sock");
 }
 
-/** null where no agent runs on this data folder. */
+/** Returns null if no agent runs on this data folder. */
 export async function fetchStatus(dataDir: string): Promise<Status | null> {
   const body = await send(dataDir, "GET", "/status.json");
   return body === null ? null : (JSON.parse(body) as Status);
 }
 
-/** From the site page at `host:port`, for an agent that cannot make its socket. */
+/**
+ * Fetches the status from the site page at `host:port`, for an agent that cannot create its socket.
+ */
 export async function fetchPageStatus(listen: string): Promise<Status | null> {
   const url = `http://${listen.replace(/^(?:0\.0\.0\.0|\[::\]):/, "127.0.0.1:")}/status.json`;
   const response = await fetch(url, { signal: AbortSignal.timeout(10_000) }).catch(() => null);
   return response?.ok === true ? ((await response.json().catch(() => null)) as Status | null) : null;
 }
 
-/** Lets the agent check its sources now. False where none runs. */
+/** Makes the agent check its sources now. Returns false if no agent runs. */
 export async function requestPull(dataDir: string): Promise<boolean> {
   return (await send(dataDir, "POST", "/pull")) !== null;
 }
 
 /**
- * Asks the agent that acts about the trial of this one. null where it does not answer. It may take
- * a while, because it tries what this agent could not do.
+ * Sends a request about this agent's trial to the acting agent. Returns null if there is no answer.
+ * The answer may take a while, because the acting agent tries what this agent could not do.
  */
 export async function askActingAgent(dataDir: string, request: object): Promise<object | null> {
   const body = await send(dataDir, "POST", "/trial", { body: JSON.stringify(request), timeout: 60_000 });

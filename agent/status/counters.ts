@@ -1,13 +1,13 @@
 import type { Kube } from "../kube/kube.ts";
 
-/** Counted since the start of the agent. */
+/** All counters begin at the start of the agent. */
 export interface Counters {
   cycles: number;
   cycleSeconds: number;
   driftHealed: number;
-  /** By method of `Kube`. */
+  /** The key is the name of a method of `Kube`. */
   requests: Map<string, number>;
-  /** Wall clock, ms. */
+  /** The values are times of the wall clock in ms. */
   lastSuccess: Map<"cycle" | "source" | "hub", number>;
 }
 

@@ -5,7 +5,9 @@ import type { Status } from "./status.ts";
 
 const metric = metricsOf("skerry_agent");
 
-/** Labels have fixed sets of values, so neither bundles nor objects are labels. */
+/**
+ * Each label has a fixed set of values, so the names of bundles and objects are not used as labels.
+ */
 export function metricsText(status: Status, counters: Counters, bytes: { up: number; down: number }): string {
   const { bundles, agent, held, hub, outbox, problem } = status;
   const byState = REPORTED_STATES.map(

@@ -1,4 +1,4 @@
-/** The colours are those of the hub's page. */
+/** The colours match the hub's web UI. */
 export const STYLE = `
 :root { color-scheme: light dark; --ground: #f4f6f8; --panel: #fff; --text: #17212b; --soft: #52606d; --line: #dde3e9; --edge: #8694a1;
   --link: #0b5c80; --good: #17713f; --moving: #1d5fc0; --bad: #b9242f; --warn: #8d5200; --held: #6a4fa3; }

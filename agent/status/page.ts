@@ -5,8 +5,8 @@ import { type BundleStatus, headlineOf, printable, type Status } from "./status.
 import { bundleRows, refusalRows, siteRows, timeOf } from "./text.ts";
 
 /**
- * The site page. It loads nothing from elsewhere, works without JavaScript, and refreshes itself
- * with it. `token` protects the form against requests from other web sites.
+ * Renders the site page. The page loads nothing from elsewhere, and needs JavaScript only to
+ * refresh itself. `token` protects the form against cross-site requests.
  */
 export function renderPage(status: Status, token: string): string {
   const title = `${status.site}: ${headlineOf(status).text}`;
@@ -63,7 +63,8 @@ export function pagePolicy(): string {
 function siteFacts(status: Status): string {
   const { tone, text } = headlineOf(status);
   const { joining, bundles, refusals, held } = status;
-  // Decides which form the page has.
+  // This value tells the script which form the page has, so that it can reload the page when that
+  // changes.
   const form = joining !== undefined ? "none" : held === null ? "no" : "yes";
   return `<div id="facts" data-held="${form}">
 <header>

@@ -12,14 +12,14 @@ import type { Status } from "./status.ts";
 
 export interface StatusServerDeps {
   status(): Status;
-  /** Default: always. */
+  /** Without this function, the agent is always ready. */
   isReady?(): boolean;
   metrics(): string;
   hold(request: { reason: string; forMs: number | null }): void;
   release(): void;
   /** Checks the sources now. */
   pull(): void;
-  /** Answers a newer agent that is on trial. Only an agent that acts can do that. */
+  /** Answers a newer agent that is on trial. Only the acting agent can do that. */
   trial?(request: unknown): Promise<object>;
   clock: Clock;
   log: Log;
@@ -30,8 +30,8 @@ const MAX_BODY_LENGTH = 4096;
 
 /**
  * Serves the site page at `listen` (`host:port`), and the status for commands at a socket in the
- * data folder. Where it cannot listen, it tries again, and the agent runs on without. Returns a
- * function that stops it.
+ * data folder. If it cannot listen, it keeps trying while the agent runs on. Returns a function
+ * that stops the servers.
  */
 export function serveStatus(deps: StatusServerDeps, at: { listen: string | null; socket: string }): () => void {
   const listener =
@@ -66,13 +66,13 @@ function listenAt({ clock, log }: StatusServerDeps, where: string, listener: Req
   };
   const listen = (): void => {
     const next = createServer({ requestTimeout: 10_000, headersTimeout: 10_000, keepAliveTimeout: 5_000 }, listener);
-    // Bounds the memory that many open pages cost.
+    // This limits the memory that many open pages can use.
     next.maxConnections = 64;
     next.on("listening", () => log.info({ at: next.address() }, "serving the site status"));
     next.on("error", retry);
     server = next;
     if (where.startsWith("/")) {
-      // A killed agent leaves its socket. Only this user may open the folder, and with it the
+      // A killed agent leaves its socket behind. Only this user may open the folder, and so the
       // socket.
       if (existsSync(where)) rmSync(where);
       mkdirSync(dirname(where), { recursive: true, mode: 0o700 });
@@ -89,7 +89,7 @@ function listenAt({ clock, log }: StatusServerDeps, where: string, listener: Req
   };
 }
 
-/** Of `host:port` or `[address]:port`. */
+/** Parses `host:port` or `[address]:port`. */
 export function hostAndPort(address: string): { host: string; port: number } {
   const colon = address.lastIndexOf(":");
   return { host: address.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(address.slice(colon + 1)) };
@@ -119,7 +119,9 @@ function json(value: object): Answer {
 
 const NOT_FOUND = text(404, "not found");
 
-/** `token`: what a form must contain; null at the socket, which only commands use. */
+/**
+ * `token` is the value that a form must contain. It is null at the socket, which only commands use.
+ */
 async function answerTo(request: IncomingMessage, deps: StatusServerDeps, token: string | null): Promise<Answer> {
   const { method, url = "", headers } = request;
   if (token !== null && !isLocalHost(headers.host))
@@ -175,7 +177,7 @@ function isFromOurPage({ headers }: IncomingMessage, form: URLSearchParams, toke
   return sent.byteLength === token.length && timingSafeEqual(sent, Buffer.from(token));
 }
 
-/** null where it is too long or incomplete. */
+/** Returns null if the body is too long or incomplete. */
 async function readBody(request: IncomingMessage): Promise<string | null> {
   let body = "";
   try {
@@ -193,8 +195,9 @@ async function readBody(request: IncomingMessage): Promise<string | null> {
 const LOCAL = /(?:^|\.)(?:localhost|local|lan|internal|home\.arpa|svc|cluster\.local)$/;
 
 /**
- * Stops DNS rebinding: a foreign web site that points its own name at this address still sends that
- * name as `Host`. IP addresses, local names and names without a dot cannot belong to such a site.
+ * Prevents DNS rebinding. A foreign web site that points its own name at this address still sends
+ * that name as `Host`. IP addresses, local names and names without a dot cannot belong to such a
+ * site.
  */
 export function isLocalHost(header: string | undefined): boolean {
   const host = (header ?? "").toLowerCase().replace(/:\d+$/, "");

@@ -9,37 +9,40 @@ import type { SourceStatus } from "../sources/source-health.ts";
 export interface Status {
   fleet: string;
   site: string;
-  /** Its version. */
+  /** The version of the agent. */
   agent: string;
-  /** RFC 3339, by the site's own clock. */
+  /** The time in RFC 3339, by the site's own clock. */
   at: string;
-  /** null where no agent runs, and the status comes from its database. */
+  /** This is null if no agent runs, and the status comes from the database. */
   running: { since: string; synced: boolean } | null;
-  /** Set while the machine waits to become a site. */
+  /** This is set while the machine waits to become a site. */
   joining?: JoiningStatus;
   /**
-   * null where the site uses no hub, or has no root yet. `heardAt`: the last answer of the hub.
-   * `problem`: why there is no connection.
+   * This is null if the site uses no hub, or has no root yet. `heardAt` is the time of the hub's
+   * last answer, and `problem` says why there is no connection.
    */
   hub: { url: string; connected: boolean; heardAt: string | null; problem?: string } | null;
-  /** Left out where the agent can write to its disk, and its last cycle worked. */
+  /** This is left out if the agent can write to its disk, and its last cycle succeeded. */
   problem?: AgentProblem;
-  /** Numbers of the newest verified documents; null where there is none yet. */
+  /**
+   * The numbers of the newest verified documents. A number is null if there is no such document
+   * yet.
+   */
   root: number | null;
   record: number | null;
   head: number | null;
   retired: boolean;
-  /** Since when the sources may withhold updates. */
+  /** The time since which the sources may be withholding updates. */
   withheld: string | null;
-  /** Term and number of the assignment in force. */
+  /** The term and number of the current assignment set. */
   assignment: readonly [number, number] | null;
   held: HeldStatus | null;
-  /** What is suspended, until when and why. Left out where nothing is. */
+  /** This says what is suspended, until when and why. It is left out if nothing is suspended. */
   suspended?: string;
   sources: readonly SourceStatus[];
-  /** When a source was last read completely; null: not since this start. */
+  /** When a source was last read completely, or null if none has been since the agent started. */
   sourcedAt: string | null;
-  /** Events that the hub has not confirmed. */
+  /** The number of events that the hub has not confirmed. */
   outbox: number;
   bundles: readonly BundleStatus[];
   refusals: readonly { bundle: string; code: ErrorCode; words: string; at: string }[];
@@ -49,11 +52,14 @@ export interface JoiningStatus {
   hub: string;
   hostname: string;
   serial: string | null;
-  /** What the machine waits for, or why it cannot ask. */
+  /** What the machine waits for, or why it cannot ask the hub. */
   message: string;
-  /** What to do at the machine; null where there is nothing to do. */
+  /** What a person should do at the machine, or null if there is nothing to do. */
   fix: string | null;
-  /** To compare with those that the operator sees; null where a join file replaces them. */
+  /**
+   * The verification words, which must match those that the operator sees. They are null if the
+   * machine has a join file.
+   */
   words: string | null;
 }
 
@@ -62,19 +68,19 @@ export const CLOCK_NOT_SYNCED =
 
 export interface BundleStatus {
   bundle: string;
-  /** The version that runs or is being installed; null where there is none. */
+  /** The version that runs or is being installed, or null if there is none. */
   version: string | null;
   state: ReportedState | "absent";
   since: string | null;
-  /** null where no agent runs. */
+  /** This is null if no agent runs. */
   objects: { total: number; healthy: number; drifted: number } | null;
-  /** The desired version, where that is another one. */
+  /** The desired version, if it differs from the running version. */
   wanted: string | null;
   /** What is wrong with the running version, or else the text of `blocked`. */
   waitingOn: string | null;
   /** Why the desired version does not start. */
   blocked?: Pick<BlockedVersion, "reason" | "message">;
-  /** Left out where all images are on the nodes, and kept there. */
+  /** This is left out if all images are on the nodes, and are kept there. */
   images?: Pick<ReportedImages, "state" | "message">;
   committed: string | null;
   previous: string | null;
@@ -102,7 +108,7 @@ export function headlineOf({ running, joining, problem, held, suspended, bundles
       text: `${failed.bundle} ${failed.version} ${failed.state === "stuck" ? "is stuck" : "failed"}`,
     };
   }
-  // Objects are not counted before the first cycle, and where the running version is not on disk.
+  // Objects are not counted before the first cycle, or if the running version is not on disk.
   const unhealthy = bundles.find(
     ({ objects, state, waitingOn }) =>
       isSettled(state) && (objects !== null || waitingOn !== null) && !isHealthy(objects),
@@ -127,7 +133,7 @@ const ACTIVITY: ReadonlyMap<BundleStatus["state"], string> = new Map([
   ["reverting", "Rolling back to"],
 ]);
 
-/** Whether the site has nothing left to do without new input. */
+/** Returns true if the site has nothing left to do without new input. */
 export function isAtRest({ running, bundles }: Status): boolean {
   return (
     running !== null &&
@@ -135,7 +141,7 @@ export function isAtRest({ running, bundles }: Status): boolean {
   );
 }
 
-/** Whether an update failed, so that only another version or a person can help. */
+/** Returns true if an update has failed, so that only another version or a person can help. */
 export function hasFailed({ bundles }: Status): boolean {
   return bundles.some(
     ({ state, blocked }) => state === "failed" || state === "stuck" || blocked?.reason === "failed-before",
@@ -156,12 +162,12 @@ export function printable(text: string): string {
 }
 
 /**
- * Whether the agent knows what the hub wants since this time (ms). A connected hub sends each
- * change at once, and an agent that has just started must wait for the first answer.
+ * Returns true if the agent knows what the hub wants as of the time `since`, in ms. A connected hub
+ * sends each change at once, but an agent that has just started must wait for the first answer.
  */
 export function isCurrentWithHub({ hub, running }: Pick<Status, "hub" | "running">, since: number): boolean {
   if (hub === null) return true;
-  // Timestamps are whole seconds.
+  // Timestamps are cut to whole seconds, so the comparison allows one more second.
   const isBefore = (time: string | null | undefined) => time == null || Date.parse(time) + 1_000 <= since;
   return !isBefore(hub.heardAt) || (hub.connected && running !== null && isBefore(running.since));
 }

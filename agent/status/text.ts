@@ -13,7 +13,7 @@ import {
 
 type Row = readonly [label: string, text: string];
 
-/** The status for a terminal. */
+/** Formats the status for a terminal. */
 export function statusText(status: Status): string {
   const { refusals, bundles } = status;
   const lines = [
@@ -26,7 +26,7 @@ export function statusText(status: Status): string {
   return lines.map((line) => `${printable(line)}\n`).join("");
 }
 
-/** For a terminal only: warnings and log can have secrets. */
+/** This text is only for a terminal, because the warnings and the log can contain secrets. */
 export function causeText(cause: FailureCause & { bundle: string }): string {
   const { bundle, at, workload, pod, container, warnings, log, missing } = cause;
   const rows = (label: string, texts: readonly (string | null)[]): string[] =>
@@ -112,7 +112,7 @@ export function bundleRows(bundle: BundleStatus): Row[] {
   const isDownloading = images?.state === "downloading" && blocked?.reason === "downloading";
   const problem = runningProblem(bundle);
   if (problem !== null) rows.push(["waiting", problem]);
-  // The rows below name the failures.
+  // The message is left out, because the rows below list the failures.
   const shown = blocked?.reason === "failed-before" ? { reason: blocked.reason } : blocked;
   if (shown !== undefined && !isDownloading) rows.push(["waiting", describeBlocked(shown)]);
   if (images !== undefined) rows.push(["images", describeImages(images)]);

@@ -1,9 +1,10 @@
 /**
  * SQLite checks the structure of its pages, but not the values in them. So the database keeps the
- * sum of the CRCs of its schema and its rows, and triggers update it with each write.
+ * sum of the CRCs of its schema and its rows, and triggers update the sum with each write.
  *
  * Older agents write to the same file, and know nothing of the sum. Stored triggers count all
- * writes in `unsummed`, and the temporary triggers of this agent take its own off again.
+ * writes in `unsummed`, and this agent's temporary triggers subtract its own writes again. So the
+ * sum is valid only while `unsummed` is 0.
  */
 import { crc32 } from "node:zlib";
 import type { Database, Value } from "../../shared/database/sqlite.ts";
@@ -15,7 +16,10 @@ const CREATE = `CREATE TABLE IF NOT EXISTS checksum (
   schema INTEGER NOT NULL
 ) STRICT`;
 const SCHEMA_VERSION = "(SELECT schema_version FROM pragma_schema_version)";
-/** Blobs are verified by their hashes when they are read, and fetched again one by one. */
+/**
+ * Blobs are left out, because they are verified by their hashes when they are read, and can be
+ * fetched again one by one.
+ */
 const TABLES = `SELECT name FROM sqlite_schema
   WHERE type = 'table' AND name NOT IN ('blobs', 'checksum') AND name NOT LIKE 'sqlite%'`;
 
@@ -27,14 +31,14 @@ export class Checksum {
     database.define("crc", crcOf);
   }
 
-  /** False, too, where there is no sum to compare with. */
+  /** Also returns false if there is no valid sum to compare with. */
   isWrong(): boolean {
     const stored = this.storedTotal();
-    // Another program may have written in between.
+    // The stored sum is read twice, because another program may have written in between.
     return stored !== null && stored !== this.computeTotal() && stored === this.storedTotal();
   }
 
-  /** From now on, the writes of this connection keep the sum right. */
+  /** Installs the triggers that keep the sum correct for all later writes of this connection. */
   maintain(): void {
     const { run, transaction } = this.database;
     transaction("store.checksum", () => {
@@ -45,7 +49,7 @@ export class Checksum {
         for (const [write, change] of Object.entries({ insert: add, update: `${add} ${remove}`, delete: remove })) {
           const trigger = (on: string) => `${table}_${write} AFTER ${write} ON ${on} BEGIN UPDATE checksum`;
           run(`CREATE TRIGGER IF NOT EXISTS count_${trigger(table)} SET unsummed = unsummed + 1; END`);
-          // A temporary table may have the same name.
+          // The name needs `main.`, because a temporary table may have the same name.
           const sum = trigger(`main.${table}`);
           run(`CREATE TEMP TRIGGER sum_${sum} SET unsummed = unsummed - 1, total = total ${change}; END`);
         }
@@ -54,7 +58,7 @@ export class Checksum {
     });
   }
 
-  /** null after a write of another program, or a migration. */
+  /** Returns null after a write by another program, or after a migration. */
   private storedTotal(): number | null {
     const { get } = this.database;
     if (get("SELECT 1 FROM sqlite_schema WHERE name = 'checksum'") === undefined) return null;
@@ -79,7 +83,7 @@ export class Checksum {
 }
 
 function crcOf(...values: Value[]): number {
-  // For an empty buffer, zlib forgets the CRC so far.
+  // An empty buffer is passed as text, because zlib would reset the CRC for it.
   const dataOf = (value: Value): string | Uint8Array =>
     value instanceof Uint8Array && value.length > 0 ? value : `${value},`;
   return values.reduce<number>((crc, value) => crc32(dataOf(value), crc), 0);

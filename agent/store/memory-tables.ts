@@ -1,7 +1,8 @@
 /**
- * While the disk refuses writes, the agent must still correct drift and report. So the tables that
- * only record what it did move into memory: temporary tables hide those of the same name. A restart
- * loses these changes without harm. Decisions must survive a restart, so all other writes fail.
+ * While the disk refuses writes, the agent must still correct drift and send reports. So the tables
+ * that only record what it did move into memory, as temporary tables that hide the tables of the
+ * same name. A restart loses these changes without harm. All other writes fail, because decisions
+ * must survive a restart.
  */
 import { dirname } from "node:path";
 import { type Database, isWriteRefused } from "../../shared/database/sqlite.ts";
@@ -13,13 +14,13 @@ const TABLES = ["counters", "outbox", "inventory", "held", "floor_time", "marks"
 const WRITTEN_TABLE = /\b(?:INTO|UPDATE|FROM) (\w+)/;
 const OBJECT = "bundle, api_version, kind, namespace, name";
 const NEW_OBJECT = `SELECT ${OBJECT} FROM temp.inventory EXCEPT SELECT ${OBJECT} FROM main.inventory`;
-/** With less, the next write would fail again. */
+/** With less free space than this, the next write would fail again. */
 const MIN_FREE_BYTES = 1024 * 1024;
 
 export type AgentDatabase = Database & Pick<AgentStore, "diskFailure" | "retryDisk">;
 
 export function withMemoryTables(database: Database, file: string): AgentDatabase {
-  /** Set while the tables are in memory. */
+  /** This is set while the tables are in memory. */
   let failure: AppError | null = null;
   let isInTransaction = false;
 
@@ -51,7 +52,7 @@ export function withMemoryTables(database: Database, file: string): AgentDatabas
   const attempt = <T>(effect: string, work: () => T): T =>
     database.transaction(effect, () => {
       const result = work();
-      // An object that only the memory knows would never be deleted after a restart.
+      // An object that is only in the inventory in memory would never be pruned after a restart.
       if (failure !== null && database.get(NEW_OBJECT) !== undefined) throw failure;
       return result;
     });

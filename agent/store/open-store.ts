@@ -7,13 +7,17 @@ import { sqliteStore } from "./sqlite.ts";
 import type { AgentStore } from "./store.ts";
 import { watchDamage } from "./watch-damage.ts";
 
-/** SQLite needs 32 KiB next to the database to open it, and frees them when it closes it. */
+/**
+ * SQLite needs 32 KiB next to the database to open it, and frees them when it closes the database.
+ * A reserve file keeps this space while the database is closed.
+ */
 const RESERVE_BYTES = 64 * 1024;
 
 /**
- * Opens the database. A damaged one is renamed and replaced by an empty one, which the agent fills
- * from the sources and the cluster. The event about it is part of the new database from the start,
- * so that a kill cannot lose it. After `onDamage`, the database must be opened again.
+ * Opens the database. A damaged database is renamed and replaced by an empty one, which the agent
+ * fills from the sources and the cluster. The new database contains an event about this from the
+ * start, so that a kill cannot lose the event. After `onDamage` is called, the database must be
+ * opened again.
  */
 export function openStore(
   file: string,
@@ -48,12 +52,15 @@ export function openStore(
   }
 }
 
-/** The reserve only lets the agent start on a full disk. */
+/**
+ * Errors with the reserve file do not matter, because it only helps the agent to start on a full
+ * disk.
+ */
 function ignoreFailure(work: () => void): void {
   try {
     work();
   } catch {
-    // Opening the database names what is wrong with the disk.
+    // If something is wrong with the disk, opening the database will report it.
   }
 }
 

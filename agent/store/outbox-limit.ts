@@ -1,11 +1,15 @@
 import type { EventKind, NewEvent } from "../../shared/messages/event.ts";
 
-/** Limit for events that were never sent. */
+/** The outbox keeps at most this many events that have never been sent. */
 export const MAX_PENDING = 1_000;
 const MIN_DROPPED = 100;
-/** These kinds can occur without end, or occur again. */
+/**
+ * Events of these kinds are dropped first, because they can occur without end, or will occur again.
+ */
 const DROPPED_FIRST: ReadonlySet<EventKind> = new Set(["refused", "source", "drift"]);
-/** Databases contain this text, and `eventCount` recognises it. */
+/**
+ * This text must not change, because existing databases contain it and `eventCount` recognises it.
+ */
 const DROPPED_MESSAGE = " older events were dropped: no hub had confirmed them, and no more than a thousand wait";
 
 export interface PendingEvent {
@@ -14,8 +18,8 @@ export interface PendingEvent {
 }
 
 /**
- * The events to drop, and the event that replaces them; null below the limit. `pending` is sorted,
- * oldest first.
+ * Returns the events to drop and the event that replaces them, or null below the limit. `pending`
+ * must be sorted, oldest first.
  */
 export function limitOutbox(
   pending: readonly PendingEvent[],

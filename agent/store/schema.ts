@@ -1,8 +1,8 @@
 /**
- * The database schema of the agent. Never change a released text: add a migration to the list in
- * `sqlite.ts`. The tables `head`, `held`, `assignment`, `floor_time` and `counters` have one row.
- * Blobs are not compressed: unpacking them at each start would cost a small machine too much
- * memory.
+ * This is the database schema of the agent. Never change a released schema, but add a migration to
+ * the list in `sqlite.ts`. The tables `head`, `held`, `assignment`, `floor_time` and `counters`
+ * have one row. Blobs are not compressed, because unpacking them at each start would take too much
+ * memory on a small machine.
  */
 export const SCHEMA = `
 CREATE TABLE roots (

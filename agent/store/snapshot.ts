@@ -7,20 +7,31 @@ import { MIGRATIONS } from "./sqlite.ts";
 import { siteStateStore } from "./sqlite-site-state.ts";
 import type { Cell, Snapshots, Tables } from "./store.ts";
 
-/** What a successor must know before anything is done because of it. */
+/**
+ * These tables must be stored in the cluster before the agent acts on them, so that a successor on
+ * another node knows them.
+ */
 const DECISIONS = ["holds", "adoptions", "marks", "assignment", "roots", "records", "head", "versions"];
-/** What only records the past. A successor finds the rest again, or sends it twice. */
+/**
+ * These tables only record the past. If they are out of date, a successor finds the rest again, or
+ * sends it twice.
+ */
 const RECORDS = ["inventory", "held", "floor_time", "outbox"];
-/** They change with each report, and the hub raises them after a loss. */
+/**
+ * The counters are not part of any hash, because they change with each report, and the hub raises
+ * them after a loss.
+ */
 const COUNTERS = "counters";
 const COPIED = [...DECISIONS, ...RECORDS, COUNTERS];
-/** They refer to what this folder has fetched. */
+/** These tables are not copied, because they describe what this data folder has fetched. */
 const CACHES = ["seen", "refusals", "prepared"];
-/** The agent must know each object that it has created, but can compute its hashes again. */
+/**
+ * The agent must know each object that it has created, but can compute the object's hashes again.
+ */
 const OBJECTS = "SELECT bundle, api_version, kind, namespace, name FROM inventory";
 const FILES = "SELECT DISTINCT value FROM versions, json_each(versions.files)";
 
-/** A second connection to the database of the agent. Throws `storage`. */
+/** Opens a second connection to the agent's database. Throws `storage`. */
 export function openSnapshots(file: string): Snapshots {
   const database = openDatabase({ file, journal: noJournal, tempInMemory: true, migrations: MIGRATIONS });
   const { get, all, run, transaction } = database;
@@ -31,7 +42,7 @@ export function openSnapshots(file: string): Snapshots {
   const current = (): NonNullable<typeof cached> => {
     const version = get<{ data_version: number }>("PRAGMA data_version")?.data_version;
     if (cached === null || cached.version !== version) {
-      // The digest of a version says all about its row.
+      // The digest of a version is enough to identify its whole row.
       const queries = DECISIONS.map((table) => (table === "versions" ? "SELECT digest FROM versions" : select(table)));
       cached = { version, decisions: hashOf([...queries, OBJECTS]) };
     }
@@ -48,7 +59,8 @@ export function openSnapshots(file: string): Snapshots {
         const marks = versionMarks();
         for (const table of CACHES) run(`DELETE FROM ${table}`);
         for (const table of COPIED) replaceTable(database, table, tables[table] ?? []);
-        // The cluster may come from a backup.
+        // The local version marks stay if they are higher, because the cluster may have been
+        // restored from a backup.
         for (const [bundle, ofBundle] of marks) raiseVersionMarks(bundle, ofBundle);
         run(`DELETE FROM blobs WHERE sha256 NOT IN (${FILES})`);
       });
@@ -62,7 +74,10 @@ export function openSnapshots(file: string): Snapshots {
   };
 }
 
-/** A file of a version, from a database of any schema that an agent may be using. */
+/**
+ * Reads a file of a version. It works with any schema version of the database, and while an agent
+ * uses it.
+ */
 export function storedFile(file: string, sha256: string): Uint8Array | null {
   if (!existsSync(file)) return null;
   const sql = openFile(file, true);
@@ -86,7 +101,7 @@ function replaceTable({ all, run }: Database, table: string, rows: Tables[string
   const known = all<{ name: string }>("SELECT name FROM pragma_table_info(?)", table).map(({ name }) => name);
   const valueOf = (cell: Cell = null): Value =>
     typeof cell === "object" && cell !== null ? Buffer.from(cell.latin1, "latin1") : cell;
-  // The schema creates the one row of these, and their queries count on it.
+  // The schema creates the single row of these two tables, and their queries rely on that row.
   if (rows.length > 0 || (table !== COUNTERS && table !== "floor_time")) run(`DELETE FROM ${table}`);
   for (const row of rows) {
     const columns = known.filter((column) => column in row);

@@ -37,18 +37,18 @@ const MANIFEST = upsert(
   ["digest"],
   ["bundle", "version", "epoch", "seq", "floor_epoch", "floor_seq", "root", "files", "complete", "body", "signatures"],
 );
-/** Version 0.1.0 ignores rows with another value. */
+/** Version 0.1.0 ignores rows that have another value in the column `complete`. */
 const COMPLETE = 1;
-// Replaces a damaged blob that was fetched again.
+// The upsert replaces a damaged blob that was fetched again.
 const BLOB = upsert("blobs", ["sha256"], ["bytes"]);
 const REFUSAL = upsert("refusals", ["bundle", "id"], ["body"]);
-// Blobs without a version stay: they may belong to one that is being fetched.
+// Blobs without a version stay, because they may belong to a version that is being fetched.
 const DROP_BLOBS = `
   DELETE FROM blobs
   WHERE sha256 IN (SELECT value FROM versions, json_each(versions.files) WHERE digest = ?)
     AND sha256 NOT IN (SELECT value FROM versions, json_each(versions.files) WHERE digest <> ?)`;
 
-/** Signed documents, versions of bundles, and refusals. */
+/** Stores signed documents, versions of bundles, and refusals. */
 export function contentStore(database: Database) {
   const { get, all, run, transaction } = database;
   const write = (effect: string, sql: string, ...values: Value[]): void =>

@@ -11,7 +11,7 @@ const COUNT_UNNUMBERED = "SELECT count(*) AS count FROM outbox WHERE number IS N
 const COUNT_ALL = "SELECT count(*) AS count FROM outbox";
 const UNNUMBERED = "SELECT id, body FROM outbox WHERE number IS NULL ORDER BY id";
 
-/** The numbers of reports, and the events that wait for a hub to confirm them. */
+/** Stores the numbers of reports, and the events that wait for a hub to confirm them. */
 export function outboxStore(database: Database) {
   const { all, run, transaction } = database;
   const count = (sql: string) => all<{ count: number }>(sql)[0]?.count ?? 0;
@@ -21,8 +21,8 @@ export function outboxStore(database: Database) {
     return row;
   };
   const raiseCounters = (confirmed: { report: number; event: number }) => {
-    // A higher event number at the hub means that this site lost its counters. The hub has ignored
-    // all events with lower numbers since, so they get new ones.
+    // If the hub has a higher event number, this site has lost its counters. The hub has since
+    // ignored all events with lower numbers, so these events get new numbers.
     if (confirmed.event > counters().event) run("UPDATE outbox SET number = NULL WHERE number IS NOT NULL");
     run("UPDATE counters SET report = ? WHERE report < ?", confirmed.report, confirmed.report);
     run("UPDATE counters SET event = ? WHERE event < ?", confirmed.event, confirmed.event);

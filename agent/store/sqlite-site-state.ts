@@ -49,10 +49,11 @@ const DELETE_OBJECT =
   "DELETE FROM inventory WHERE bundle = ? AND api_version = ? AND kind = ? AND namespace = ? AND name = ?";
 const ASSIGNMENT = upsert("assignment", ["only"], ["term", "number", "key", "frame"]);
 
-/** The states of bundles, the inventory of applied objects, and the assignment. */
+/** Stores the states of bundles, the inventory of applied objects, and the assignment. */
 export function siteStateStore(database: Database) {
   const { get, all, run, transaction } = database;
-  // An unchanged row is not written. Sorted keys make equal values equal texts.
+  // An unchanged row is not written. JSON is stored with sorted keys, so that equal values have
+  // equal texts.
   const write = (effect: string, sql: string, ...values: Value[]): void =>
     transaction(effect, () => run(sql, ...values));
   const rowsByBundle = <T>(table: "holds" | "adoptions" | "prepared"): [string, T][] =>

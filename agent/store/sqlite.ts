@@ -9,7 +9,7 @@ import { siteStateStore } from "./sqlite-site-state.ts";
 import type { AgentStore } from "./store.ts";
 
 /**
- * Opens the database of the agent. `begin` fills a new one in the transaction that creates it.
+ * Opens the agent's database. `begin` fills a new database in the transaction that creates it.
  * Throws `storage`.
  */
 export function sqliteStore(options: {

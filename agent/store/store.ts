@@ -7,24 +7,24 @@ import type { ReportedState } from "../../shared/messages/report.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 
 /**
- * Port: everything that the agent must know after a restart without a network. A write is durable
- * when the call returns. Methods throw `AppError` `storage`.
+ * Stores everything that the agent must know after a restart without a network. A write is durable
+ * when the call returns. The methods throw an `AppError` with the code `storage`.
  */
 export interface AgentStore {
   /**
-   * After a kill all writes of `work` are there, or none. Nested calls join the outer one. `effect`
-   * is the name in the journal.
+   * Makes the writes of `work` atomic, even if the agent is killed. Nested calls join the outer
+   * transaction. `effect` is the name of the transaction in the journal.
    */
   transaction<T>(effect: string, work: () => T): T;
   /**
-   * Why the disk refuses writes; null where it takes them. Meanwhile only the writes that
-   * `memory-tables.ts` names work, and a kill loses them.
+   * Returns why the disk refuses writes, or null if it accepts them. During a failure, only writes
+   * to the tables that `memory-tables.ts` lists succeed, and a kill loses them.
    */
   diskFailure(): string | null;
-  /** Stores these writes, if the disk takes them again. */
+  /** Moves the writes that were kept in memory to the disk, if it accepts writes again. */
   retryDisk(): void;
 
-  /** Sorted by number, the pinned root first. */
+  /** Returns the roots sorted by number, starting with the pinned root. */
   roots(): SignedDocument[];
   saveRoot(number: number, document: SignedDocument): void;
   latestRecord(): StoredRecord | null;
@@ -36,14 +36,14 @@ export interface AgentStore {
   /** The signed list of the newest versions. */
   head(): SignedDocument | null;
   saveHead(document: SignedDocument): void;
-  /** The processed heads of a source, by ref. */
+  /** Returns the processed heads of a source, by ref. */
   processedRefs(source: string): ReadonlyMap<string, string>;
   saveProcessedRefs(source: string, heads: ReadonlyMap<string, string>): void;
 
-  /** Versions with all their files on disk. */
+  /** Returns the versions whose files are all on disk. */
   versions(): StoredVersion[];
   manifest(digest: string): SignedDocument | null;
-  /** `files`: SHA-256 of each file, so that `deleteVersion` finds its blobs. */
+  /** `files` has the SHA-256 of each file, so that `deleteVersion` can find the version's blobs. */
   saveManifest(version: StoredVersion, files: readonly string[], document: SignedDocument): void;
   /** Also deletes the blobs that no other version uses. */
   deleteVersion(digest: string): void;
@@ -51,7 +51,10 @@ export interface AgentStore {
   blob(sha256: string): Uint8Array | null;
   saveBlob(sha256: string, bytes: Uint8Array): void;
 
-  /** Refused content, which is not fetched again with every poll. Unique by bundle and id. */
+  /**
+   * Refusals are stored so that refused content is not fetched again with every poll. They are
+   * unique by bundle and id.
+   */
   refusals(): Refusal[];
   refusal(bundle: string, id: string): Refusal | null;
   saveRefusal(refusal: Refusal): void;
@@ -65,17 +68,17 @@ export interface AgentStore {
   saveAdoption(bundle: string, adoption: Adoption): void;
   maintenanceHold(): MaintenanceHold | null;
   saveMaintenanceHold(hold: MaintenanceHold | null): void;
-  /** At most one for each bundle. */
+  /** There is at most one preparation for each bundle. */
   preparations(): Preparation[];
   savePreparation(preparation: Preparation): void;
   deletePreparation(bundle: string): void;
-  /** By bundle. They are never deleted. */
+  /** Returns the version marks by bundle. They are never deleted. */
   versionMarks(): ReadonlyMap<string, VersionMarks>;
-  /** Raises the pair and the floor separately, and never lowers one. */
+  /** Raises `pair` and `floor` separately, and never lowers either. */
   raiseVersionMarks(bundle: string, marks: VersionMarks): void;
-  /** A time that has certainly passed, ms since 1970; 0 where none is known. */
+  /** Returns a time that has certainly passed, in ms since 1970, or 0 if none is known. */
   minimumTime(): number;
-  /** Never lowers it. */
+  /** Ignores a time that is before the stored time. */
   raiseMinimumTime(at: number): void;
 
   inventory(bundle: string): InventoryRow[];
@@ -91,40 +94,49 @@ export interface AgentStore {
   /** Each call returns a new number. */
   nextReportNumber(): number;
   /**
-   * Stores the numbers that the hub confirmed, and deletes the confirmed events. Raises the own
-   * counters where the hub knows higher numbers, because then the site has lost them.
+   * Stores the numbers that the hub has confirmed, and deletes the confirmed events. If the hub
+   * knows higher numbers, the site has lost its counters, and this method raises them.
    */
   acknowledge(confirmed: { report: number; event: number; frame: Uint8Array }, at: number): void;
-  /** The last message that confirmed something new; null before the first. */
+  /** Returns the last ack that confirmed something new, or null before the first. */
   lastAckFrame(): Uint8Array | null;
-  /** Time of the last call of `acknowledge`: wall clock, ms; null before the first. */
+  /**
+   * Returns the wall-clock time, in ms, of the last call of `acknowledge`, or null before the
+   * first.
+   */
   lastAckAt(): number | null;
 
   /**
-   * Cuts texts that are too long for the hub. Above the limit, the oldest events are dropped, the
-   * less important ones first.
+   * Truncates texts that are too long for the hub. If the outbox is full, the oldest events are
+   * dropped, starting with the less important kinds.
    */
   addEvents(events: readonly NewEvent[]): void;
-  /** The oldest unconfirmed events, at most `max`. Gives them their numbers. */
+  /** Returns at most `max` of the oldest unconfirmed events, and assigns their numbers. */
   nextEventBatch(max: number): SiteEvent[];
-  /** The number of unconfirmed events. */
+  /** Returns the number of unconfirmed events. */
   unconfirmedEvents(): number;
 
   close(): void;
 }
 
-/** Port: the same data as a whole, for an agent on another node. Methods throw `storage`. */
+/**
+ * Reads and replaces the data of `AgentStore` as a whole, for an agent on another node. The methods
+ * throw `storage`.
+ */
 export interface Snapshots {
-  /** Changes with what the agent must know to act: states of bundles, trust, versions, objects. */
+  /**
+   * The hash changes with what the agent must know to act, which is the states of bundles, the
+   * trusted documents, the versions and the objects.
+   */
   decisionsHash(): string;
-  /** Changes with what only records the past, such as events. */
+  /** The hash changes with the data that only records the past, such as events. */
   recordsHash(): string;
   isEmpty(): boolean;
-  /** Without the files of versions. */
+  /** The result does not include the files of versions. */
   read(): Tables;
-  /** In one transaction, while no agent uses the database. */
+  /** Replaces the tables in one transaction. No agent may be using the database. */
   replace(tables: Tables): void;
-  /** The SHA-256 of each file of a stored version. */
+  /** Returns the SHA-256 of each file of the stored versions. */
   files(): string[];
   hasFile(sha256: string): boolean;
   addFile(sha256: string, bytes: Uint8Array): void;
@@ -141,67 +153,79 @@ export interface StoredVersion {
   digest: string;
   pair: VersionOrder;
   floor: VersionOrder;
-  /** Number of the root that accepted it. */
+  /** The number of the root under which the version was accepted. */
   root: number;
 }
 
 export interface StoredRecord {
   number: number;
   document: SignedDocument;
-  /** Number of the root that accepted it. */
+  /** The number of the root under which the record was accepted. */
   root: number;
 }
 
 export interface Refusal {
   bundle: string;
-  /** Address of the source, and id of the version or document there. */
+  /** The address of the source, followed by the id of the version or document at that source. */
   id: string;
   digest: string | null;
-  /** Only where the signatures of the manifest are valid. */
+  /** This is set only if the signatures of the manifest are valid. */
   pair: VersionOrder | null;
   code: ErrorCode;
   words: string;
-  /** Numbers of the root and the site record that refused it. Others may accept it. */
+  /**
+   * The numbers of the root and the site record under which the content was refused. A later root
+   * or record may accept it.
+   */
   root: number;
   record: number;
-  /** Wall clock, ms. */
+  /** The time of the wall clock in ms. */
   at: number;
 }
 
 /**
- * What a bundle runs: a version, the values of the hub, and the site record that it is rendered
- * with.
+ * A revision is what a bundle runs. It consists of a version, the values from the hub, and the site
+ * record that the version is rendered with.
  */
 export interface Revision {
   digest: string;
   version: string;
   pair: VersionOrder;
   floor: VersionOrder;
-  /** Hash of `given`. */
+  /** The hash of `given`. */
   values: string;
   /** The values that the hub assigned. */
   given: VariableValues;
   record: number;
-  /** From this revision, the site does not return to a site record with a lower number. */
+  /**
+   * Once it runs this revision, the site does not return to a site record with a lower number than
+   * this.
+   */
   recordFloor?: number;
 }
 
-/** The result of preparing a version: whether the cluster would accept it. */
+/** The result of preparing a version, which says whether the cluster would accept it. */
 export interface Preparation {
   bundle: string;
   digest: string;
   values: string;
   record: number;
-  /** The run name of the assignment that asked for it. Agents before 0.5.0 did not store it. */
+  /**
+   * The name of the run whose assignment asked for the preparation. Agents before 0.5.0 do not
+   * store it.
+   */
   run?: string;
-  /** Hash of the cluster objects that it was compared with; empty where there was no dry run. */
+  /**
+   * The hash of the cluster objects that the version was compared with. It is empty if there was no
+   * dry run.
+   */
   basis: string;
-  /** Wall clock, ms. */
+  /** The time of the wall clock in ms. */
   at: number;
-  /** null where the version is ready to start. */
+  /** This is null if the version is ready to start. */
   code: ErrorCode | null;
   words: string;
-  /** null where there was no dry run. */
+  /** This is null if there was no dry run. */
   diff: { hash: string; changes: Diff } | null;
 }
 
@@ -210,13 +234,13 @@ export interface Adoption {
   /** Id of the request. Each request may retry a failed version once. */
   id: string;
   /**
-   * `(term, number)` of the assignment set at that time; null where there was none. A new set ends
-   * the adoption.
+   * The term and number of the assignment set at the time of the adoption, or null if there was
+   * none. A new set ends the adoption.
    */
   against: readonly [number, number] | null;
 }
 
-/** The highest pair and the highest floor that the site has committed. */
+/** The highest version order (`pair`) and the highest floor that the site has committed. */
 export interface VersionMarks {
   pair: VersionOrder;
   floor: VersionOrder;
@@ -227,34 +251,40 @@ export interface BundleState {
   /** The revision that is applied to the cluster. */
   running: Revision;
   state: ReportedState;
-  /** RFC 3339. */
+  /** When the bundle entered this state, in RFC 3339. */
   since: string;
   committed: Revision | null;
-  /** Committed before `committed`. */
+  /** The revision that was committed before `committed`. */
   previous: Revision | null;
-  /** They start again only where an assignment sets `retry`. */
+  /** A failed revision starts again only if an assignment sets `retry`. */
   failed: readonly FailedRevision[];
-  /** The last update was an upgrade: it runs Jobs and may complete irreversible phases. */
+  /**
+   * This is true if the last update was an upgrade. Only an upgrade runs all Jobs and may complete
+   * irreversible phases.
+   */
   up?: boolean;
   /**
-   * Jobs of the last upgrade, in the order of their start. Kept after the Jobs are deleted, and
-   * after a rollback.
+   * The Jobs of the last upgrade, in the order in which they started. The records stay after the
+   * Jobs are deleted, and after a rollback.
    */
   jobs?: readonly JobRecord[];
-  /** The last irreversible phase that has taken effect since the last commit. */
+  /** The last irreversible phase that has taken effect since the site last committed a version. */
   passed?: { version: string; pair: VersionOrder; phase: string };
-  /** How much of its deadline the update or rollback has used, ms. It is stored twice a minute. */
+  /**
+   * How much of its deadline the update or rollback has used, in ms. The value is stored twice a
+   * minute.
+   */
   spentMs?: number;
   /** The last objects that the site has deleted, the oldest first. */
   pruned?: readonly DeletedObject[];
-  /** The `caBundle` fields that others have filled in, by object and webhook. */
+  /** The `caBundle` fields that other clients have filled in, by object and webhook. */
   caBundles?: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
 export interface DeletedObject {
   object: ObjectRef;
   uid: string;
-  /** Wall clock, ms. */
+  /** The time of the wall clock in ms. */
   at: number;
 }
 
@@ -262,10 +292,13 @@ export interface JobRecord {
   object: ObjectRef;
   digest: string;
   version: string;
-  /** null until the API server has created the Job. */
+  /** This is null until the API server has created the Job. */
   uid: string | null;
   result: "complete" | "failed" | null;
-  /** Of a Job that runs again for new secret values: the hash of those that it started with. */
+  /**
+   * If the Job runs again when its secret values change, this is the hash of the values that it
+   * started with.
+   */
   secretValues?: string;
 }
 
@@ -274,27 +307,27 @@ export interface FailedRevision {
   values: string;
   record: number;
   code: ErrorCode;
-  /** Missing in databases of version 0.1.0. */
+  /** The message of the failure. It is missing in databases of version 0.1.0. */
   words?: string;
-  /** The last rollout run that retried it. Each run may do so once. */
+  /** The last rollout run that retried this revision. Each run may retry it once. */
   retried?: string;
-  /** Only the last failure has it, until a version is committed. */
+  /** Only the last failure keeps its cause, and only until a version is committed. */
   cause?: FailureCause;
 }
 
 /**
- * What a failing workload showed before the rollback. `warnings` and `log` can have secrets: they
- * must not go into a report, an event, the agent's log or the site page.
+ * What a failing workload showed before the rollback. `warnings` and `log` can contain secrets, so
+ * they must not go into a report, an event, the agent's log or the site page.
  */
 export interface FailureCause {
-  /** `apps/v1 Deployment shop/till`. */
+  /** A name such as `apps/v1 Deployment shop/till`. */
   workload: string;
-  /** RFC 3339. */
+  /** When the cause was read, in RFC 3339. */
   at: string;
-  /** null where the workload has no Pod. */
+  /** This is null if the workload has no Pod. */
   pod: string | null;
   container: string | null;
-  /** Events of Kubernetes, and the termination message. */
+  /** The Kubernetes warning events, and the container's termination message. */
   warnings: string[];
   log: string[];
   /** What could not be read, and why. */
@@ -312,13 +345,13 @@ export interface JobUpdate {
 /** An object that a bundle has applied, or is about to apply. */
 export interface InventoryRow {
   object: ObjectRef;
-  /** null until the API server has answered. */
+  /** This is null until the API server has answered. */
   uid: string | null;
   /** Hash of the rendered object. */
   desired: string;
   /**
-   * Hashes of our managed fields, and of their values in the cluster. null until the API server has
-   * answered.
+   * `fields` is a hash of which fields the agent manages, and `live` is a hash of their values in
+   * the cluster. Both are null until the API server has answered.
    */
   fields: string | null;
   live: string | null;
@@ -328,13 +361,19 @@ export interface InventoryRow {
 export interface StoredAssignment {
   term: number;
   number: number;
-  /** SPKI hash of the key that signed it. Numbers are compared per key. */
+  /**
+   * The SPKI hash of the key that signed the assignment. Numbers are compared separately for each
+   * signing key.
+   */
   key: string;
   frame: Uint8Array;
 }
 
 export interface Counters {
-  /** The last number used, and the highest one that a hub confirmed. */
+  /**
+   * `report` is the last number that was used, and `reportAcked` is the highest number that a hub
+   * has confirmed. The same applies to events.
+   */
   report: number;
   reportAcked: number;
   event: number;
@@ -348,7 +387,10 @@ export interface HoldRequest {
   by: (typeof REQUESTED_BY)[number];
   id: string;
   reason: string;
-  /** null: until it is withdrawn, or the versions allow no longer hold. */
+  /**
+   * If this is null, the hold lasts until it is withdrawn, or until the versions allow no longer
+   * hold.
+   */
   forMs: number | null;
 }
 
@@ -356,6 +398,6 @@ export interface MaintenanceHold {
   /** How long the site has been held without a break. */
   spentMs: number;
   asks: readonly (HoldRequest & { spentMs: number })[];
-  /** The start of the hold was reported. */
+  /** This is true once the start of the hold has been reported. */
   told: boolean;
 }

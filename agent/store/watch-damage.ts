@@ -14,27 +14,28 @@ interface WatchDeps {
 
 /**
  * Closes the database and throws if it is damaged now (see `isCorrupt`). Later damage is passed to
- * `onDamage`: when a statement meets it, or at the next check.
+ * `onDamage`, either when a statement hits it or at the next periodic check.
  */
 export function watchDamage(database: Database, { file, clock, log, onDamage }: WatchDeps): Database {
   const checksum = new Checksum(database);
   const requireChecksum = (): void => {
     if (checksum.isWrong()) throw damageError("its content does not match its checksum", file);
   };
-  /** Other errors than damage, such as a full disk, must not stop the agent. */
+  /** Errors other than damage, such as a full disk, must not stop the agent. */
   const damageIn = (check: () => void): unknown => {
     try {
       check();
     } catch (error) {
       if (isCorrupt(error)) return error;
-      // The statements are valid, so a name in the schema has changed.
+      // The statements are valid, so this error means that a name in the schema is damaged.
       if (error instanceof AppError && error.message.includes("no such ")) return damageError(error.message, file);
       log.warn({ words: formatError(error) }, "cannot check the database for damage");
     }
     return null;
   };
   const found = damageIn(() => {
-    // Unlike the check of every database that is opened, it compares the indexes with their tables.
+    // Unlike the check that runs whenever a database is opened, this check compares the indexes
+    // with their tables.
     const finding = database.get<{ integrity_check: string }>("PRAGMA integrity_check(1)")?.integrity_check;
     if (finding !== "ok") throw damageError(String(finding), file);
     requireChecksum();

@@ -1,23 +1,23 @@
 import type { RefusalCode } from "../../shared/errors.ts";
 import { BLOCK_CODES, type BlockReason } from "../../shared/messages/blocked.ts";
 
-/** Why nothing starts. */
+/** The reasons why no update starts. */
 export type StayReason =
   | BlockReason
   | "nothing-assigned"
-  | "settled" // the desired revision runs
-  | "moving"; // an update is in progress
+  | "settled" // The desired revision runs.
+  | "moving"; // An update is in progress.
 
 const CODES: Partial<Record<StayReason, RefusalCode>> = BLOCK_CODES;
 
 export interface Blocked {
   do: "stay";
   reason: StayReason;
-  /** Empty where the reason says enough. */
+  /** This is empty if the reason says enough. */
   message: string;
-  /** Set where this is reported as a refusal. */
+  /** This is set if the block is reported as a refusal. */
   code: RefusalCode | null;
-  /** When time alone ends it: wall clock, ms. */
+  /** If time alone ends the block, this is the wall-clock time in ms at which it ends. */
   until: number | null;
 }
 

@@ -3,7 +3,8 @@ import type { BundleState, FailedRevision, FailureCause, Revision } from "../sto
 import { jobRecordsAtStart } from "./job-records.ts";
 
 /**
- * The transitions of a bundle's state. The caller stores each result before anything else happens.
+ * These functions are the transitions of a bundle's state. The caller stores each result before
+ * anything else happens.
  */
 
 /** A hub can assign new values without end, so only the last failures are kept. */
@@ -12,14 +13,23 @@ const MAX_FAILED_REVISIONS = 64;
 export interface GiveUpReason {
   code: ErrorCode;
   message: string;
-  /** The agent cannot tell what was done, so the site stays as it is until a person decides. */
+  /**
+   * This is true if the agent cannot tell what was done, so that the site stays as it is until a
+   * person decides.
+   */
   needsPerson: boolean;
-  /** The revision fails even if it is committed: it has an agent that cannot run the site. */
+  /**
+   * If this is true, the revision fails even if it is committed, because it contains an agent that
+   * cannot run the site.
+   */
   undoesCommit?: boolean;
   /** A Job of an irreversible phase that may still succeed. The site waits for its result. */
   awaitedJob?: string;
   cause?: FailureCause;
-  /** The run whose assignment asks for a retry already. Only a later request is one. */
+  /**
+   * The run whose assignment already asked for a retry when the revision failed. Only a later run
+   * can retry the revision.
+   */
   usedRetry?: string;
 }
 
@@ -28,8 +38,8 @@ export function isSameRevision(a: Pick<Revision, "digest" | "values" | "record">
 }
 
 /**
- * `run`: the rollout run that asks for the update. `up`: the version is higher than the committed
- * one.
+ * `run` is the rollout run that asks for the update. `up` is true if the version is higher than the
+ * committed version.
  */
 export function startUpdate(
   before: BundleState | null,
@@ -50,13 +60,13 @@ export function startVerifying(before: BundleState, since: string): BundleState 
   return { ...before, state: before.state === "reverting" ? "reverting" : "verifying", since };
 }
 
-/** From now on there is no automatic rollback until a version is committed. */
+/** After this transition, there is no automatic rollback until a version is committed. */
 export function passIrreversiblePhase(before: BundleState, phase: string): BundleState {
   const { version, pair } = before.running;
   return { ...before, passed: { version, pair, phase } };
 }
 
-/** Called when the running revision was healthy for long enough. */
+/** Call this when the running revision has been healthy for long enough. */
 export function commit(before: BundleState, since: string): BundleState {
   const { passed: _, spentMs: _spent, ...rest } = before;
   const { running, committed } = before;
@@ -67,8 +77,8 @@ export function commit(before: BundleState, since: string): BundleState {
 }
 
 /**
- * Gives up the running revision and rolls back to the committed one. The bundle stays as it is
- * where nothing is committed, after an irreversible phase, and where a person must decide.
+ * Gives up the running revision, and rolls back to the committed revision. There is no rollback if
+ * nothing is committed, after an irreversible phase, or if a person must decide.
  */
 export function giveUp(state: BundleState, reason: GiveUpReason, since: string): BundleState {
   const { spentMs: _, ...before } = state;

@@ -11,27 +11,36 @@ export interface PreviousDryRun {
   run?: string;
   /** Hash of the cluster objects that the version was compared with. */
   basis: string;
-  /** Wall clock, ms. */
+  /** The time of the wall clock in ms. */
   at: number;
-  /** The cluster would accept the version. */
+  /** This is true if the cluster would accept the version. */
   ready: boolean;
 }
 
 export interface PrepareInput extends StartContext {
   /** The revision to prepare. It is checked as if it were to start now. */
   desired: DesiredState;
-  /** Why the content was refused when it was fetched; null where it was not. */
+  /**
+   * This says why the content was refused when it was fetched. It is null if the content was not
+   * refused.
+   */
   pullRefusal: { code: ErrorCode; message: string } | null;
   previous: PreviousDryRun | null;
-  /** Hash of the same cluster objects now; null until the watches have listed them. */
+  /**
+   * The current hash of the cluster objects that a dry run depends on. It is null until the watches
+   * have listed them.
+   */
   basis: string | null;
-  /** Wall clock, ms. */
+  /** The time of the wall clock in ms. */
   now: number;
-  /** Another dry run is not allowed yet. */
+  /** This is true if another dry run is not allowed yet. */
   isThrottled: boolean;
 }
 
-/** `until`: wall clock, ms, when time alone changes the decision; null where it does not. */
+/**
+ * `until` is the wall-clock time, in ms, at which the decision changes by itself, or null if it
+ * never does.
+ */
 export type PreparationDecision =
   | { do: "dry-run"; because: "new" | "changed" | "old" }
   /** The previous result is still valid. */
@@ -41,8 +50,7 @@ export type PreparationDecision =
   | { do: "wait"; because: StayReason | "unseen" | "throttled"; until: number | null };
 
 /**
- * Webhooks, permissions and images are not watched, so a result expires: sooner where the version
- * was refused.
+ * Webhooks, permissions and images are not watched, so a result expires. A refusal expires sooner.
  */
 const MAX_AGE_MS = { ready: 3_600_000, refused: 300_000 } as const;
 
@@ -70,7 +78,7 @@ export function isSameRequest(a: Request, b: Request): boolean {
   return isSameRevision(a, b) && a.run === b.run;
 }
 
-/** Null where the revision could start, or runs already. */
+/** Returns null if the revision could start, or already runs. */
 function checkStart(input: PrepareInput, previous: PreviousDryRun | null): PreparationDecision | null {
   const { desired, pullRefusal, bundleState } = input;
   const failed = bundleState?.failed.find((revision) => isSameRevision(revision, desired));

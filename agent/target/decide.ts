@@ -25,9 +25,9 @@ export type Decision =
 type Failure = Decision & { do: "give-up" };
 
 export interface DecisionInput extends StartContext {
-  /** null where nothing is assigned or adopted. */
+  /** This is null if nothing is assigned or adopted. */
   desired: DesiredState | null;
-  /** Of the desired revision. */
+  /** The state of the desired revision's images. */
   images?: ImageState;
   progress: UpdateProgress;
 }
@@ -37,11 +37,11 @@ export interface DecisionInput extends StartContext {
  */
 export interface UpdateProgress {
   isApplied: boolean;
-  /** An object that the API server refuses and that no retry can apply. */
+  /** Describes an object that the API server refuses, and that no retry can apply. */
   permanentFailure: { code: ErrorCode; message: string } | null;
   /** Why an object is not applied yet. */
   lastFailure: string | null;
-  /** An object of a phase that has failed, while later phases wait for it. */
+  /** Describes a failed object in a phase that later phases wait for. */
   failedPhase: string | null;
   /** A Job that disappeared before its result was seen. */
   unknownJob: string | null;
@@ -68,8 +68,9 @@ export function decide(input: DecisionInput): Decision {
 }
 
 /**
- * Another revision deletes the open Job, and the site then never learns its result. So an older
- * version must wait, and before any other one starts, the phase counts as passed.
+ * Starting another revision deletes the open Job, so the site would never learn the Job's result.
+ * Therefore a downgrade must wait, and before any other revision starts, the phase counts as
+ * passed.
  */
 function afterOpenJob(
   start: Blocked | Start | null,
@@ -94,22 +95,25 @@ function withoutForbiddenRollback(failure: Failure, { running, committed }: Bund
   return reason === null ? failure : { ...failure, message: `${failure.message}; ${reason}`, needsPerson: true };
 }
 
-/** An assignment from before a failure does not ask to repeat it. */
+/**
+ * An assignment that had `retry` before the failure does not count as a request to retry after it.
+ */
 function withUsedRetry(next: Decision, { running }: BundleState, desired: DesiredState | null): Decision {
   const isAsked = desired?.retry === true && isSameRevision(running, desired);
   return next.do === "give-up" && isAsked ? { ...next, usedRetry: desired.run } : next;
 }
 
-/** Null where no other revision is desired. */
+/** Returns null if no other revision is desired. */
 function checkStart({ desired, images = PRESENT, ...site }: DecisionInput): Blocked | Start | null {
   if (desired === null) return null;
   const { bundleState } = site;
   const failed = bundleState?.failed.find((revision) => isSameRevision(revision, desired));
-  // A bundle that is stuck in a rollback has not failed: it continues on its own.
+  // A bundle that is stuck in a rollback has not failed, and continues on its own.
   const isOver = bundleState?.state === "failed" || (bundleState?.state === "stuck" && failed !== undefined);
   if (bundleState !== null && isSameRevision(bundleState.running, desired) && !isOver) return null;
   if (failed !== undefined && (!desired.retry || failed.retried === desired.run)) return blocked("failed-before");
-  // A return to the committed revision never waits: it is the way out of a failure.
+  // A rollback to the committed revision never waits for images, because it is the way out of a
+  // failure.
   const waitsForImages =
     isMissing(images) && !(bundleState?.committed && isSameRevision(bundleState.committed, desired));
   if (waitsForImages) return firstBlocker(desired, site) ?? blocked("downloading", images.message);
@@ -167,7 +171,10 @@ function checkStuck(state: BundleState, progress: UpdateProgress): Decision {
   return giveUp("unhealthy", failedPhase ?? health.reason);
 }
 
-/** The site was stuck only because a Job could still succeed, so it can roll back after all. */
+/**
+ * Returns true if the site was stuck only because a Job could still succeed, and that Job has
+ * failed. The site can then roll back after all.
+ */
 function hasAwaitedJobFailed({ up, passed, jobs = [], running, committed }: BundleState): boolean {
   if (up !== true || passed !== undefined) return false;
   if (committed !== null && (isSameRevision(committed, running) || forbiddenReturn(running, committed) !== null))

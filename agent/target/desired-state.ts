@@ -8,18 +8,21 @@ export interface VersionOnDisk {
   version: string;
   pair: VersionOrder;
   floor: VersionOrder;
-  /** As in `Revision`. */
+  /**
+   * Once it runs this version, the site does not return to a site record with a lower number than
+   * this.
+   */
   recordFloor?: number;
-  /** The oldest version that can be upgraded to this one; null: any. */
+  /** The oldest version that can be upgraded to this version. Null means any version. */
   from: VersionOrder | null;
   inScope: boolean;
-  /** When the signed pace lets this site start, ms; null: now. */
+  /** The time in ms at which the signed pace lets this site start. Null means at once. */
   earliestStart: number | null;
   /** Which requirement between bundles is not met. */
   requirementMessage: string | null;
-  /** How long a maintenance hold may postpone the version, ms. */
+  /** How long a maintenance hold may postpone the version, in ms. */
   maxHoldMs: number;
-  /** Another bundle that has an object of this version. */
+  /** This is set if another bundle owns an object of this version. */
   ownershipConflict: { message: string; isTemporary: boolean } | null;
   renderError: { code: RefusalCode; message: string } | null;
 }
@@ -27,26 +30,29 @@ export interface VersionOnDisk {
 /** The revision that a bundle should run, and the conditions for its start. */
 export interface DesiredState {
   digest: string;
-  /** As the assignment names it. `onDisk` has the signed one. */
+  /** The version order as the assignment states it. `onDisk` has the signed version order. */
   pair: VersionOrder;
-  /** Hash of `given`. */
+  /** The hash of `given`. */
   values: string;
   given: VariableValues;
   record: number;
   isRecordOnDisk: boolean;
   run: string;
   origin: "assigned" | "adopted";
-  /** A downgrade is allowed. */
+  /** This is true if a downgrade is allowed. */
   back: boolean;
   retry: boolean;
-  /** The rollout run was stopped: an update in progress continues, and none starts. */
+  /**
+   * This is true if the rollout run was stopped. An update in progress continues, but no new update
+   * starts.
+   */
   ended: boolean;
   /** The update does not start at or after this time. An update in progress continues. */
   notAfter?: string;
-  /** The limits for downloads of images do not apply. */
+  /** If this is true, the limits for downloads of images do not apply. */
   isEmergency?: boolean;
   onDisk: VersionOnDisk | null;
-  /** null: at any time. */
+  /** If this is null, the update may start at any time. */
   startWindow: { expires: string; boot: string | undefined; notBefore: string | undefined } | null;
 }
 
@@ -73,8 +79,9 @@ export function fromAssignment(
 }
 
 /**
- * A version that the site takes without the hub: the newest one on disk, or one that a person
- * adopted. `act` identifies the act of that person; each act may retry a failed version once.
+ * Builds the desired state for a version that the site takes without the hub. That is either the
+ * newest version on disk, or a version that a person has adopted. `requestId` identifies that
+ * person's request, and each request may retry a failed version once.
  */
 export function fromAdoption(
   onDisk: VersionOnDisk,

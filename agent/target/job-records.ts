@@ -3,9 +3,9 @@ import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import type { BundleState, JobRecord, JobUpdate, Revision, VersionMarks } from "../store/store.ts";
 
 /**
- * Whether an update runs the Jobs of its version: one above the committed version does, and each
- * version at a site that has committed none. The version marks tell what was committed before the
- * site lost its disk.
+ * Returns true if an update runs the Jobs of its version. That applies to a version above the
+ * committed version, and to every version at a site that has committed none. After the loss of a
+ * disk, the version marks tell what was committed.
  */
 export function isUpgrade(
   state: BundleState | null,
@@ -31,7 +31,7 @@ export function jobRecordsAtStart(
       jobs: before.filter((job) => job.digest === digest && job.result === "complete"),
     };
   }
-  // A Job that has not completed with its secret values runs again with any values.
+  // A Job that has not completed with its secret values runs again, whatever the values are.
   const isUnfinished = (job: JobRecord): boolean =>
     job.digest === digest && job.secretValues !== undefined && job.result !== "complete";
   return { up, jobs: up ? [] : before.map((job) => (isUnfinished(job) ? { ...job, secretValues: "" } : job)) };
@@ -41,7 +41,7 @@ export function withJobUpdates(state: BundleState, updates: readonly JobUpdate[]
   const { digest, version } = state.running;
   let jobs = state.jobs ?? [];
   for (const { object, ...update } of updates) {
-    // A run with other secret values replaces the earlier one.
+    // A run of a Job with other secret values replaces the record of the earlier run.
     const isReplaced = (job: JobRecord): boolean =>
       formatRef(job.object) === formatRef(object) && job.secretValues !== update.secretValues;
     if (update.secretValues !== undefined) jobs = jobs.filter((job) => !isReplaced(job));

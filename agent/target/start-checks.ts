@@ -11,16 +11,16 @@ import type { TrustedTime } from "./trusted-time.ts";
 export interface StartContext {
   bundleState: BundleState | null;
   versionMarks: VersionMarks | null;
-  /** False until the version marks were read from the cluster, where the disk has none. */
+  /** If the disk has no version marks, this is false until they have been read from the cluster. */
   versionMarksKnown: boolean;
-  /** `unknown` until the cluster says whether a Lease holds the site. */
+  /** This is `unknown` until the cluster says whether a Lease holds the site. */
   maintenanceHold: MaintenanceHold | "unknown" | null;
   /** Why the bundle is suspended, if it is. */
   suspension?: string | null;
   /** The valid site record. */
   record: { number: number; retired?: boolean | undefined } | null;
   time: TrustedTime;
-  /** Random id of this start of the agent. */
+  /** A random id for this start of the agent. */
   boot: string;
 }
 
@@ -28,12 +28,12 @@ export interface Start {
   do: "start";
   state: Revision;
   run: string;
-  /** The version is an upgrade, so its Jobs run. */
+  /** This is true if the version is an upgrade, so that its Jobs run. */
   up: boolean;
   reason: "assigned" | "adopted" | "retry";
 }
 
-/** The first reason why the desired version may not start; null where it may. */
+/** Returns the first reason why the desired version may not start, or null if it may. */
 export function firstBlocker(desired: DesiredState, site: StartContext): Blocked | null {
   const { onDisk } = desired;
   // The committed version passed these checks before, and a site may always return to it.
@@ -50,7 +50,7 @@ export function firstBlocker(desired: DesiredState, site: StartContext): Blocked
     (onDisk === null ? blocked("not-on-disk") : null) ??
     (onDisk === null || isCommitted ? null : checkVersion(onDisk, site)) ??
     checkRenders(desired) ??
-    // Last, so that a held site still reports refusals.
+    // The hold is checked last, so that a held site still reports refusals.
     (onDisk === null || isCommitted ? null : checkMaintenanceHold(onDisk, site)) ??
     checkNotSuspended(site)
   );
@@ -71,7 +71,7 @@ function checkNotEnded({ ended, run }: DesiredState): Blocked | null {
 }
 
 /**
- * A site without a synced clock refuses only where the time has certainly passed. If it refused
+ * A site without a synchronised clock refuses only if the time has certainly passed. If it refused
  * whenever it cannot tell, it would never get an update.
  */
 function checkNotTooLate(desired: DesiredState, site: StartContext): Blocked | null {
@@ -92,8 +92,8 @@ function checkVersionMarksKnown({ versionMarksKnown }: StartContext): Blocked | 
 }
 
 /**
- * An older version may not understand the migrated data. A person who adopts one at the site may
- * know better.
+ * An older version may not understand the migrated data. A person who adopts an older version at
+ * the site may know better.
  */
 function checkIrreversiblePhase({ origin, pair, onDisk }: DesiredState, { bundleState }: StartContext): Blocked | null {
   const passed = bundleState?.passed;
@@ -110,7 +110,10 @@ function checkRecordFloor(desired: DesiredState, { bundleState }: StartContext):
   return reason === null ? null : blocked("below-floor", reason);
 }
 
-/** Why the site may not go from one revision to the record of another; null where it may. */
+/**
+ * Returns why the site may not go from the first revision to the site record of the second, or null
+ * if it may.
+ */
 export function forbiddenReturn({ recordFloor = 0 }: Revision, { record }: Pick<Revision, "record">): string | null {
   if (record >= recordFloor) return null;
   return `refusing the return to site record ${record}: record ${recordFloor} forbids older values of secrets`;
@@ -149,7 +152,7 @@ function checkPace({ earliestStart }: VersionOnDisk): Blocked | null {
 }
 
 function checkDowngrade(desired: DesiredState, { bundleState, versionMarks }: StartContext): Blocked | null {
-  // A version below the floor is not fetched again, so its signed pair may not be on disk.
+  // A version below the floor is not fetched again, so its signed version order may not be on disk.
   const pair = desired.onDisk?.pair ?? desired.pair;
   if (versionMarks === null || compareVersionOrder(pair, versionMarks.pair) >= 0) return null;
   const committed = bundleState?.committed ?? null;
@@ -158,8 +161,8 @@ function checkDowngrade(desired: DesiredState, { bundleState, versionMarks }: St
     const downgrade = `refusing downgrade from ${formatOrder(versionMarks.pair)} to ${formatOrder(pair)}`;
     return blocked(isAhead ? "ahead" : "rollback", `${downgrade}: the assignment does not set \`back\``);
   }
-  // The previous version is allowed unless the committed one forbids every downgrade: then its
-  // floor is its own pair.
+  // The previous version is allowed unless the committed version forbids every downgrade, which it
+  // does by setting its floor to its own version order.
   const forbidsDowngrade = committed !== null && compareVersionOrder(versionMarks.floor, committed.pair) === 0;
   const isPrevious = bundleState?.previous?.digest === desired.digest;
   if ((isPrevious && !forbidsDowngrade) || compareVersionOrder(pair, versionMarks.floor) >= 0) return null;

@@ -6,8 +6,8 @@ import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 
 /**
- * Names the Deployment whose agent acts. It has no duration, so that a wrong clock or a slow
- * machine never gives the site two agents.
+ * This Lease names the Deployment of the leader, which is the acting agent. It has no duration, so
+ * that a wrong clock or a slow machine never gives the site two leaders.
  */
 export const ACTING_LEASE: ObjectRef = {
   apiVersion: "coordination.k8s.io/v1",
@@ -22,11 +22,11 @@ const FIELD_MANAGER = "skerry-upgrade";
 export interface ActingLease {
   /** The Deployment whose agent acts. */
   holder: string;
-  /** The Deployment that it replaces, and that it still has to delete. */
+  /** The Deployment that the holder replaces, and still has to delete. */
   predecessor: string | null;
   /**
-   * While the predecessor may take the site back: how long the holder has to prove itself. Agents
-   * of 0.2.0 hand over without it.
+   * While the predecessor may take the site back, this is how long the holder has to prove itself.
+   * Agents of 0.2.0 hand over without this field.
    */
   probationSeconds?: number;
   /** The `resourceVersion` of the Lease. */
@@ -34,15 +34,17 @@ export interface ActingLease {
 }
 
 /**
- * `act`: run the site. `claim`: the same, after the Lease was changed. `trial`: prove that this
- * agent can do it. `standby`: take back if the new agent fails. `replaced`: wait for the end.
- * `wait`: nothing says that this agent may act.
+ * With `act`, the agent runs the site. With `acquire`, it does so after it has written its name
+ * into the Lease. With `trial`, it proves that it could run the site. With `standby`, it takes the
+ * site back if the new agent fails. With `replaced`, it waits to be deleted. `wait` means that
+ * nothing entitles this agent to act.
  */
 export type Role = "act" | "acquire" | "trial" | "standby" | "replaced" | "wait";
 
 /**
- * What the agent of the Deployment `own` does. `lastActing`: the Deployment that acted last on this
- * volume. `holderExists` and `ownExists`: whether the Deployment in the Lease, and `own`, exist.
+ * Decides what the agent of the Deployment `own` does. `lastActing` is the Deployment that last
+ * acted on this volume. `holderExists` and `ownExists` say whether the Deployment in the Lease, and
+ * `own`, exist.
  */
 export function roleOf(
   own: string,
@@ -51,7 +53,8 @@ export function roleOf(
 ): Role {
   if (lease === null) return own === (lastActing ?? FIRST_DEPLOYMENT) ? "acquire" : "wait";
   if (lease.holder === own) return "act";
-  // The pod of a deleted Deployment may start once more. A trial of it would disturb the new agent.
+  // The Pod of a deleted Deployment may start once more. If it went on trial, it would disturb the
+  // new agent.
   if (!ownExists) return "replaced";
   if (lease.predecessor === own && lease.probationSeconds !== undefined) return "standby";
   if (!holderExists) return "acquire";
@@ -73,8 +76,8 @@ export async function readActingLease(kube: Pick<Kube, "get">): Promise<ActingLe
 }
 
 /**
- * Changes the Lease that was read as `before`. False where somebody else changed it since: then it
- * must be read again.
+ * Changes the Lease that was read as `before`. Returns false if somebody else has changed it since,
+ * in which case it must be read again.
  */
 export async function writeActingLease(
   kube: Pick<Kube, "apply">,
@@ -95,7 +98,8 @@ export async function writeActingLease(
     spec: { holderIdentity: holder },
   } satisfies AsJson<V1Lease>;
   try {
-    // Two agents that create the Lease at once have different managers, and the second is refused.
+    // Two agents that create the Lease at the same time use different field managers, so the API
+    // server refuses the second one.
     const manager = before === null ? `${FIELD_MANAGER}-${holder}` : FIELD_MANAGER;
     await kube.apply(lease, { manager, force: before !== null, dryRun: false });
     return true;

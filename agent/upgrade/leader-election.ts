@@ -14,7 +14,6 @@ import { type Standby, takeBackReason, withPodReason } from "./standby.ts";
 
 const POLL_MS = 1_000;
 const RETRY: Backoff = { firstMs: 5_000, maxMs: 600_000, jitter: "none" };
-/** An agent without the right on the Lease works, and tries for ever. */
 
 interface LeaderElectionDeps {
   kube: Kube;
@@ -27,9 +26,11 @@ interface LeaderElectionDeps {
 }
 
 /**
- * Decides which of several agents on one volume acts. The Lease names its Deployment, and a lock on
- * the volume prevents a second one, even if somebody edits the Lease. The disk remembers the last
- * proven agent for a start without an API server.
+ * Elects the leader among several agents on one volume. Only the leader acts. The Lease names the
+ * leader's Deployment, and a lock on the volume prevents a second leader, even if somebody edits
+ * the Lease. The disk remembers the last proven leader, for a start without an API server.
+ *
+ * An agent that has no permission for the Lease still works, and keeps trying to use the Lease.
  */
 export class LeaderElection {
   private readonly deps: LeaderElectionDeps;
@@ -45,7 +46,10 @@ export class LeaderElection {
     this.lockFile = join(deps.dataDir, "acting.lock");
   }
 
-  /** Resolves when this agent may act, or after `stop`. `onWait`: what it does until then. */
+  /**
+   * Resolves when this agent may act, or after `stop`. Until then, `onWait` is called with each new
+   * role of the agent.
+   */
   async wait(onWait: (role: Role) => void): Promise<void> {
     const { own, clock, log, dataDir } = this.deps;
     mkdirSync(dataDir, { recursive: true });
@@ -64,8 +68,9 @@ export class LeaderElection {
   }
 
   /**
-   * Deletes the Deployment that this agent replaced, after its probation. Runs while the agent
-   * works, until it is done. Rejects where the Lease names another Deployment after all.
+   * Deletes the Deployment that this agent replaced, once this agent has passed its probation. It
+   * runs while the agent works, until that is done. Rejects if the Lease turns out to name another
+   * Deployment.
    */
   async settle(): Promise<void> {
     const { kube, own, clock, log, trial } = this.deps;
@@ -85,13 +90,14 @@ export class LeaderElection {
     }
   }
 
-  /** Gives the turn to a newer agent. False where it must be tried again. */
+  /** Hands the leadership to a newer agent. Returns false if the caller must try again. */
   async handOver(successor: string, deadlineMs: number): Promise<boolean> {
     const { kube, own, log } = this.deps;
     try {
       const lease = await readActingLease(kube);
       if (lease === null) {
-        // Annotations that come with a new Lease have another field manager, and would stay.
+        // The Lease is first created without annotations. Annotations in a new Lease would belong
+        // to another field manager, and could not be removed later.
         await this.acquireLease(null);
         return false;
       }
@@ -123,7 +129,8 @@ export class LeaderElection {
       return role === "acquire" && (await this.acquireLease(lease)) ? "act" : role;
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
-      // The site must also start while its API server is away, or refuses the Lease.
+      // The site must also start while its API server is unreachable, or refuses access to the
+      // Lease.
       const isLast = lastActing === null || lastActing === own;
       const role = this.standby.seconds > 0 ? "standby" : isLast ? "act" : "wait";
       log.debug({ words: formatError(error) }, `cannot read the Lease skerry-agent: ${MESSAGES[role]}`);
@@ -135,13 +142,16 @@ export class LeaderElection {
     return existsSync(this.nameFile) ? readFileSync(this.nameFile, "utf8") : null;
   }
 
-  /** Writes only a change, so that the agent also starts on a full disk. */
+  /** Writes the file only if it changes, so that the agent also starts on a full disk. */
   private rememberIfProven(): void {
     const { own, trial } = this.deps;
     if (trial.predecessor === null && this.lastActing() !== own) writeDurably(this.nameFile, own);
   }
 
-  /** The reason is in memory only: after a kill, the new agent gets one more chance. */
+  /**
+   * The reason is kept only in memory, so the new agent gets one more chance if this agent is
+   * killed.
+   */
   private async takeBackIfFailed(lease: ActingLease): Promise<boolean> {
     const { log, trial } = this.deps;
     const release = tryLockFile(this.lockFile);
@@ -155,13 +165,16 @@ export class LeaderElection {
     return this.acquireLease(lease);
   }
 
-  /** One step towards a Lease that names only this agent. True where that is reached. */
+  /**
+   * Takes one step towards a Lease that names only this agent. Returns true once that is reached.
+   */
   private async advance(lease: ActingLease | null): Promise<boolean> {
     const { kube, own, trial } = this.deps;
     if (lease === null) return this.acquireLease(null);
     if (lease.probationSeconds !== undefined) {
       trial.predecessor = lease.predecessor;
-      // Either this write succeeds or the one that takes back, so they never delete each other.
+      // Either this write succeeds, or the old agent's write that takes the site back. So the two
+      // agents never delete each other.
       if (trial.isProven) await writeActingLease(kube, lease, { holder: own, predecessor: lease.predecessor });
       return false;
     }

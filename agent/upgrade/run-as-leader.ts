@@ -20,16 +20,22 @@ interface RunAsLeaderDeps {
   clock: Clock;
   log: Log;
   openSite(config: AgentConfig): Promise<Site>;
-  /** Resolves when no agent acts on another node; with null where the agent cannot move. */
+  /**
+   * Resolves when no agent acts on another node. The result is null if the agent cannot move
+   * between nodes.
+   */
   openFailover(onWait: FailoverDeps["onWait"]): Promise<Failover | null>;
   run(trial: TrialState, failover: Failover | null): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
-  /** Ends the process. The kubelet starts it again, and then it is on standby. */
+  /** Ends the process. The kubelet then restarts the agent, which comes up on standby. */
   exit(): void;
-  /** Calls `run` when the kubelet ends the pod, unless the returned function cancels it. */
+  /**
+   * Calls `run` when the kubelet terminates the Pod, unless the returned function has cancelled
+   * that.
+   */
   onTerminate(run: () => void): () => void;
 }
 
-/** Runs the agent as soon as it is the one that acts. Until then it is on trial. */
+/** Runs the agent as soon as it is the leader. Until then, the agent is on trial or on standby. */
 export async function runAsLeader(
   config: AgentConfig | JoiningConfig,
   deps: RunAsLeaderDeps,
@@ -69,7 +75,10 @@ export async function runAsLeader(
   return { stop, ended: Promise.all([election.settle(), agent.ended]).then(() => {}) };
 }
 
-/** The turn may have gone to another Deployment meanwhile, whose agent needs the lock. */
+/**
+ * While this agent waits for the failover Lease, another Deployment may become the leader. That
+ * Deployment's agent needs the lock on the volume, so this agent must end.
+ */
 async function requireLeadership(kube: Kube, own: string): Promise<void> {
   const lease = await readActingLease(kube).catch((error: unknown) => {
     if (error instanceof KubeError) return null;
@@ -79,7 +88,7 @@ async function requireLeadership(kube: Kube, own: string): Promise<void> {
     throw new Error(`the Lease skerry-agent names ${lease.holder}: this agent ends`);
 }
 
-/** What an agent does that does not act. */
+/** Serves the probes, and runs the trial, while this agent does not act. */
 function standbyMode(config: AgentConfig | JoiningConfig, { clock, log, openSite }: RunAsLeaderDeps) {
   let stopPage: (() => void) | null = null;
   let current: { trial: Trial; site: TrialSite } | null = null;

@@ -3,27 +3,29 @@ import type { Log } from "../../shared/ports.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { podReason, podStatus } from "../observe/pod-status.ts";
 
-/** More than a restart of the node needs, and reached at the fourth crash in a row. */
+/**
+ * This is more than a restart of the node needs, and is reached at the fourth consecutive crash.
+ */
 const MAX_DOWN_SECONDS = 60;
 
 /**
- * What the old agent has seen of the new one's probation. It counts its own checks, one a second,
- * so that a time without power or without the API server does not count.
+ * What the old agent has seen of the new agent's probation. It counts its own checks, one per
+ * second, so that time without power or without the API server does not count.
  */
 export interface Standby {
   seconds: number;
-  /** Seconds in which no agent had locked the volume. */
+  /** The number of seconds in which no agent held the lock on the volume. */
   downSeconds: number;
 }
 
-/** Why the old agent takes the site back; null while it waits. */
+/** Returns why the old agent takes the site back, or null while it keeps waiting. */
 export function takeBackReason({ seconds, downSeconds }: Standby, probationSeconds: number): string | null {
   if (downSeconds >= MAX_DOWN_SECONDS) return `the new agent was down for ${MAX_DOWN_SECONDS} s after it took over`;
   if (seconds - downSeconds < probationSeconds) return null;
   return "the new agent took over, but was not healthy before the deadline";
 }
 
-/** Adds why the Pod of this Deployment does not run, where the agent may read Pods. */
+/** Appends why the Pod of this Deployment does not run, if the agent may read Pods. */
 export async function withPodReason(
   reason: string,
   deployment: string,
@@ -34,7 +36,7 @@ export async function withPodReason(
     const { objects } = await kube.list({ apiVersion: "v1", kind: "Pod" }, selection);
     const pod = objects.find((each) => podReason(each) !== null);
     if (pod === undefined) return reason;
-    // This has the end of its log, which stays at the site.
+    // This reason includes the end of the new agent's log, so it is only logged at the site.
     log.warn({ deployment, words: podReason(pod) }, "the new agent does not run");
     return `${reason}: ${podStatus(pod).reason}`;
   } catch (error) {

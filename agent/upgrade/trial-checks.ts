@@ -23,11 +23,14 @@ interface TrialSiteDeps {
   config: AgentConfig;
   /** Opens keys, database and sources in the data folder of the configuration. */
   openSite(config: AgentConfig): Promise<Site>;
-  /** null where the agent that acts does not answer. */
+  /** Returns null if the acting agent does not answer. */
   ask(request: TrialRequest): Promise<TrialAnswer | null>;
 }
 
-/** A new agent with a copy of the site's data: nothing that it does there is seen elsewhere. */
+/**
+ * Runs the checks of a new agent on a copy of the site's data, so that the acting agent's data
+ * stays untouched.
+ */
 export class TrialSite {
   readonly checks: readonly TrialCheck[] = [
     () => this.open(),
@@ -50,7 +53,7 @@ export class TrialSite {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Shows that this version can read, and migrate, what the old one stored. */
+  /** Shows that this version can read and migrate what the old version has stored. */
   private async open(): Promise<null> {
     const { config, openSite } = this.deps;
     rmSync(this.folder, { recursive: true, force: true });
@@ -73,7 +76,10 @@ export class TrialSite {
     return null;
   }
 
-  /** Kubernetes lets the agent grant only rights that it has, so a person must do it. */
+  /**
+   * Kubernetes lets the agent grant only permissions that it already has, so a person must grant
+   * the missing ones.
+   */
   private async checkRights(): Promise<string | null> {
     const { site, trust } = this.trialData();
     if (trust.root === null || trust.record === null) return null;
@@ -101,7 +107,10 @@ export class TrialSite {
     return `the new agent reaches no source${onlyIfItWorks(answer)}: ${problems.join("; ")}`;
   }
 
-  /** The hub takes two boot nonces for two machines, so the old agent lends its own. */
+  /**
+   * The hub would take two boot nonces for two machines, so the old agent lends its nonce to the
+   * new agent.
+   */
   private async checkHub(): Promise<string | null> {
     const { config, ask } = this.deps;
     const address = hubAddress(config, this.trialData().trust.root?.document.hubs ?? []);
@@ -119,8 +128,8 @@ export class TrialSite {
   }
 
   /**
-   * Sends no reports and no events: their numbers would be used again by the old agent, and the hub
-   * takes each number once.
+   * Sends no reports and no events. The old agent would use their numbers again, and the hub
+   * accepts each number only once.
    */
   private async sayHello(address: HubAddress, counter: PasswordCounter): Promise<string | null> {
     const { site, trust } = this.trialData();

@@ -3,9 +3,9 @@ import { VERSION } from "../../shared/version.ts";
 import { hostAndPort } from "../status/server.ts";
 
 /**
- * Answers the probes of a new agent's pod: it is ready when `message` returns null. The Service of
- * the site page may send people here, too, so their browser asks again until the other one answers.
- * Returns a function that stops it.
+ * Answers the probes of a new agent's Pod, which is ready when `message` returns null. The Service
+ * of the site page may route people here too, so their browser is told to reload until the acting
+ * agent answers. Returns a function that stops the server.
  */
 export function serveTrialPage(
   { page }: { page: "none" | { listen: string } },
@@ -24,7 +24,7 @@ export function serveTrialPage(
     });
     response.end(`${isAlive ? "ok" : text}\n`);
   });
-  // Without the port, the probes fail, and the kubelet starts the agent again.
+  // If the server cannot listen, the probes fail, and the kubelet restarts the agent.
   server.on("error", () => {});
   server.listen(hostAndPort(page.listen));
   return () => {

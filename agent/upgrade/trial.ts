@@ -2,7 +2,9 @@ import { type Backoff, backoffMs } from "../../shared/backoff.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 
-/** Returns why it does not succeed now; null where it does. Throws instead, too. */
+/**
+ * Returns why the check does not succeed now, or null if it succeeds. It may also throw to fail.
+ */
 export type TrialCheck = () => Promise<string | null>;
 
 const RETRY: Backoff = { firstMs: 2_000, maxMs: 60_000, jitter: "none" };
@@ -10,16 +12,16 @@ const RETRY: Backoff = { firstMs: 2_000, maxMs: 60_000, jitter: "none" };
 interface TrialDeps {
   clock: Clock;
   log: Log;
-  /** Tells the agent that acts why the trial is not over. */
+  /** Tells the acting agent why the trial is not over. */
   say(message: string): Promise<unknown>;
 }
 
 /**
- * The trial of a new agent, next to the one that acts: it repeats each check until it succeeds. The
- * agent that acts decides when the time is over.
+ * Runs the trial of a new agent next to the acting agent, and repeats each check until it succeeds.
+ * The acting agent decides when the time is up.
  */
 export class Trial {
-  /** What the trial waits for; null after the last check. */
+  /** This says what the trial waits for. It is null after the last check has passed. */
   message: string | null = "the trial begins";
   private readonly deps: TrialDeps;
   private isStopped = false;
