@@ -42,14 +42,14 @@ const lean: Plugin = {
   },
 };
 
-const commands = {
+const servers = {
   ...(only !== "hub" && { "skerry-agent": "agent/start.ts" }),
   ...(only !== "agent" && { "skerry-hub": "hub/main.ts" }),
-  ...(only === undefined && { skerry: "cli/main.ts" }),
 };
+const cli = only === undefined ? { skerry: "cli/main.ts" } : {};
 
 const programs: BuildOptions = {
-  entryPoints: { ...commands, "skerry-git": "shared/source/git-child.ts" },
+  entryPoints: { ...servers, "skerry-git": "shared/source/git-child.ts" },
   outdir: "dist",
   bundle: true,
   platform: "node",
@@ -93,9 +93,15 @@ const page: BuildOptions = {
   logLevel: "warning",
 };
 
-const builds = await Promise.all([build(programs), ...(only === "agent" ? [] : [build(page)])]);
+const builds = await Promise.all([
+  build(programs),
+  // Each command of `skerry` is loaded on its own. In one build with the agent and the hub, that
+  // would cut the code that they share with it into many small files.
+  ...(only === undefined ? [build({ ...programs, entryPoints: cli })] : []),
+  ...(only === "agent" ? [] : [build(page)]),
+]);
 // npm does this only once, when it installs the commands from this checkout.
-for (const name of Object.keys(commands)) chmodSync(`dist/${name}.js`, 0o755);
+for (const name of Object.keys({ ...servers, ...cli })) chmodSync(`dist/${name}.js`, 0o755);
 const files = builds.flatMap(({ metafile }) => Object.keys(metafile?.inputs ?? {}));
 writeFileSync("dist/licenses.txt", licensesOf(packagesOf(files)));
 // At the end, because a program may start while this runs.

@@ -36,7 +36,10 @@ export interface CliContext extends Omit<CliEnvironment, "print"> {
   printTable(rows: readonly (readonly Cell[])[]): void;
   /** Names with their values. */
   printDetails(rows: readonly (readonly Cell[])[]): void;
-  printJson(value: unknown): void;
+  /** Prints the whole answer in the format of `-o`. Without that option, it prints JSON. */
+  printData(value: unknown): void;
+  /** Prints one of several records as soon as it is known, such as one line of JSON. */
+  printRecord(value: object): void;
   /** Prints each note as `<kind>: <note>` to stderr. */
   printNotes(kind: "warning" | "left out" | "alarm" | "rights" | "column", notes: readonly string[]): void;
   /** Shows in a terminal that work takes long. */

@@ -1,8 +1,5 @@
 import "../shared/process/require-node.ts";
-import { createInterface } from "node:readline";
-import { buffer } from "node:stream/consumers";
 import { runSkerry } from "./program.ts";
-import { readHiddenLine } from "./secrets/hidden-prompt.ts";
 
 // A reader that closes the pipe early, such as `head`, must not stop a command halfway.
 for (const stream of [process.stdout, process.stderr]) {
@@ -11,7 +8,8 @@ for (const stream of [process.stdout, process.stderr]) {
   });
 }
 
-function readLine(question: string): Promise<string> {
+async function readLine(question: string): Promise<string> {
+  const { createInterface } = await import("node:readline");
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   return new Promise<string>((resolve) => {
     lines.once("close", () => resolve(""));
@@ -20,7 +18,8 @@ function readLine(question: string): Promise<string> {
 }
 
 async function readHidden(question: string): Promise<Buffer> {
-  if (!process.stdin.isTTY) return buffer(process.stdin);
+  if (!process.stdin.isTTY) return Buffer.concat(await process.stdin.toArray());
+  const { readHiddenLine } = await import("./secrets/hidden-prompt.ts");
   const line = readHiddenLine(process.stdin, () => process.stderr.write(question));
   return Buffer.from(await line.finally(() => process.stderr.write("\n")));
 }

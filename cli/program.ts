@@ -2,57 +2,24 @@ import { resolve } from "node:path";
 import { Command, CommanderError } from "commander";
 import { AppError, allErrorsIn, formatError } from "../shared/errors.ts";
 import { looksLikeAddress } from "../shared/http/source-address.ts";
-import { plainJson, plainText } from "../shared/plain-text.ts";
+import { plainText } from "../shared/plain-text.ts";
 import { noJournal } from "../shared/ports.ts";
 import { VERSION } from "../shared/version.ts";
-import { MissingRights } from "./build/checks/missing-rights.ts";
-import { agentCommand } from "./commands/agent.ts";
-import { auditCommand } from "./commands/audit.ts";
-import { bundleCommand } from "./commands/bundle.ts";
-import { completeCommand, completionCommand } from "./commands/completion.ts";
-import { doctorCommand } from "./commands/doctor.ts";
-import { fleetCommand } from "./commands/fleet.ts";
-import { headCommand } from "./commands/head.ts";
-import { initCommand } from "./commands/init.ts";
-import { joinCommand } from "./commands/join.ts";
-import { loginCommand, logoutCommand } from "./commands/login.ts";
-import { publishCommand } from "./commands/publish.ts";
-import { releaseCommand } from "./commands/release.ts";
-import { rolloutCommand } from "./commands/rollout.ts";
-import { rootCommand } from "./commands/root.ts";
-import { secretCommand } from "./commands/secret.ts";
-import { siteCommand } from "./commands/site.ts";
-import { whoCanCommand } from "./commands/who-can.ts";
+import { COMMANDS, type Loader, type Sections } from "./command-list.ts";
 import type { CliContext, CliEnvironment } from "./context.ts";
-import { EXAMPLES } from "./examples.ts";
+import { EXAMPLES } from "./help/examples.ts";
+import { GUIDES } from "./help/guides.ts";
+import { fromKubectlWords } from "./help/kubectl-words.ts";
+import { dataFormat, JSON_FORMAT, type OutputFormat } from "./output/formats.ts";
 import { Progress } from "./output/progress.ts";
 import { formatDetails, formatTable } from "./output/table.ts";
-import { rightsSteps } from "./release/rights-steps.ts";
 
-const COMMANDS = [
-  initCommand,
-  releaseCommand,
-  fleetCommand,
-  rootCommand,
-  joinCommand,
-  siteCommand,
-  bundleCommand,
-  secretCommand,
-  publishCommand,
-  rolloutCommand,
-  headCommand,
-  auditCommand,
-  agentCommand,
-  completionCommand,
-  doctorCommand,
-  loginCommand,
-  logoutCommand,
-  whoCanCommand,
-];
+/** The scripts of `skerry completion` call this hidden command with the words typed so far. */
+const COMPLETE = "__complete";
 
 /** Returns the exit code: 0 success, 1 failure, 2 wrong usage, 3 still in progress. */
-export async function runSkerry(args: readonly string[], environment: CliEnvironment): Promise<number> {
-  let exitCode = 0;
+export async function runSkerry(typed: readonly string[], environment: CliEnvironment): Promise<number> {
+  let [exitCode, repo, format, terminal] = [0, ".", JSON_FORMAT, environment.terminal];
   const path = (file: string) => resolve(environment.folder, requireLocalPath(file));
   const progress = new Progress(environment.writeStatus);
   const print = (text: string) => {
@@ -67,55 +34,112 @@ export async function runSkerry(args: readonly string[], environment: CliEnviron
     progress,
     print: (...lines) => printAll(lines.flat().map(plainText)),
     printAsIs: print,
-    printTable: (rows) => printAll(formatTable(rows, environment.terminal)),
-    printDetails: (rows) => printAll(formatDetails(rows, environment.terminal)),
-    printJson: (value) => print(plainJson(JSON.stringify(value, undefined, 2))),
+    printTable: (rows) => printAll(formatTable(rows, terminal)),
+    printDetails: (rows) => printAll(formatDetails(rows, terminal)),
+    printData: (value) => printAll(format.data(value)),
+    printRecord: (value) => printAll(format.record(value)),
     printNotes: (kind, notes) => notes.forEach((note) => environment.printError(plainText(`${kind}: ${note}`))),
     setExitCode: (code) => {
       exitCode = code;
     },
     path,
-    repo: () => path(program.opts<{ repo: string }>().repo),
+    repo: () => path(repo),
   };
-  const program = createProgram(context);
-  // Some commands have a `--version` of their own.
-  if (args[0]?.startsWith("-") !== false) program.version(VERSION);
-  for (const { command } of allCommands(program)) {
-    command.exitOverride().configureOutput({
-      writeOut: (text) => environment.print(text.trimEnd()),
-      writeErr: (text) => environment.printError(text.trimEnd()),
-    });
-  }
   try {
+    const args = withCommandWords(typed);
+    const words = commandWords(args);
+    const program = await createProgram(context, (command) => `${words} `.startsWith(`${command} `));
+    if (args.includes(COMPLETE)) {
+      program.addCommand((await import("./commands/completion.ts")).completeCommand(context), { hidden: true });
+    }
+    // Some commands have a `--version` of their own.
+    if (args[0]?.startsWith("-") !== false) program.version(VERSION);
+    program.hook("preAction", async (_, command) => {
+      const { output } = command.opts<{ output?: OutputFormat }>();
+      repo = program.opts<{ repo: string }>().repo;
+      format = await dataFormat(output);
+      if (output === "wide") terminal = undefined;
+    });
+    for (const { command } of allCommands(program)) {
+      command.exitOverride().configureOutput({
+        writeOut: (text) => environment.print(text.trimEnd()),
+        writeErr: (text) => environment.printError(text.trimEnd()),
+      });
+    }
     await program.parseAsync(args, { from: "user" });
     return exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
     const errors = allErrorsIn(error);
     for (const each of errors) {
-      const steps = each instanceof MissingRights ? rightsSteps(each, context.env).map((line) => `  ${line}`) : [];
-      for (const line of [formatError(each), ...steps]) environment.printError(plainText(line));
+      for (const line of [formatError(each), ...(await stepsAfter(each, context))])
+        environment.printError(plainText(line));
     }
     return errors.every((each) => each instanceof AppError && each.code === "usage") ? 2 : 1;
   }
 }
 
-export function createProgram(context: CliContext): Command {
+/**
+ * Commands for whose path `isNeeded` is false get only their name and summary, which is enough for
+ * a list of commands.
+ */
+export async function createProgram(context: CliContext, isNeeded: (path: string) => boolean): Promise<Command> {
+  const created = new Map<Loader, Command>();
+  const load = async (name: string, loader: Loader) => {
+    const found = created.get(loader) ?? (await loader())(context);
+    created.set(loader, found);
+    return found.commands.find((each) => each.name() === name) ?? found;
+  };
+  const fill = async (group: Command, sections: Sections, groupPath: string): Promise<Command> => {
+    for (const [heading, entries] of Object.entries(sections)) {
+      group.commandsGroup(heading);
+      for (const [name, summary, source] of entries) {
+        const path = `${groupPath} ${name}`.trim();
+        const isLoaded = typeof source === "function" && isNeeded(path);
+        const command = isLoaded ? await load(name, source) : new Command(name).description(summary);
+        if (typeof source !== "function") await fill(command, source, path);
+        if (EXAMPLES[path]) command.addHelpText("after", ["", "Examples:", ...EXAMPLES[path]].join("\n  "));
+        group.addCommand(command.summary(summary));
+      }
+    }
+    const guide = GUIDES[groupPath];
+    return group.helpCommand(true).configureHelp({
+      subcommandTerm: (command) => command.name(),
+      visibleCommands: ({ commands }) => commands.filter((each) => each.name() !== COMPLETE),
+      ...(guide !== undefined && { commandDescription: (command) => `${command.description()}\n\n${guide}` }),
+    });
+  };
   const program = new Command("skerry")
-    .description("Builds, signs and publishes the software of a fleet of Kubernetes clusters, and rolls it out")
+    .description("Skerry keeps a fleet of Kubernetes clusters on the software that you signed.")
     .option("--repo <folder>", "fleet repository", ".");
-  for (const create of COMMANDS) program.addCommand(create(context));
-  for (const { path, command } of allCommands(program)) {
-    const examples = EXAMPLES[path] ?? [];
-    if (examples.length > 0) command.addHelpText("after", ["", "Examples:", ...examples].join("\n  "));
-  }
-  return program.addCommand(completeCommand(context), { hidden: true });
+  return fill(program, COMMANDS, "");
 }
 
-/** With the program itself. `path`: the words after `skerry`. */
+/** Returns the program and all commands below it. `path` has the words after `skerry`. */
 export function allCommands(command: Command, path = ""): { path: string; command: Command }[] {
   const others = command.commands.flatMap((each) => allCommands(each, `${path} ${each.name()}`.trim()));
   return [{ path, command }, ...others];
+}
+
+/** Translates the words of kubectl, which may stand after `--repo`. */
+function withCommandWords(args: readonly string[]): readonly string[] {
+  const start = args[0] === "--repo" ? 2 : args[0]?.startsWith("--repo=") ? 1 : 0;
+  return [...args.slice(0, start), ...fromKubectlWords(args.slice(start))];
+}
+
+/** The words that can name the command: those that are neither options nor requests for help. */
+function commandWords(args: readonly string[]): string {
+  const isName = (word: string, index: number) =>
+    !word.startsWith("-") && word !== "help" && word !== COMPLETE && args[index - 1] !== "--repo";
+  return args.filter(isName).join(" ");
+}
+
+/** Only a build can lack rights, so other commands do not load the code for these steps. */
+async function stepsAfter(error: unknown, { env }: CliContext): Promise<string[]> {
+  if (!(error instanceof AppError) || error.code !== "privilege") return [];
+  const { MissingRights } = await import("./build/checks/missing-rights.ts");
+  const { rightsSteps } = await import("./release/rights-steps.ts");
+  return error instanceof MissingRights ? rightsSteps(error, env).map((line) => `  ${line}`) : [];
 }
 
 /** The error does not repeat the address, because it may contain a password. */

@@ -67,8 +67,8 @@ describe("a violation", () => {
     ["in the command line", "cli/build/file.ts", 'import { draft } from "../release/draft.ts";\n'],
     ["of a listed file", "cli/git/file.ts", 'import { HubClient } from "../hub-client.ts";\n'],
     ["in hub/common", "hub/common/contract/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
-    ["a file outside of the rooms", "agent/file.ts", "export const a = 1;\n"],
-    ["a room that has no place yet", "agent/new-room/file.ts", "export const a = 1;\n"],
+    ["a file outside of the modules", "agent/file.ts", "export const a = 1;\n"],
+    ["a module that has no place yet", "agent/new-module/file.ts", "export const a = 1;\n"],
   ])("of layers is found: %s", (_title, path, text) => {
     expect(breaches([{ path, text }]).map((breach) => breach.rule)).toContain("layers");
   });

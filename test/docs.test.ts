@@ -45,12 +45,12 @@ test("the README leads to each page of the manual", () => {
 });
 
 test.each(Object.entries(LAYERS))(
-  "docs/develop/architecture.md lists the rooms of %s in their order",
-  (program, rooms) => {
-    const [, section = ""] = textOf("docs/develop/architecture.md").split(`## Rooms of \`${program}/\``);
+  "docs/develop/architecture.md lists the modules of %s in their order",
+  (program, modules) => {
+    const [, section = ""] = textOf("docs/develop/architecture.md").split(`## Modules of \`${program}/\``);
     const [table = ""] = section.split("\n## ");
-    expect([...table.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, room]) => room)).toEqual(
-      rooms.filter((room) => !room.endsWith(".ts")),
+    expect([...table.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, module]) => module)).toEqual(
+      modules.filter((module) => !module.endsWith(".ts")),
     );
   },
 );

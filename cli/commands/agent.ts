@@ -7,7 +7,7 @@ import type { CliContext } from "../context.ts";
 import { openRepository } from "../git/repository.ts";
 
 export function agentCommand(context: CliContext): Command {
-  const command = new Command("agent").description("upgrade the agents of the fleet");
+  const command = new Command("agent");
   command
     .command("bundle")
     .description("write bundles/agent/ for a version of the agent; then run `skerry release agent`")

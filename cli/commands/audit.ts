@@ -1,16 +1,31 @@
 import { Command } from "commander";
 import { type AuditHead, findBreak } from "../../hub/common/audit/chain.ts";
 import { type AuditRow, auditRow } from "../../hub/common/audit/entry.ts";
+import { auditChanges } from "../../hub/common/texts/audit-text.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { plainJson } from "../../shared/plain-text.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { readText } from "../sign/signed-files.ts";
+import { type OutputOption, outputOption, wantsData } from "./options.ts";
 
-/** `skerry audit export|verify`: who changed what. */
+/** `skerry audit ls|export|verify`: who changed what. */
 export function auditCommand(context: CliContext): Command {
-  const command = new Command("audit").description("read and verify the log of what people changed");
+  const command = new Command("audit");
+  withTokenOptions(command.command("ls"))
+    .description("show who changed what and why, the oldest first")
+    .addOption(outputOption())
+    .action(async (options: HubOptions & OutputOption) => {
+      const entries = await readAll(context, options);
+      if (wantsData(options.output)) return context.printData(entries);
+      for (const entry of entries) {
+        const { at, who, action, target, reason } = entry;
+        const what = [action, target].filter(Boolean).join(" ");
+        context.print(`${at}  ${who}  ${what}${reason === null ? "" : `: ${reason}`}`);
+        context.print(auditChanges(entry).map((line) => `    ${line}`));
+      }
+    });
   withTokenOptions(command.command("export"))
     .description("print the whole log, one JSON object in each line, the oldest first")
     .action(async (options: HubOptions) => {

@@ -1,7 +1,6 @@
 import { Argument, Command } from "commander";
 import { plainText } from "../../shared/plain-text.ts";
 import { completeWords } from "../completion/complete-words.ts";
-import { liveNames } from "../completion/live-names.ts";
 import { SHELL_SCRIPTS } from "../completion/shell-scripts.ts";
 import type { CliContext } from "../context.ts";
 
@@ -23,7 +22,9 @@ export function completeCommand(context: CliContext): Command {
     if (found.kind === "files") return context.print("files");
     const typed = words.at(-1) ?? "";
     const candidates =
-      found.kind === "words" ? found.candidates : await liveNames(context, found.of, { ...found, typed });
+      found.kind === "words"
+        ? found.candidates
+        : await (await import("../completion/live-names.ts")).liveNames(context, found.of, { ...found, typed });
     const lines = candidates
       .filter(({ text }) => text.startsWith(typed))
       .map(({ text, description = "" }) => `${plainText(text)}\t${plainText(description)}`);

@@ -13,7 +13,7 @@ import { RENEW, SOON_MS } from "../inspect/ends-soon.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
 import { runProcess } from "../run-process.ts";
 import { readRootChain } from "../sign/root-chain.ts";
-import { type PersonOptions, withPersonOptions } from "./options.ts";
+import { type PersonOptions, wantsData, withPersonOptions } from "./options.ts";
 
 /** A hub of version 0.1.0 sends no more. */
 const ME = z.pick(meView, { name: true, roles: true });
@@ -30,7 +30,7 @@ export function doctorCommand(context: CliContext): Command {
       ...(await checkRepository(context)),
       ...(await checkHubAccess(context, options)),
     ];
-    if (options.output === "json") context.printJson(findings);
+    if (wantsData(options.output)) context.printData(findings);
     else context.print(findingLines(findings));
     context.setExitCode(findings.every(({ isOk }) => isOk) ? 0 : 1);
   });

@@ -8,10 +8,10 @@ import { signingKeys } from "../sign/local-keys.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import { roleKeys } from "../sign/sign-file.ts";
 import { writeHead } from "../sign/write-head.ts";
-import { openFleet, type SigningOptions, signAndPrint, withSigningOptions } from "./options.ts";
+import { openFleet, type SigningOptions, signAndPrint, withSigningOptions } from "./signing.ts";
 
 export function headCommand(context: CliContext): Command {
-  const command = new Command("head").description("sign the daily list of the newest versions");
+  const command = new Command("head");
   const sign = command
     .command("sign")
     .description("create head.json from the newest published versions and sign it; `skerry publish` publishes it");

@@ -23,7 +23,7 @@ import { PIPELINES, type PipelineKind, writePipeline } from "../init/pipeline.ts
 import { FLEET_FILES, type FleetFolders, writeFleet } from "../init/write-fleet.ts";
 import { fleetFolder } from "../private-folder.ts";
 import { pinRoot } from "../release/pinned-root.ts";
-import { openWorkplace } from "../release/workplace.ts";
+import { openSigningContext } from "../release/signing-context.ts";
 import { localKeys } from "../sign/local-keys.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";
@@ -110,9 +110,9 @@ async function startFleet(
 
 async function replaceHub(context: CliContext, options: InitOptions): Promise<void> {
   const { key, dryRun } = options;
-  const place = await openWorkplace(context, { key: key === undefined ? [] : [key], dryRun });
+  const signing = await openSigningContext(context, { key: key === undefined ? [] : [key], dryRun });
   const secrets = privateFolder(context, (await readRootChain(context.repo())).newest.document.fleet);
-  if (!(await makeNewHub(place, secrets, options, readGitToken(context, options))))
+  if (!(await makeNewHub(signing, secrets, options, readGitToken(context, options))))
     return context.print("dry run: nothing was written, committed or pushed");
   context.print(
     "",

@@ -18,7 +18,7 @@ import { readNewestRoots } from "../sign/lost-documents.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readText } from "../sign/signed-files.ts";
 import { readFleetLabels } from "../sign/write-site-records.ts";
-import { type OutputOption, type PersonOptions, withHubOptions, withPersonOptions } from "./options.ts";
+import { type OutputOption, type PersonOptions, wantsData, withHubOptions, withPersonOptions } from "./options.ts";
 
 interface CreateOptions extends PersonOptions {
   from?: string;
@@ -32,14 +32,14 @@ const DEFAULT_AGENT = { sources: [{ mirror: "hub" }] };
 const MOST_MACHINES = 10_000;
 
 export function joinCommand(context: CliContext): Command {
-  const command = new Command("join").description("create join files, with which new sites ask to join the fleet");
+  const command = new Command("join");
   const create = command
     .command("create <batch>")
     .description(
       "write the join files for a list of sites, or for one site with this name, and register them at the hub",
     )
     .option("--from <sites.csv>", "list of sites: columns site and bundles; serial, hostname, groups; labels")
-    .option("--for <duration>", "how long new sites may ask, such as 30d", "7d")
+    .option("--timeout, --for <duration>", "how long new sites may ask, such as 30d", "7d")
     .option("--each", "write one file for each site, which only this site can use")
     .option("--agent <file>", "keys of agent.yaml for all these sites, such as `sources` (default: the hub's mirror)");
   withPersonOptions(create).action(async (name: string, given: CreateOptions) => {
@@ -53,7 +53,7 @@ export function joinCommand(context: CliContext): Command {
     const published = new Set((await hub.fleet()).versions.map(({ bundle }) => bundle));
     context.printNotes("column", batch.notes);
     context.printNotes("warning", listWarnings(batch.sites, [...published], options.each !== true));
-    if (options.output === "json") return context.printJson({ ...registered, path: batch.path });
+    if (wantsData(options.output)) return context.printData({ ...registered, path: batch.path });
     const files = options.each ? "one join file for each site" : "one join file for all sites";
     context.print(
       isOne
@@ -68,7 +68,7 @@ export function joinCommand(context: CliContext): Command {
   withHubOptions(command.command("ls").description("list the batches of join files")).action(
     async (options: HubOptions & OutputOption) => {
       const { batches } = await new HubClient(context, options).joins();
-      if (options.output === "json") return context.printJson(batches);
+      if (wantsData(options.output)) return context.printData(batches);
       const rows = batches.map((batch) => [
         batch.name,
         stateOf(batch, context.now),
@@ -83,7 +83,7 @@ export function joinCommand(context: CliContext): Command {
     command.command("revoke <batch>").description("refuse new sites with the join files of a batch; its sites stay"),
   ).action(async (name: string, options: PersonOptions) => {
     const batch = await new HubClient(context, options).revokeJoinBatch(name, options.who);
-    if (options.output === "json") context.printJson(batch);
+    if (wantsData(options.output)) context.printData(batch);
     else context.print(`${name}: ${stateOf(batch, context.now)}`);
   });
   return command;

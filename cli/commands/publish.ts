@@ -6,7 +6,7 @@ import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
-import { openFleet } from "./options.ts";
+import { openFleet } from "./signing.ts";
 
 export const TO_OPTION = ["--to <folder>", "publish to this mirror folder instead of origin"] as const;
 

@@ -11,17 +11,17 @@ import type { HubOptions } from "../hub-client.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { rolloutsOf } from "../release/rollout-files.ts";
 import { release } from "../release/run-release.ts";
-import { openWorkplace, type Workplace, type WorkplaceOptions } from "../release/workplace.ts";
+import { type CommitOptions, openSigningContext, type SigningContext } from "../release/signing-context.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { withHubAddress } from "./options.ts";
-import { parseDuration, watchRollout } from "./rollout-status.ts";
+import { parseDuration, watchRollout } from "./rollout/status.ts";
 
 interface WatchOptions extends HubOptions {
   watch?: true;
   for?: number;
 }
 
-interface ReleaseOptions extends WorkplaceOptions, WatchOptions {
+interface ReleaseOptions extends CommitOptions, WatchOptions {
   all?: true;
   image?: string[];
   chart?: string[];
@@ -33,7 +33,7 @@ interface ReleaseOptions extends WorkplaceOptions, WatchOptions {
 const collect = (text: string, before: readonly string[] = []): string[] => [...before, text];
 
 /** For commands that sign, commit, publish and push. */
-export function withWorkplaceOptions(command: Command): Command {
+export function withCommitOptions(command: Command): Command {
   return command
     .option("--key <file>", "key to sign with; repeat it for several (default: those of `skerry init`)", collect)
     .option("--branch <name>", "push the commits to this branch for review, instead of main")
@@ -45,7 +45,7 @@ function withWatchOptions(command: Command): Command {
   return withHubAddress(
     command
       .addOption(watch.conflicts("branch"))
-      .option("--for <duration>", "stop watching after this time, such as 30m", parseDuration),
+      .option("--timeout, --for <duration>", "stop watching after this time, such as 30m", parseDuration),
   );
 }
 
@@ -65,22 +65,22 @@ export function releaseCommand(context: CliContext): Command {
     )
     .option("--second-key <file>", "also sign with this key; --delegate adds it to the root, and accepts a .pub file")
     .option("--to <folder>", "also publish the version to this mirror folder; its images go there, not to the hub");
-  return withWatchOptions(withWorkplaceOptions(command)).action(
+  return withWatchOptions(withCommitOptions(command)).action(
     async (name: string | undefined, options: ReleaseOptions) => {
       const { image: images = [], version, delegate, secondKey } = options;
       checkArguments(name, options);
-      const place = await openWorkplace(context, options);
+      const signing = await openSigningContext(context, options);
       const errors = new ErrorList();
       const plans: ReleasePlan[] = [];
       // One broken bundle must not hold back the others.
-      for (const folder of name === undefined ? await releasedFolders(place, errors) : [name]) {
+      for (const folder of name === undefined ? await releasedFolders(signing, errors) : [name]) {
         const request = { folder, images, charts: options.chart, version, delegate, secondKey };
-        const plan = await errors.attempt(() => release(place, request, options), null);
+        const plan = await errors.attempt(() => release(signing, request, options), null);
         if (plan !== null) plans.push(plan);
       }
       const faults = errors.sorted();
       if (faults.length > 0) throw combineErrors(faults);
-      await finish(place, plans, options);
+      await finish(signing, plans, options);
     },
   );
 }
@@ -89,10 +89,10 @@ export function bundleRemoveCommand(context: CliContext): Command {
   const command = new Command("remove")
     .description("release a version that deletes the bundle everywhere, in the waves of its rollouts")
     .argument("<name>", "folder in bundles/");
-  return withWatchOptions(withWorkplaceOptions(command)).action(
-    async (folder: string, options: WorkplaceOptions & WatchOptions) => {
-      const place = await openWorkplace(context, options);
-      await finish(place, [await release(place, { folder, images: [], remove: true }, options)], options);
+  return withWatchOptions(withCommitOptions(command)).action(
+    async (folder: string, options: CommitOptions & WatchOptions) => {
+      const signing = await openSigningContext(context, options);
+      await finish(signing, [await release(signing, { folder, images: [], remove: true }, options)], options);
     },
   );
 }
@@ -111,7 +111,7 @@ function checkArguments(name: string | undefined, { all, image = [], version }: 
 }
 
 /** The first release of a bundle is left to a person, because it can go to all sites. */
-async function releasedFolders({ context, checkout }: Workplace, errors: ErrorList): Promise<string[]> {
+async function releasedFolders({ context, checkout }: SigningContext, errors: ErrorList): Promise<string[]> {
   const { folder } = checkout.repository;
   const isReleased = async (name: string): Promise<boolean> => {
     const file = `bundles/${name}/bundle.yaml`;
@@ -127,7 +127,7 @@ async function releasedFolders({ context, checkout }: Workplace, errors: ErrorLi
   return found;
 }
 
-async function finish({ context, dryRun }: Workplace, plans: readonly ReleasePlan[], options: WatchOptions) {
+async function finish({ context, dryRun }: SigningContext, plans: readonly ReleasePlan[], options: WatchOptions) {
   if (dryRun) return context.print("dry run: nothing was changed");
   const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
   for (const { version, rollouts, wentBack } of options.watch ? plans : []) {

@@ -6,9 +6,9 @@ import { SITE_VERBS, VERBS } from "../../shared/run-verbs.ts";
 import type { Action } from "../../shared/user-roles.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
-import { type PersonOptions, withPersonOptions } from "./options.ts";
-import { findRun } from "./rollout-status.ts";
-import { findSite } from "./site-show.ts";
+import { type PersonOptions, wantsData, withPersonOptions } from "./options.ts";
+import { findRun } from "./rollout/status.ts";
+import { findSite } from "./site/show.ts";
 
 const ALL_VERBS = [
   ...new Set<Action>([
@@ -42,7 +42,7 @@ export function whoCanCommand(context: CliContext): Command {
         ...(options.site !== undefined && { labels: (await findSite(hub, options.site)).labels }),
       };
       const found = whoCan(list, verb, target);
-      if (options.output === "json") return context.printJson(found);
+      if (wantsData(options.output)) return context.printData(found);
       if (found.length === 0) return context.print(`${verb}: only the hub's shared token allows it`);
       const rows = found.map(({ who, grants }) => [who, grants.map(describeGrant).join("; ")]);
       context.printTable([["WHO", "ROLES"], ...rows]);

@@ -35,7 +35,7 @@ export function completeWords(program: Command, words: readonly string[]): Compl
   if (commands.length > 0 && given.length === 0) {
     return {
       kind: "words",
-      candidates: commands.map((each) => ({ text: each.name(), description: each.description() })),
+      candidates: commands.map((each) => ({ text: each.name(), description: each.summary() || each.description() })),
     };
   }
   const argument = command.registeredArguments[given.length] ?? command.registeredArguments.at(-1);
@@ -92,5 +92,9 @@ function namesFor(name: string, { argChoices }: Pick<Argument | Option, "argChoi
 function flagsOf(program: Command, command: Command, used: ReadonlyMap<string, string>): Candidate[] {
   const options = [...command.createHelp().visibleOptions(command), ...program.options];
   const unused = options.filter(({ long }) => long != null && !used.has(long));
-  return [...new Map(unused.map(({ long, description }) => [long ?? "", { text: long ?? "", description }])).values()];
+  // Commander keeps the first of two long names, such as `--timeout, --for`, in `short`.
+  const flags = unused.flatMap(({ long = "", short, description }) =>
+    [long, ...(short?.startsWith("--") ? [short] : [])].map((text) => [text, { text, description }] as const),
+  );
+  return [...new Map(flags).values()];
 }

@@ -11,7 +11,7 @@ import { sharesHub } from "../inspect/root-effects.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { editYaml } from "../release/edit-yaml.ts";
 import { missingSigners, waitsForSigner } from "../release/own-keys.ts";
-import type { Workplace } from "../release/workplace.ts";
+import type { SigningContext } from "../release/signing-context.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readSignedDocument, readTextOrEmpty, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
 import { type FleetSetup, fleetSetup, hubUrl, type SetupOptions } from "./fleet-setup.ts";
@@ -24,12 +24,12 @@ const CERTIFICATE = "keys/hub.crt";
  * so an interrupted call goes on with the same key. Returns false after a dry run.
  */
 export async function makeNewHub(
-  place: Workplace,
+  signing: SigningContext,
   secrets: string,
   options: SetupOptions,
   gitToken: string | null,
 ): Promise<boolean> {
-  const { context, checkout, keys } = place;
+  const { context, checkout, keys } = signing;
   const { folder, origin } = checkout.repository;
   const { chain, newest } = await readRootChain(folder);
   const current = newest.document;
@@ -39,8 +39,8 @@ export async function makeNewHub(
   const git = options.git ?? (typeof oldGit === "string" ? oldGit : undefined);
   const setup = fleetSetup({ fleet: current.fleet, ...(address && { hub: address }), ...(git && { git }) }, origin);
   const rule = { root: current, role: current.roles.root, namespace: ROOT_NAMESPACE };
-  printEffects(place, current, setup);
-  if (place.dryRun) return false;
+  printEffects(signing, current, setup);
+  if (signing.dryRun) return false;
   await keys.require(rule, "the next root");
 
   const identity = await keepHubIdentity(context, staged, setup);
@@ -48,7 +48,7 @@ export async function makeNewHub(
   const root = isSigned ? current : withHub(current, setup, identity, context.now);
   const [name = ""] = root.roles.assign.keys;
   const file = join(folder, `root/${root.number}.json`);
-  if (!isSigned) await writeNextRoot(place, file, current, root);
+  if (!isSigned) await writeNextRoot(signing, file, current, root);
   const missing = missingSigners(await keys.sign(file, rule), rule);
   await checkout.commit(["root", "root.yaml", keyFile(name), CERTIFICATE], `Name a new hub in root ${root.number}`);
   await checkout.push();
@@ -73,7 +73,7 @@ export async function makeNewHub(
   return true;
 }
 
-function printEffects({ context }: Workplace, current: RootDocument, { hub, git }: FleetSetup): void {
+function printEffects({ context }: SigningContext, current: RootDocument, { hub, git }: FleetSetup): void {
   const url = hubUrl(hub);
   context.print(`a new hub at ${url}, with a new assign key and certificate; it reads ${git}`);
   const isMoved = !sharesHub(current, { ...current, hubs: [{ url, ca: "" }] });
@@ -105,7 +105,7 @@ function withHub(current: RootDocument, { hub }: FleetSetup, identity: HubIdenti
 
 /** With its draft, or the next `skerry root rotate` would name the old hub again. */
 async function writeNextRoot(
-  { context: { journal }, checkout }: Workplace,
+  { context: { journal }, checkout }: SigningContext,
   file: string,
   current: RootDocument,
   root: RootDocument,

@@ -1,4 +1,5 @@
-import { compareVersions, type VersionContent } from "../../hub/common/mirror/compare-versions.ts";
+import { compareVersions, type ObjectChange, type VersionContent } from "../../hub/common/mirror/compare-versions.ts";
+import { shortenDigestsIn } from "../../shared/documents/short-digests.ts";
 import { jsonPointer } from "../../shared/documents/validate.ts";
 import { agentDeploymentRef, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
 import { type Difference, formatValue } from "../../shared/kubernetes/json-differences.ts";
@@ -24,16 +25,21 @@ export function removalEffect(running: readonly BundleVersion[], removal: Bundle
   return names.some((name) => name.startsWith(AGENT_DEPLOYMENT)) ? AGENTS_STAY : DELETES;
 }
 
+/** The objects that a site creates, changes or deletes when it goes from one version to the other. */
+export function changesBetween(before: BundleVersion, after: BundleVersion): ObjectChange[] {
+  const stays = (name: string) => after.manifest.remove === true && name.startsWith(AGENT_DEPLOYMENT);
+  return compareVersions(before, after).changes.filter(({ name }) => !stays(name));
+}
+
 /** One line per object: `+` added, `-` removed, `~` changed, followed by its changed fields. */
 export function diffBundles(before: BundleVersion, after: BundleVersion): string[] {
-  const stays = (name: string) => after.manifest.remove === true && name.startsWith(AGENT_DEPLOYMENT);
-  const changes = compareVersions(before, after).changes.filter(({ name }) => !stays(name));
-  return changes.flatMap(({ name, action, fields }) => [
+  return changesBetween(before, after).flatMap(({ name, action, fields }) => [
     `${SIGNS[action]} ${name}`,
     ...fields.map((field) => `    ${formatDifference(field)}`),
   ]);
 }
 
 function formatDifference({ path, before, after }: Difference): string {
-  return `${jsonPointer(path)}: ${formatValue(before, VALUE_MAX_LENGTH)} -> ${formatValue(after, VALUE_MAX_LENGTH)}`;
+  const [from, to] = [before, after].map((value) => shortenDigestsIn(formatValue(value, VALUE_MAX_LENGTH)));
+  return `${jsonPointer(path)}: ${from} -> ${to}`;
 }

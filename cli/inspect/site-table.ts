@@ -1,32 +1,20 @@
-import { stringify } from "yaml";
+import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import type { SiteRow } from "../../hub/common/contract/site.ts";
 import { CONDITION, CONNECTION } from "../../hub/common/texts/labels.ts";
 import { ownCause } from "../../hub/common/texts/site-reason.ts";
+import { shownCondition } from "../../hub/common/texts/site-warnings.ts";
 import { describeSuspension } from "../../shared/messages/suspension.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import { plainText } from "../../shared/plain-text.ts";
 import type { CliContext } from "../context.ts";
 import { CSV_FACTS, factColumns, WIDE_FACTS } from "../output/fact-columns.ts";
-import { type Cell, formatTable } from "../output/table.ts";
+import { formatCsv, type OutputFormat } from "../output/formats.ts";
+import type { Cell } from "../output/table.ts";
 import { toned } from "../output/tone.ts";
 
-export const SITE_FORMATS = ["wide", "json", "yaml", "csv"] as const;
-export type SiteFormat = (typeof SITE_FORMATS)[number];
-
-export function printSites(context: CliContext, sites: readonly SiteRow[], format: SiteFormat | undefined): void {
-  switch (format) {
-    case "json":
-      return context.printJson(sites);
-    case "yaml":
-      return context.print(stringify(sites, { lineWidth: 0 }).trimEnd().split("\n"));
-    case "csv":
-      return context.print(formatCsv(csvRows(sites)));
-    case "wide":
-      // Nothing is cut, as with kubectl.
-      return context.print(formatTable(withNames(wideRows(sites), sites)));
-    case undefined:
-      return context.printTable(withNames(rowsOf(sites), sites));
-  }
+export function printSites(context: CliContext, sites: readonly SiteRow[], format: OutputFormat | undefined): void {
+  if (format === "csv") context.print(formatCsv(csvRows(sites)));
+  else if (format === "json" || format === "yaml") context.printData(sites);
+  else context.printTable(withNames(format === "wide" ? wideRows(sites) : rowsOf(sites), sites));
 }
 
 /** Adds a second column where a site has a display name. */
@@ -39,7 +27,7 @@ function withNames(rows: Cell[][], sites: readonly SiteRow[]): Cell[][] {
 function rowsOf(sites: readonly SiteRow[]): Cell[][] {
   const rows = sites.map((site): Cell[] => [
     site.id,
-    toned(conditionOf(site), CONDITION[site.condition].tone),
+    toned(conditionOf(site), CONDITION[shownCondition(site)].tone),
     bundlesOf(site),
     problemsOf(site),
   ]);
@@ -47,8 +35,14 @@ function rowsOf(sites: readonly SiteRow[]): Cell[][] {
 }
 
 /** Like `Ready,SchedulingDisabled` of kubectl. */
-function conditionOf({ condition, suspended }: SiteRow): string {
-  return suspended === undefined ? condition : `${condition},suspended`;
+export function conditionOf(site: SiteView): string {
+  const remarks = [
+    shownCondition(site) === "rolledBack" && "rolled-back",
+    shownCondition(site) === "refused" && "refused",
+    site.held !== null && site.cause?.code !== "cloned" && "held",
+    site.suspended !== undefined && "suspended",
+  ];
+  return [site.condition, ...remarks].filter(Boolean).join(",");
 }
 
 function wideRows(sites: readonly SiteRow[]): Cell[][] {
@@ -101,21 +95,13 @@ function csvRows(sites: readonly SiteRow[]): string[][] {
     reasonsOf(site),
     ...facts.map(([, cell]) => (site.facts === undefined ? "" : cell(site.facts))),
   ]);
-  return [
-    [
-      "site",
-      "condition",
-      "connection",
-      "last heard",
-      "agent",
-      ...details,
-      ...labels,
-      ...bundles,
-      "why not",
-      ...facts.map(([title]) => title),
-    ],
-    ...rows,
-  ];
+  const own = ["site", "condition", "connection", "last heard", "agent", ...details];
+  const last = ["why not", ...facts.map(([title]) => title)];
+  // A reader that finds columns by name must never get a label or a bundle in place of another one.
+  const labelTitles = labels.map((name) => ([...own, ...last].includes(name) ? `label ${name}` : name));
+  const taken = new Set([...own, ...last, ...labels]);
+  const bundleTitles = bundles.map((name) => (taken.has(name) ? `bundle ${name}` : name));
+  return [[...own, ...labelTitles, ...bundleTitles, ...last], ...rows];
 }
 
 export function labelsOf({ labels }: Pick<SiteRow, "labels">): string {
@@ -158,18 +144,4 @@ function reasonsOf(site: SiteRow): string {
 export function causeOf(site: SiteRow): string | null {
   const isSaid = ownCause(site) === null && site.bundles.some(({ why }) => why !== null);
   return isSaid ? null : (site.cause?.message ?? null);
-}
-
-/** A spreadsheet runs a cell that begins with one of these as a formula. */
-const FORMULA = /^\s*[=+\-@]/;
-
-/** RFC 4180, a line for each row. A cell that looks like a formula gets a `'`, and stays text. */
-export function formatCsv(rows: readonly (readonly string[])[]): string[] {
-  return rows.map((row) => row.map(formatCell).join(","));
-}
-
-function formatCell(cell: string): string {
-  const text = plainText(cell);
-  const safe = FORMULA.test(text) ? `'${text}` : text;
-  return /[",]|^\s|\s$/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }

@@ -22,7 +22,7 @@ import { type RecordSecrets, signSites, validRecord } from "../sign/sign-sites.t
 import { readSignedDocument, readTextOrEmpty, writeUnsigned } from "../sign/signed-files.ts";
 import { readSiteRecord, type SiteDraft } from "../sign/write-site-records.ts";
 import { missingSigners, waitsForSigner } from "./own-keys.ts";
-import type { Workplace } from "./workplace.ts";
+import type { SigningContext } from "./signing-context.ts";
 
 const NAMED_SITES = 10;
 
@@ -44,7 +44,7 @@ export interface DraftChange {
 }
 
 /** Sites that are not retired. */
-export async function readSignedSites({ context, checkout }: Workplace, root: TrustedRoot): Promise<SignedSite[]> {
+export async function readSignedSites({ context, checkout }: SigningContext, root: TrustedRoot): Promise<SignedSite[]> {
   const { sites, faults } = await readSites(checkout.repository, root);
   const lost = [...faults.values()].filter(({ code }) => code === "record");
   if (lost.length > 0) throw combineErrors(lost.slice(0, NAMED_SITES));
@@ -123,7 +123,7 @@ export function nameSites(changes: readonly SignedSite[]): string {
 
 /** The drafts are written again from the records, so other edits of them would be lost. */
 export async function requireNoDraftEdits(
-  { checkout }: Workplace,
+  { checkout }: SigningContext,
   changes: readonly (RecordChange | DraftChange)[],
 ): Promise<void> {
   const edited = new Set(await checkout.changedFiles(["sites"]));
@@ -145,7 +145,7 @@ export async function requireNoDraftEdits(
  * A new record takes its number and its group keys from the file. So the file must have the signed
  * record, or the next one, which another signer has begun to sign.
  */
-async function restoreRecords({ context, checkout }: Workplace, changes: readonly DraftChange[], root: number) {
+async function restoreRecords({ context, checkout }: SigningContext, changes: readonly DraftChange[], root: number) {
   for (const { record, draft } of changes) {
     if (record === undefined) continue;
     const file = join(checkout.repository.folder, "sites", `${record.id}.json`);
@@ -158,16 +158,16 @@ async function restoreRecords({ context, checkout }: Workplace, changes: readonl
 
 /** As `publishDrafts`, for records that keep their keys. Other signers run `command`. */
 export function publishRecords(
-  place: Workplace,
+  signing: SigningContext,
   changes: readonly RecordChange[],
   subject: string,
   command: string,
 ): Promise<void> {
   const secrets = new Map(changes.map(({ next }) => [next.id, secretsOf(next)]));
   const drafts = changes.map(({ record, next }) => ({ record, draft: draftOf(next) }));
-  return publishDrafts(place, drafts, {
+  return publishDrafts(signing, drafts, {
     subject,
-    nextSigner: place.checkout.continuation(command),
+    nextSigner: signing.checkout.continuation(command),
     groupKeys: new Map(),
     secretsOf: ({ id }) => Promise.resolve(secrets.get(id) ?? NO_SECRETS),
   });
@@ -187,20 +187,20 @@ export interface DraftOptions extends RecordSecrets {
  * must sign them, too. Each step leaves what is done, so an interrupted call can be repeated.
  */
 export async function publishDrafts(
-  place: Workplace,
+  signing: SigningContext,
   changes: readonly DraftChange[],
   { subject, nextSigner, ...options }: DraftOptions,
 ): Promise<void> {
-  const { context, checkout, keys } = place;
+  const { context, checkout, keys } = signing;
   const { repository } = checkout;
   const roots = await readRootChain(repository.folder);
   const root = roots.newest.document;
   const rule = { root, role: root.roles.site, namespace: SITE_NAMESPACE };
-  await restoreRecords(place, changes, root.number);
+  await restoreRecords(signing, changes, root.number);
   const drafts = changes.map(({ draft }) => draft);
   const keyFiles = await keys.filesFor(rule);
-  const signing = () => signSites(context, repository.folder, roots.newest, drafts, { ...options, keyFiles });
-  const incomplete = await context.progress.during("signing", signing, { mayPrompt: true });
+  const sign = () => signSites(context, repository.folder, roots.newest, drafts, { ...options, keyFiles });
+  const incomplete = await context.progress.during("signing", sign, { mayPrompt: true });
   const ids = new Set(drafts.map(({ id }) => id));
   // Also the signatures of the records before, which are deleted now.
   const files = (await checkout.changedFiles(["sites"])).filter((file) => ids.has(file.split(/[/.]/)[1] ?? ""));

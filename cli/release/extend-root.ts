@@ -26,7 +26,7 @@ import { readSignedDocument, readTextOrEmpty, writeJournaled, writeUnsigned } fr
 import { editYaml } from "./edit-yaml.ts";
 import { missingSigners, waitsForSigner } from "./own-keys.ts";
 import { keyPath } from "./second-key.ts";
-import type { Workplace } from "./workplace.ts";
+import type { SigningContext } from "./signing-context.ts";
 
 /** The key that `skerry init` makes for bundles. */
 const RELEASE_KEY = "release";
@@ -127,7 +127,7 @@ export function withDelegation(root: RootDocument, delegation: Delegation, now: 
 }
 
 export async function printNextRoot(
-  { context, checkout }: Workplace,
+  { context, checkout }: SigningContext,
   { chain, newest }: RootChain,
   next: RootDocument,
   { pattern, keys, threshold, namespaces, kinds, podSecurity }: Delegation,
@@ -152,7 +152,7 @@ function newKeys(current: RootDocument, next: RootDocument): [name: string, line
  * too: they run `command`. `secondKey`: the name of a key that the delegation gains.
  */
 export async function signNextRoot(
-  { context, checkout, keys }: Workplace,
+  { context, checkout, keys }: SigningContext,
   root: RootDocument,
   delegation: Delegation,
   command: string,

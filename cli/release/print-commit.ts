@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { findBlobs } from "../git/repository.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
-import type { Workplace } from "./workplace.ts";
+import type { SigningContext } from "./signing-context.ts";
 
 /** A private key of SSH, TLS or age, or a join file. */
 const SECRET = /PRIVATE KEY-----(?:\s|\\n)+[\w+/]{40}|AGE-SECRET-KEY-1\w{58}|^kind: Join\/v1/m;
@@ -13,7 +13,7 @@ const SECRET = /PRIVATE KEY-----(?:\s|\\n)+[\w+/]{40}|AGE-SECRET-KEY-1\w{58}|^ki
  * if a change adds a secret, because a push cannot be taken back.
  */
 export async function printCommit(
-  { context, checkout }: Workplace,
+  { context, checkout }: SigningContext,
   paths: readonly string[],
   planned: Iterable<string> = [],
 ): Promise<void> {

@@ -7,15 +7,15 @@ import { readSiteRecord } from "../sign/write-site-records.ts";
 import { missingValueWarnings } from "./missing-values.ts";
 import { warnOfOldAgents } from "./old-agents.ts";
 import type { ReleasePlan } from "./plan-release.ts";
+import type { SigningContext } from "./signing-context.ts";
 import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
-import type { Workplace } from "./workplace.ts";
 
 /** The first agent that restarts Pods. Releases that older ones can run never ask the hub. */
 const RESTARTING_AGENT = "0.4.0";
 const RERUNNING_AGENT = "0.5.0";
 
 /** Names the workloads and the sites at which a version will not have its whole effect. */
-export async function warnOfLostEffects({ context, checkout }: Workplace, plan: ReleasePlan): Promise<void> {
+export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {
   const { name, built, before } = plan;
   const { minAgent, scope } = built.manifest;
   if (before !== null) context.printNotes("warning", unseenChanges(before, built));

@@ -36,14 +36,18 @@ import { printCommit } from "./print-commit.ts";
 import { warnOfLostEffects } from "./release-warnings.ts";
 import type { RolloutOfBundle } from "./rollout-files.ts";
 import { keyPath } from "./second-key.ts";
-import type { Workplace } from "./workplace.ts";
+import type { SigningContext } from "./signing-context.ts";
 
 /**
  * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step
  * leaves what is done already, so a call after an interruption or by a second signer goes on.
  */
-export async function release(place: Workplace, request: ReleaseRequest, mirror: MirrorOptions): Promise<ReleasePlan> {
-  const { context, checkout, keys } = place;
+export async function release(
+  signing: SigningContext,
+  request: ReleaseRequest,
+  mirror: MirrorOptions,
+): Promise<ReleasePlan> {
+  const { context, checkout, keys } = signing;
   const roots = await readRootChain(checkout.repository.folder);
   const planning = () => planRelease(context, checkout, roots, request);
   const plan = await context.progress.during(`building bundles/${request.folder}`, planning);
@@ -53,34 +57,35 @@ export async function release(place: Workplace, request: ReleaseRequest, mirror:
   for (const { file, deployed } of plan.wentBack) {
     context.print(`${file} went back from ${version} to ${deployed}; add --version ${version} to roll it out again`);
   }
-  if (plan.isPublished && !place.dryRun) {
+  if (plan.isPublished && !signing.dryRun) {
     const { repository } = checkout;
     const published = await findVersion(repository, name, version);
     await publishImagesOf(context, repository.folder, published.manifest, mirror);
-    await copyToFolder(place, roots, { ...published, file: "" }, mirror);
+    await copyToFolder(signing, roots, { ...published, file: "" }, mirror);
   }
   if (plan.isPublished && toSign.length === 0) {
     context.print(`${name}@${version}: nothing is new`);
     return plan;
   }
-  const sites = await countSites(place, plan);
-  if (newDelegation !== null) await printNextRoot(place, roots, root, newDelegation);
-  await warnOfLostEffects(place, plan);
-  await printPlan(place, plan);
-  await printRollouts(place, plan, toSign, sites);
-  if (place.dryRun) return plan;
+  const sites = await countSites(signing, plan);
+  if (newDelegation !== null) await printNextRoot(signing, roots, root, newDelegation);
+  await warnOfLostEffects(signing, plan);
+  await printPlan(signing, plan);
+  await printRollouts(signing, plan, toSign, sites);
+  if (signing.dryRun) return plan;
   if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
   else if (!plan.isPublished) await keys.require(bundleRule(root, name), `${name}@${version}`);
-  await requireRolloutsForOthers(place, plan);
+  await requireRolloutsForOthers(signing, plan);
   const command = `skerry release ${request.folder}`;
   const author = await authorOfChange(checkout, plan);
   await saveDraft(draft, context.journal);
   await checkout.commit([draft.path], `${request.remove ? "Remove" : "Release"} ${name} ${version}`, author);
-  if (newDelegation !== null) await signNextRoot(place, root, newDelegation, withRights(command, plan), plan.secondKey);
+  if (newDelegation !== null)
+    await signNextRoot(signing, root, newDelegation, withRights(command, plan), plan.secondKey);
   // An interrupted release may have left its root.
   else await checkout.commit(rootFilesOf(plan), `Delegate ${name} in root ${root.number}`);
-  if (!plan.isPublished) await publishVersion(place, plan, command, mirror);
-  const unsigned = await writeRollouts(place, plan, toSign, sites);
+  if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
+  const unsigned = await writeRollouts(signing, plan, toSign, sites);
   const files = (await listFolder(join(draft.folder, "rollouts"))).map((file) => `rollouts/${file}`);
   const paths = files.filter((file) => toSign.some((rollout) => file.startsWith(`rollouts/${rollout.name}.`)));
   await checkout.commit([...paths, signaturesPath(name)], `Roll out ${name} ${version}`, author);
@@ -101,7 +106,7 @@ function withRights(command: string, { delegates, secondKey }: ReleasePlan): str
   return `${command} --delegate${secondKey === undefined ? "" : ` --second-key ${keyPath(secondKey)}`}`;
 }
 
-async function printPlan({ context }: Workplace, plan: ReleasePlan): Promise<void> {
+async function printPlan({ context }: SigningContext, plan: ReleasePlan): Promise<void> {
   const { name, version, built, before } = plan;
   const { manifest } = built;
   context.printNotes("warning", built.warnings);
@@ -118,10 +123,15 @@ async function printPlan({ context }: Workplace, plan: ReleasePlan): Promise<voi
 }
 
 /** Anyone who can push can change a rollout file, so its signers see all of it. */
-async function printRollouts(place: Workplace, plan: ReleasePlan, toSign: readonly RolloutOfBundle[], sites: number) {
-  const { context } = place;
+async function printRollouts(
+  signing: SigningContext,
+  plan: ReleasePlan,
+  toSign: readonly RolloutOfBundle[],
+  sites: number,
+) {
+  const { context } = signing;
   const { version, draft } = plan;
-  await printCommit(place, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits.keys());
+  await printCommit(signing, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits.keys());
   for (const { file, deployed } of plan.outdated)
     context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
   for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
@@ -134,7 +144,7 @@ async function printRollouts(place: Workplace, plan: ReleasePlan, toSign: readon
 }
 
 /** The last signer rolls out, and would do so without the changes that only this checkout has. */
-async function requireRolloutsForOthers({ checkout, keys }: Workplace, plan: ReleasePlan): Promise<void> {
+async function requireRolloutsForOthers({ checkout, keys }: SigningContext, plan: ReleasePlan): Promise<void> {
   const { root, name } = plan;
   const [where] = await checkout.changedFiles(plan.outdated.map(({ file }) => file));
   if (where === undefined || plan.isPublished) return;
@@ -152,7 +162,7 @@ async function requireRolloutsForOthers({ checkout, keys }: Workplace, plan: Rel
  * hub would refuse the rollout.
  */
 async function countSites(
-  { checkout, context }: Workplace,
+  { checkout, context }: SigningContext,
   { name, draft, outdated, built }: ReleasePlan,
 ): Promise<number> {
   if (outdated.every(({ deployed }) => deployed !== null)) return 0;
@@ -187,8 +197,8 @@ function signaturesPath(bundle: string): string {
   return `signatures/${bundle}`;
 }
 
-async function publishVersion(place: Workplace, plan: ReleasePlan, command: string, mirror: MirrorOptions) {
-  const { context, checkout, keys } = place;
+async function publishVersion(signing: SigningContext, plan: ReleasePlan, command: string, mirror: MirrorOptions) {
+  const { context, checkout, keys } = signing;
   const { name, version, draft } = plan;
   const { journal } = context;
   const { folder } = checkout.repository;
@@ -224,11 +234,11 @@ async function publishVersion(place: Workplace, plan: ReleasePlan, command: stri
   context.print(`published ${name}@${version} sha256:${built.digest}`);
   context.printNotes("left out", leftOut);
   context.printNotes("warning", warnings);
-  await copyToFolder(place, roots, staged, mirror);
+  await copyToFolder(signing, roots, staged, mirror);
 }
 
 async function copyToFolder(
-  { context, checkout }: Workplace,
+  { context, checkout }: SigningContext,
   roots: RootChain,
   version: StagedBundle,
   { to }: MirrorOptions,
@@ -264,7 +274,7 @@ function nextRollout({ name, version, built }: ReleasePlan, { text }: RolloutOfB
 
 /** Returns a file that others must sign, too; null if there is none. */
 async function writeRollouts(
-  { context: { journal }, keys }: Workplace,
+  { context: { journal }, keys }: SigningContext,
   plan: ReleasePlan,
   rollouts: readonly RolloutOfBundle[],
   sites: number,

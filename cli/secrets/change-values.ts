@@ -7,7 +7,7 @@ import { documentAt } from "../git/document-history.ts";
 import { nameSites, publishRecords, type RecordChange, requireNoDraftEdits } from "../release/change-records.ts";
 import { missingSigners, waitsForSigner } from "../release/own-keys.ts";
 import { rolloutsOf } from "../release/rollout-files.ts";
-import type { Workplace } from "../release/workplace.ts";
+import type { SigningContext } from "../release/signing-context.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
 import { SIGN_COMMAND, siteRule } from "./read-values-file.ts";
@@ -20,7 +20,7 @@ export function nextDocument(file: ValuesFile): SignedDocument {
 
 /** Adds the user's signatures, and commits. Returns the error to throw if others must sign, too. */
 async function commitValues(
-  { context, checkout, keys }: Workplace,
+  { context, checkout, keys }: SigningContext,
   { newest }: RootChain,
   { body, signatures }: SignedDocument,
   subject: string,
@@ -46,28 +46,31 @@ async function commitValues(
 
 /** Each step leaves what is done, so `secret sign` goes on after an interruption. */
 export async function publishValues(
-  place: Workplace,
+  signing: SigningContext,
   roots: RootChain,
   document: SignedDocument,
   changes: readonly RecordChange[],
   subject: string,
   needsRun = true,
 ): Promise<void> {
-  const { context, checkout, keys } = place;
+  const { context, checkout, keys } = signing;
   if (changes.length > 0) context.print(`sign ${nameSites(changes)}`);
-  await requireNoDraftEdits(place, changes);
-  if (place.dryRun) return context.print("dry run: nothing was changed");
+  await requireNoDraftEdits(signing, changes);
+  if (signing.dryRun) return context.print("dry run: nothing was changed");
   await keys.require(siteRule(roots.newest.document), VALUES_PATH);
-  const waits = await commitValues(place, roots, document, subject);
+  const waits = await commitValues(signing, roots, document, subject);
   const sites = changes.length === 1 ? nameSites(changes) : `${changes.length} sites`;
   if (changes.length === 0) await checkout.push();
-  else await publishRecords(place, changes, `Change the secret values of ${sites}`, SIGN_COMMAND);
+  else await publishRecords(signing, changes, `Change the secret values of ${sites}`, SIGN_COMMAND);
   if (waits !== null) throw waits;
-  if (needsRun) await printNextRuns(place, changes);
+  if (needsRun) await printNextRuns(signing, changes);
 }
 
 /** A site keeps the values of its old record until it is assigned again. */
-export async function printNextRuns({ context, checkout }: Workplace, changes: readonly RecordChange[]): Promise<void> {
+export async function printNextRuns(
+  { context, checkout }: SigningContext,
+  changes: readonly RecordChange[],
+): Promise<void> {
   for (const [bundle, changed] of changesByBundle(changes)) {
     for (const { name, deployed } of await rolloutsOf(checkout, bundle)) {
       if (deployed === null) continue;

@@ -9,7 +9,7 @@ import type { CliContext } from "../context.ts";
 import { documentAt } from "../git/document-history.ts";
 import { pendingChanges, type RecordChange, type SignedSite } from "../release/change-records.ts";
 import { requirePinnedRoot } from "../release/pinned-root.ts";
-import type { Workplace } from "../release/workplace.ts";
+import type { SigningContext } from "../release/signing-context.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readSignedDocument } from "../sign/signed-files.ts";
 import { readSiteRecord, type SecretsOfDraft } from "../sign/write-site-records.ts";
@@ -24,7 +24,7 @@ export function sealerOf(context: CliContext, file: ValuesFile): Sealer {
 
 /** With the values that their new labels and bundles select. */
 export async function withCurrentValues(
-  { context, checkout }: Workplace,
+  { context, checkout }: SigningContext,
   changes: readonly RecordChange[],
 ): Promise<RecordChange[]> {
   const { folder } = checkout.repository;

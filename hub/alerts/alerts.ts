@@ -2,6 +2,7 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { TurnQueue } from "../../shared/process/turn-queue.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
+import type { HealthCounts } from "../common/contract/fleet.ts";
 import { RetryingSender } from "../sending/retrying-sender.ts";
 import type { Alert, AlertState } from "../store/alert-state.ts";
 import type { Writer } from "../store/store.ts";
@@ -16,6 +17,7 @@ export interface AlertsOptions {
   stored: AlertState;
   receivers: readonly Receiver[];
   problems(): Promise<Problems>;
+  health(): HealthCounts;
   writer: Pick<Writer, "commit">;
   clock: Clock;
   random: Random;
@@ -80,7 +82,7 @@ export class Alerts {
       describe: ({ id }) => ({ alert: id }),
       unsent: () => [...unsentAlerts(this.state, receiver.name), ...this.toRepeat(receiver)],
       send: async (alert) => {
-        await receiver.send(notificationOf(alert, { fleet, page }));
+        await receiver.send(notificationOf(alert, { fleet, page, health: this.options.health() }));
         this.repeated.set(`${receiver.name} ${alert.id}`, clock.monotonic());
       },
       onSent: (alert) => this.update((state) => withSent(state, alert, receiver.name, names)),

@@ -1,5 +1,7 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import type { HealthCounts } from "../common/contract/fleet.ts";
+import { describeHealth } from "../common/texts/site-health.ts";
 import type { Alert, AlertKind, AlertPhase } from "../store/alert-state.ts";
 import { phaseOf } from "./next-alerts.ts";
 
@@ -57,14 +59,42 @@ function about(first: string, total: number, many: string, state: string): [stri
   return [`${what} ${is} ${state}`, `${what} ${is} no longer ${state}`];
 }
 
-export function notificationOf(alert: Alert, { fleet, page }: { fleet: string; page: string | null }): Notification {
+/** What to do about an alert. The text of an alert about a run has its own next step. */
+const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
+  paused: null,
+  approval: null,
+  refused: "To see what was refused, run `skerry fleet events`.",
+  offline: "Offline sites keep running what they have. To list them, run `skerry site ls --state offline`.",
+  stuck: "To see what each site waits for, run `skerry site ls`.",
+  backup: "Run `skerry-hub backup` at the hub.",
+  certificate: "Give the hub a new certificate.",
+  database: "Check the disk or the database server of the hub. Sites keep running what they have.",
+  repository: "Check the Git server and the hub's token for it. Sites keep running what they have.",
+  node: "To see the nodes of a site, run `skerry site show SITE`.",
+  disk: "To see the disks of a site, run `skerry site show SITE`.",
+  clock: "Check the time synchronization at the site.",
+  kubeCertificate: "Renew the certificates. With k3s, restart k3s on each node, servers first.",
+};
+
+interface NotificationContext {
+  fleet: string;
+  page: string | null;
+  /** Of the whole fleet, at the time at which the notification is sent. */
+  health: HealthCounts;
+}
+
+export function notificationOf(alert: Alert, { fleet, page, health }: NotificationContext): Notification {
   const { id, kind, subjects, first, total, words, since, endedAt } = alert;
   const state = phaseOf(alert);
   const [open, ended] = TITLES[kind](first, total);
   const names = listFirst(subjects, SHOWN_SUBJECTS);
+  const next = NEXT_STEPS[kind];
   const lines = [
-    ...(state === "open" && words !== "" ? [words] : []),
+    describeHealth(health),
+    // Only the hub puts line breaks into the text about a run. Other texts can come from a site.
+    ...(state === "open" && words !== "" ? (next === null ? words.split("\n") : [words]) : []),
     ...(subjects.length > 0 && total > 1 ? [state === "open" ? names : `Not yet: ${names}`] : []),
+    ...(state === "open" && next !== null ? [next] : []),
     `Since ${formatTimestamp(since)}${endedAt === null ? "" : `, until ${formatTimestamp(endedAt)}`}`,
   ];
   return {

@@ -1,18 +1,17 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { HubCause, SiteCause } from "../common/contract/fleet.ts";
-import type { PauseReason } from "../common/contract/run-status.ts";
 import { phaseSince } from "../rollout/phase.ts";
-import type { Run } from "../rollout/run.ts";
-import { describePause, describeStatus } from "../rollout/run-status.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { AlertKind } from "../store/alert-state.ts";
 import { failureReasons } from "../views/failure-reasons.ts";
+import { fleetFacts, runSummary } from "../views/run-summary.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import { machineWarnings } from "../views/site-facts.ts";
-import type { Snapshot } from "../views/snapshot.ts";
+import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
 import { isForOtherSites } from "../views/wanted-refusals.ts";
 import type { Problem, Problems } from "./next-alerts.ts";
+import { oneLine } from "./notification.ts";
 
 /** After this time people hear of a problem; `certificate`: so long before its end. */
 export type AlertTimes = Readonly<Record<"offline" | "stuck" | "backup" | "certificate", number>>;
@@ -56,11 +55,11 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
     kubeCertificate: new Map<string, Problem>(),
   } satisfies Record<AlertKind, Map<string, Problem>>;
   const context = conditionContext(snapshot);
-  for (const { run, status, blockers = [] } of context.runs) {
-    const [since, afterMs] = [phaseSince(run), 0];
+  for (const seen of context.runs) {
+    const { run, status, blockers = [] } = seen;
     const isFrozen = blockers.length > 0 && blockers.every((each) => each.kind === "freeze" || "status" in each);
-    if (status.kind === "paused" && !isFrozen) problems.paused.set(run.id, pauseProblem(run, status.why, snapshot));
-    if (status.kind === "approval") problems.approval.set(run.id, { since, afterMs, words: describeStatus(status) });
+    if (status.kind === "paused" && !isFrozen) problems.paused.set(run.id, runProblem(seen, snapshot));
+    if (status.kind === "approval") problems.approval.set(run.id, runProblem(seen, snapshot));
   }
   for (const member of snapshot.members) {
     if (member.retired === true) continue;
@@ -90,13 +89,19 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
   return problems;
 }
 
-/** With the most frequent reason that the sites gave. */
-function pauseProblem(run: Run, why: PauseReason, { members }: Snapshot): Problem {
-  const problem = { since: phaseSince(run), afterMs: 0, words: describePause(why) };
-  if (!("failed" in why)) return problem;
-  const [reason] = failureReasons(run, new Map(members.map((member) => [member.id, member])));
-  if (reason === undefined) return { ...problem, afterMs: REASON_WAIT_MS };
-  return { ...problem, words: `${problem.words}. ${reason.first[0]}: ${reason.words}` };
+/** Says what happened, the most frequent reason that the sites gave, and what to do next. */
+function runProblem(seen: RunSnapshot, snapshot: Snapshot): Problem {
+  const { run, status } = seen;
+  const fleet = fleetFacts(snapshot);
+  const { words, next } = runSummary(seen, fleet);
+  const hasFailed = status.kind === "paused" && "failed" in status.why;
+  const [reason] = hasFailed ? failureReasons(run, fleet.members) : [];
+  const lines = [words, reason && `${reason.first[0]} reports: ${reason.words}`, next];
+  return {
+    since: phaseSince(run),
+    afterMs: hasFailed && reason === undefined ? REASON_WAIT_MS : 0,
+    words: lines.flatMap((line) => (line === undefined ? [] : oneLine(line))).join("\n"),
+  };
 }
 
 function addHubProblems(

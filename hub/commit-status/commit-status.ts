@@ -1,45 +1,66 @@
 import { assertNever } from "../../shared/errors.ts";
-import type { Run } from "../rollout/run.ts";
-import { describePause } from "../rollout/run-status.ts";
-import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import { describeHealth, NONE_UNHEALTHY } from "../common/texts/site-health.ts";
+import { describePause } from "../rollout/pause-text.ts";
+import { joinSentences } from "../rollout/run-status.ts";
 import type { CommitStatus } from "../store/store.ts";
+import { fleetFacts, nextStep, runHealth } from "../views/run-summary.ts";
+import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
 
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 
-/** One for each rollout, at the commit that last changed its file. Deleted files have none. */
-export function currentStatuses(rollouts: Iterable<SeenRollout>, runs: Iterable<Run>): CommitStatus[] {
-  const lastRuns = new Map([...runs].map((run) => [run.rollout, run]));
-  return [...rollouts].flatMap(({ name, commit, sha256, refused }): CommitStatus[] => {
+/**
+ * Each rollout has one status, at the commit that last changed its file. Returns those that differ
+ * from what was sent.
+ *
+ * A Git host takes only a limited number of statuses for a commit, and the health of a large fleet
+ * changes all the time. So a status is sent when the run changes, and once more when the last
+ * unhealthy site of a stopped run has recovered.
+ */
+export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, CommitStatus>): CommitStatus[] {
+  const lastRuns = new Map(snapshot.runs.map((seen) => [seen.run.rollout, seen]));
+  return snapshot.rollouts.flatMap(({ name: rollout, commit, sha256, refused }): CommitStatus[] => {
     if (sha256 === null || !COMMIT.test(commit)) return [];
-    if (refused !== null) return [{ rollout: name, commit, state: "error", words: refused }];
-    const run = lastRuns.get(name);
-    return run === undefined ? [] : [{ rollout: name, commit, ...statusOf(run) }];
+    const before = sent.get(rollout)?.commit === commit ? sent.get(rollout) : undefined;
+    if (refused !== null) return before?.words === refused ? [] : [{ rollout, commit, state: "error", words: refused }];
+    const seen = lastRuns.get(rollout);
+    if (seen === undefined) return [];
+    const [state, happened] = stateOf(seen);
+    const text = joinSentences([happened, nextStep(seen)]);
+    const isSent = before?.state === state && before.words.endsWith(text);
+    if (isSent && (state !== "failure" || before.words.startsWith(NONE_UNHEALTHY))) return [];
+    const health = runHealth(seen.run, fleetFacts(snapshot));
+    return isSent && health.unhealthy > 0
+      ? []
+      : [{ rollout, commit, state, words: `${describeHealth(health)} ${text}` }];
   });
 }
 
-function statusOf({ id, phase, plan, target }: Run): Pick<CommitStatus, "state" | "words"> {
+/** GitHub shows only 140 characters, so these sentences are shorter than those of the page. */
+function stateOf({ run: { id, phase, plan, target } }: RunSnapshot): [CommitStatus["state"], string] {
   const version = `${target.bundle} ${target.version}`;
   switch (phase.kind) {
     case "planned":
-      return { state: "pending", words: `${id}: ${version} is waiting to start` };
+      return ["pending", `${id} waits to start with ${version}`];
     case "preparing":
-      return { state: "pending", words: `${id}: sites are preparing ${version}` };
+      return ["pending", `In ${id}, sites are preparing ${version}`];
     case "rolling": {
-      const wave = `wave ${plan.waves[phase.wave]?.name}, ${phase.wave + 1} of ${plan.waves.length}`;
-      return { state: "pending", words: `${id}: rolling out ${version} to ${wave}` };
+      const wave = `wave "${plan.waves[phase.wave]?.name}" (${phase.wave + 1} of ${plan.waves.length})`;
+      return ["pending", `${id} is rolling ${version} out to ${wave}`];
     }
     case "paused":
-      return { state: "failure", words: `${id} paused: ${describePause(phase.because)}` };
+      return [
+        phase.because.kind === "person" ? "pending" : "failure",
+        `Paused ${describePause(phase.because, { partial: true })}`,
+      ];
     case "completed":
-      return { state: "success", words: `${id}: ${version} completed` };
+      return ["success", `${id} has completed with ${version}`];
     case "reverting":
-      return { state: "failure", words: `${id} is reverting: ${describePause(phase.because)}` };
     case "reverted":
-      return { state: "failure", words: `${id} reverted: ${describePause(phase.because)}` };
+      return ["failure", `${id} is ${phase.kind} ${describePause(phase.because, { partial: true })}`];
     case "aborted":
-      return { state: "failure", words: `${id} aborted by ${phase.who}: ${phase.reason}` };
+      return ["failure", `${id} was aborted by ${phase.who}: ${phase.reason}`];
     case "superseded":
-      return { state: "failure", words: `${id} superseded by ${phase.by}` };
+      return ["failure", `${id} was superseded by ${phase.by}`];
     default:
       return assertNever(phase);
   }

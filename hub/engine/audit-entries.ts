@@ -6,9 +6,9 @@ import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { requireThreshold } from "../../shared/verify/threshold.ts";
 import { recordEntry, rootEntry } from "../audit/document-entries.ts";
 import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../common/audit/entry.ts";
+import type { LogCommand, RepairCommand } from "../people/commands.ts";
 import type { AcceptedRecord } from "../repository/repository-state.ts";
 import type { Run } from "../rollout/run.ts";
-import type { LogCommand, RepairCommand } from "../views/snapshot.ts";
 import type { RolloutChange } from "./rollout-changes.ts";
 
 /** What a person asked the hub to do. */

@@ -4,7 +4,6 @@ import { DETAILS_KEY, descriptionOf } from "../../shared/documents/site-details.
 import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { preparationsOf } from "../assignments/set-items.ts";
-import { currentStatuses } from "../commit-status/commit-status.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { newSite } from "../fleet/apply-message.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
@@ -51,7 +50,7 @@ export class EngineState {
   private published: ReadonlyMap<string, Target> = new Map();
   /** What an earlier release has stored, in today's form. It is stored before anything else. */
   converted: Batch | null;
-  private readonly sentStatuses = new Map<string, CommitStatus>();
+  readonly sentStatuses = new Map<string, CommitStatus>();
   /** Sites grouped by what a prepared revision would change there. */
   readonly previewGroups = new SiteGroups();
   /** Hashes of the stored diffs, by run. */
@@ -117,13 +116,6 @@ export class EngineState {
       record: isValid ? { number: accepted.record.number, document: accepted.document } : null,
       head: this.head === null ? null : { number: this.head.head.number, document: this.head.document },
     };
-  }
-
-  unsentStatuses(): CommitStatus[] {
-    return currentStatuses(this.rollouts.values(), this.runs.values()).filter((status) => {
-      const sent = this.sentStatuses.get(status.rollout);
-      return sent?.commit !== status.commit || sent.state !== status.state || sent.words !== status.words;
-    });
   }
 
   /** Parsed when the site is heard first: a hub that starts has thousands of them. */

@@ -10,7 +10,8 @@ import { withChangedValues } from "../fleet/values-since.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
-import { whyNotDuringPause } from "../people/limit-pause.ts";
+import type { FleetCommand, FleetCommandResult, Repeatable, RunCommand, SiteCommand } from "../people/commands.ts";
+import { forbidden, whyNotDuringPause } from "../people/limit-pause.ts";
 import { type PolledRepository, RepositoryPoller } from "../repository/repository-poller.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
@@ -18,17 +19,8 @@ import type { RollbackPreview } from "../rollout/revert.ts";
 import type { Run } from "../rollout/run.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, Notice, SiteAssignment, Store, Writer } from "../store/store.ts";
-import { forbidden } from "../views/limited/limited-commands.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
-import type {
-  FleetCommand,
-  FleetCommandResult,
-  HubPort,
-  Repeatable,
-  RunCommand,
-  SiteCommand,
-  Snapshot,
-} from "../views/snapshot.ts";
+import type { HubPort, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, recordAuditEntries, repairAuditEntry, rootAuditEntries } from "./audit-entries.ts";
 import { planCommand } from "./commands.ts";

@@ -4,10 +4,10 @@
  */
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { PauseEntry } from "../fleet/pause-entry.ts";
-import type { Freeze, Meta } from "../store/store.ts";
-import { entryOf, isInEffect, isSameEntry } from "../views/fleet-pause.ts";
-import type { FleetCommand } from "../views/snapshot.ts";
+import type { Freeze, PauseEntry } from "../fleet/pause-entry.ts";
+import { entryOf, isInEffect, isSameEntry } from "../fleet/pause-entry.ts";
+import type { FleetCommand } from "../people/commands.ts";
+import type { Meta } from "../store/store.ts";
 
 /**
  * The pauses of the fleet at this time, the freezes first. A freeze that has ended stays stored, so

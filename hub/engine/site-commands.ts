@@ -2,13 +2,13 @@ import { AppError } from "../../shared/errors.ts";
 import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import { isRepeated, withRequest } from "../fleet/requests.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
+import type { SiteCommand } from "../people/commands.ts";
 import { factsOfBundle } from "../rollout/bundle-facts.ts";
 import { rolloutOf } from "../rollout/run-id.ts";
 import { siteState } from "../rollout/sites/evidence.ts";
 import { askAgain, revertSite } from "../rollout/sites/site-requests.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
-import type { SiteCommand } from "../views/snapshot.ts";
 import { auditEntries } from "./audit-entries.ts";
 import type { EngineState } from "./engine-state.ts";
 

@@ -11,6 +11,8 @@ import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import type { Origin } from "../common/audit/entry.ts";
 import type { JoinBatchView, JoinList, NewJoinBatch } from "../common/contract/joins.ts";
 import type { JoinBatch, JoinToken, StoredJoinRequest } from "../joins/join-batch.ts";
+import { type JoiningMachine, joinBatchView, joinList } from "../joins/join-list.ts";
+import type { JoinCall, JoinPort, JoinResult } from "../joins/join-port.ts";
 import {
   type JoinContext,
   type JoinRefusal,
@@ -22,8 +24,6 @@ import {
 import type { AcceptedRecord } from "../repository/repository-state.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, StoredState, Writer } from "../store/store.ts";
-import type { JoinCall, JoinPort, JoinResult } from "../views/join-port.ts";
-import { type JoiningMachine, joinBatchView, joinList } from "../views/join-view.ts";
 import type { EngineState } from "./engine-state.ts";
 import { joinRecords } from "./join-records.ts";
 

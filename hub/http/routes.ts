@@ -121,7 +121,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   });
   addSiteRoutes(app);
   addRolloutRoutes(app);
-  addBundleRoutes(app);
+  addBundleRoutes(app, hub);
   addEventRoutes(app);
   addDocumentRoute(app);
   app.get("/api/v1/stream", (context) => streamFleet(context, access, "views"));

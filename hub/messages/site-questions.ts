@@ -5,7 +5,8 @@ import type { RepairRequest } from "../../shared/messages/site-repair.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import type { Site } from "../fleet/site.ts";
-import type { ObjectsAnswer, RepairOutcome } from "../views/snapshot.ts";
+import type { RepairOutcome } from "../people/commands.ts";
+import type { ObjectsAnswer } from "../views/snapshot.ts";
 import type { Question } from "./ask-site.ts";
 
 /** The first agent version that knows each question. Older agents refuse the question. */

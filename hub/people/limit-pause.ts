@@ -1,3 +1,4 @@
+import { AppError } from "../../shared/errors.ts";
 import type { SiteVerb, Verb } from "../../shared/run-verbs.ts";
 
 /** These verbs hand a version out to more sites. */
@@ -14,4 +15,9 @@ export function whyNotDuringPause(verb: Verb | SiteVerb, { paused, restored }: F
   if (paused !== undefined && HANDS_OUT.has(verb)) return `the fleet is paused: ${verb} needs a role without limits`;
   if (restored == null || !HANDS_OUT.has(verb)) return null;
   return `the hub was restored, and starts nothing yet: ${verb} needs a role without limits`;
+}
+
+/** The error for a request that the limits of a role do not allow. */
+export function forbidden(message: string): AppError {
+  return new AppError("sender", message, { fix: "ask a person whose role is not limited to some sites or bundles" });
 }

@@ -3,9 +3,11 @@ import { Alerts } from "../alerts/alerts.ts";
 import type { AlertsConfig } from "../alerts/config.ts";
 import { problemsOf } from "../alerts/problems.ts";
 import { receiversOf } from "../alerts/receivers.ts";
+import { countHealth } from "../common/texts/site-health.ts";
 import type { MetricsSources } from "../metrics/hub-metrics.ts";
 import type { AlertState } from "../store/alert-state.ts";
 import type { Writer } from "../store/store.ts";
+import { fleetFacts } from "../views/run-summary.ts";
 import type { HubEnvironment } from "./environment.ts";
 
 interface AlertParts {
@@ -15,7 +17,7 @@ interface AlertParts {
   environment: HubEnvironment;
 }
 
-/** Returns a function that stops it. */
+/** Returns a function that stops the alerts. */
 export async function startAlerts(
   config: AlertsConfig,
   { sources, stored, writer, environment }: AlertParts,
@@ -36,6 +38,10 @@ export async function startAlerts(
     problems: async () => {
       const health = { backupAt: await backupAt(), certificateEndsAt: certificateEndsAt() };
       return problemsOf(read(), { ...health, refusals: counters.lastRefusals }, times);
+    },
+    health: () => {
+      const { members, healthOf } = fleetFacts(read());
+      return countHealth(Array.from(members.keys(), healthOf));
     },
     writer,
   });

@@ -1,5 +1,6 @@
 import { followFiles } from "../../shared/files/follow-files.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
+import { unsentStatuses } from "../commit-status/commit-status.ts";
 import { gitHost } from "../commit-status/git-host.ts";
 import type { HubConfig } from "../config.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -7,7 +8,7 @@ import type { EngineState } from "../engine/engine-state.ts";
 import { RetryingSender } from "../sending/retrying-sender.ts";
 import type { HubEnvironment } from "./environment.ts";
 
-/** Returns a function that stops it. */
+/** Starts to send commit statuses to the Git server. Returns a function that stops the sender. */
 export function startStatusSender(
   config: NonNullable<HubConfig["repository"]["status"]>,
   { engine, state, environment }: { engine: Engine; state: EngineState; environment: HubEnvironment },
@@ -29,7 +30,7 @@ export function startStatusSender(
     what: "the commit status",
     effect: "status.send",
     describe: ({ rollout, commit }) => ({ rollout, commit }),
-    unsent: () => state.unsentStatuses(),
+    unsent: () => unsentStatuses(engine.read(), state.sentStatuses),
     send: (status) => host().send(status),
     onSent: (status) => engine.recordSentStatus(status),
   });

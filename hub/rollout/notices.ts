@@ -1,7 +1,8 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
+import { describePause, pauseDetails } from "./pause-text.ts";
 import { openWave, type Phase, type Run } from "./run.ts";
-import { describePause, describeRollback } from "./run-status.ts";
+import { describeRollback } from "./run-status.ts";
 
 /** An event of a run, for people. */
 export interface RunNotice {
@@ -56,7 +57,7 @@ function describeChange(before: Run, after: Run): string | null {
     case "rolling":
       return was === wave ? null : `${id}: wave ${plan.waves[phase.wave]?.name} opened`;
     case "paused":
-      return `${id} paused: ${describePause(phase.because)}`;
+      return [`${id} paused ${describePause(phase.because, target)}`, ...pauseDetails(phase.because)].join(". ");
     case "reverting":
       return revert === undefined ? null : `${id} ${describeRollback(revert, after)}`;
     case "reverted":

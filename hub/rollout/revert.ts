@@ -1,3 +1,4 @@
+import { isReportOf, type ReportItem } from "../../shared/messages/report.ts";
 import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
 import { finishedJobsAt } from "../common/waves/finished-jobs.ts";
 import type { ExcludedSite } from "../common/waves/plan.ts";
@@ -7,12 +8,15 @@ import { type BundleFacts, bundleFacts } from "./bundle-facts.ts";
 import { desiredVersion } from "./desired-version.ts";
 import type { Revert, Run } from "./run.ts";
 import { itemOf, siteState } from "./sites/evidence.ts";
+import type { Destination } from "./way-back.ts";
 
 /** What a revert does, for people who decide about it. */
 export interface RollbackPreview {
   /** Sites that go back. */
   sites: number;
-  /** Of these: sites where a phase with `noReturn` has migrated the data. */
+  /** Further sites that have rolled back already, for example on their own after a failure. */
+  alreadyBack?: number;
+  /** Of `sites`, those where a phase with `noReturn` has migrated the data. */
   migrated?: number;
   /** Sites that took the version and cannot go back. */
   left: readonly ExcludedSite[];
@@ -65,15 +69,28 @@ function preview(run: Run, scope: Scope, before: BundleFacts, members: Iterable<
   const facts = bundleFacts(bundle, runs, hub, now);
   const back: FleetMember[] = [];
   const left: ExcludedSite[] = [];
-  let migrated = 0;
+  let [migrated, alreadyBack] = [0, 0];
   for (const member of members) {
-    const way = desiredVersion(siteState(member, bundle), facts, () => true).wayBack;
+    const site = siteState(member, bundle);
+    const way = desiredVersion(site, facts, () => true).wayBack;
     if (way?.run.id !== run.id) continue;
     if (way.kind === "stays") left.push({ site: member.id, code: way.code, why: way.why });
     else back.push(member);
     if (way.kind === "back" && way.isMigrated) migrated += 1;
+    if (way.kind === "back" && isBack(site.item, way)) alreadyBack += 1;
   }
-  return { sites: back.length, ...(migrated > 0 && { migrated }), left, jobs: finishedJobsAt(back, bundle) };
+  return {
+    sites: back.length - alreadyBack,
+    ...(alreadyBack > 0 && { alreadyBack }),
+    ...(migrated > 0 && { migrated }),
+    left,
+    jobs: finishedJobsAt(back, bundle),
+  };
+}
+
+/** A site that has accepted the version and has not begun it still has to be called back. */
+function isBack(item: ReportItem | undefined, { target, record }: Destination): boolean {
+  return item?.state === "reverted" && isReportOf(item, { ...target, record });
 }
 
 /**

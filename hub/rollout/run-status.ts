@@ -1,217 +1,199 @@
 import { downloadsImages } from "../../shared/documents/rollout.ts";
-import { assertNever, type ErrorCode } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import type { Failure, FinishedJob, PauseReason } from "../common/contract/run-status.ts";
-import { type NotCounted, type RunStatus, type SiteSample, type WaveProgress } from "../common/contract/run-status.ts";
+import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../common/contract/run-status.ts";
+import { isOrAre, sitesOf } from "../common/texts/site-health.ts";
+import { describePause, pauseDetails } from "./pause-text.ts";
 import type { Revert, Run } from "./run.ts";
 
-/** One line: `canary: 3 of 4 healthy for 6 of 10 s; waiting for s-2 (applying)`. */
-export function describeStatus(status: RunStatus): string {
-  return "partial" in status ? describePartial(status) : describeWhole(status);
+type Sentence = string | null | false | undefined;
+type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
+
+/**
+ * The sentences for each status of a run. A status that is `partial` belongs to a person who sees
+ * only some of the sites, so its sentences give no figure of the gate.
+ */
+const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, version: string) => Sentence[] } = {
+  preparing: ({ ready, of, needed, partial, ...sites }) => [
+    partial && "Too few sites are ready for the first wave to open",
+    `${partial ? "In your part of the fleet, " : ""}${sitesOf(ready, of)} ${isOrAre(ready)} ready${partial ? "" : gateNeeds(needed, of)}`,
+    waitingFor(sites.waitingFor),
+    named(sites.notReady, withCode, "not ready"),
+    ...notCounted(sites),
+  ],
+  moving: (status) => [
+    status.partial && `In wave "${status.wave}", too few sites are updated and healthy`,
+    ...waveProgress(status, gateNeeds(status.needed, status.of)),
+  ],
+  soaking: (status) => [
+    `Wave "${status.wave}" has soaked for ${ofDuration(status.shortestSeconds, status.soakSeconds)}`,
+    ...waveProgress(status, ""),
+  ],
+  quorum: ({ wave, counted, of, needed, returning, partial, ...sites }) => {
+    if (returning) {
+      return [
+        "The hub has just started, and waits up to 1 min for the sites that were connected before",
+        !partial && `${sitesOf(counted, of)} ${isOrAre(counted)} back`,
+        !partial && named(sites.offline, withNote, "missing"),
+      ];
+    }
+    const available = partial ? "too few sites are" : `${sitesOf(counted, of)} ${isOrAre(counted)}`;
+    return [
+      `${inWave(wave)}, ${available} available${partial ? "" : `, and the gate needs ${needed}`}`,
+      ...notCounted(sites),
+    ];
+  },
+  approval: ({ wave, given, needed, notBy }) => [
+    `${wave === null ? "The start of the run" : `Wave "${wave}"`} has ${given.length} of ${needed} approvals${given.length === 0 ? "" : `, from ${firstOf(given)}`}`,
+    notBy !== null && `${notBy} started the run and cannot approve it`,
+  ],
+  after: ({ rollout, forSeconds, soakSeconds }) => [
+    forSeconds === null
+      ? `The run waits for rollout ${rollout} to complete with this version`
+      : `The run waits for rollout ${rollout}, which has soaked for ${ofDuration(forSeconds, soakSeconds)}`,
+  ],
+  queued: ({ run, rollout, site, sites, partial }) => [
+    partial
+      ? `The run waits for ${run === rollout ? "another run" : run}, which updates some of the same sites`
+      : `The run waits for ${run} of rollout ${rollout}, which updates the same sites (${firstOf([site], sites)})`,
+  ],
+  paused: ({ why, also = [], finishing, keeping, partial }, version) => [
+    `Paused ${describePause(why, { version, partial })}`,
+    ...pauseDetails(why, partial),
+    ...also.map((other) => `It is also paused ${describePause(other, { version, partial })}`),
+    keepingIt(keeping),
+    finishing !== undefined && finishing.count > 0 && `${namesOf(finishing, withOutcome)} may still finish`,
+  ],
+  reverting: (status, version) => rollback("Reverting", status, version),
+  reverted: (status, version) => rollback("Reverted", status, version),
+  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, partial }, version) => [
+    `Completed${healthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy, of)}`,
+    waitingFor(behind),
+    fleetPaused && "The fleet is paused",
+    stopped && `The version is stopped ${describePause(stopped, { version, partial })}`,
+    stopped && keepingIt(keeping),
+    partial && ONLY_OWN,
+  ],
+  aborted: ({ who, reason }) => [`Aborted by ${who}: ${reason}`],
+  superseded: ({ by }) => [`Superseded by ${by}`],
+};
+
+const ONLY_OWN = "Only your sites are counted";
+
+/** Says what has happened to a run and what it waits for, in whole sentences on one line. */
+export function describeStatus(status: RunStatus, version = "the version"): string {
+  const describe = SENTENCES[status.kind] as (status: RunStatus, version: string) => Sentence[];
+  return joinSentences(describe(status, version));
 }
 
-/** It says what the run waits for, and gives no figure of the gate. */
-function describePartial(status: RunStatus): string {
-  switch (status.kind) {
-    case "preparing":
-      return `too few sites are ready; of your sites, ${describeWhole({ ...status, needed: status.of })}`;
-    case "moving":
-    case "soaking": {
-      const gate =
-        status.kind === "moving"
-          ? "too few sites are healthy"
-          : `soaking for ${ofDuration(status.shortestSeconds, status.soakSeconds)}`;
-      const own = status.of === 0 ? "" : `; of your sites, ${status.healthy} of ${status.of} healthy`;
-      return `${status.wave}: ${gate}${own}${describeWaiting(status)}`;
-    }
-    case "quorum":
-      if (status.returning) return "waiting up to 1 min for the sites that were connected before the hub started";
-      return `${nameOf(status.wave)}: too few sites are available${describeNotCounted(status)}`;
-    case "queued":
-      return `waiting for ${status.run === status.rollout ? "another run" : status.run}, which updates some of the same sites`;
-    case "paused":
-      return describeWhole(status, describePartialPause);
-    default:
-      return `${describeWhole(status, describePartialPause)}; only your sites are counted`;
-  }
+/** Ends each sentence with a full stop, unless a reason that a person wrote already ends it. */
+export function joinSentences(sentences: readonly Sentence[]): string {
+  return sentences.flatMap((text) => (text ? [/[.!?]$/.test(text) ? text : `${text}.`] : [])).join(" ");
 }
 
-function describePartialPause(why: PauseReason): string {
-  const own = (sites: readonly string[]) => `of your sites: ${sites.length === 0 ? "none" : firstOf(sites)}`;
-  switch (why.kind) {
-    case "failures":
-    case "cannotPass":
-      return `${why.wave}: too many sites failed; ${own(why.failed.map(withOutcomeAndCode))}`;
-    case "notReady":
-      return `too many sites are not ready; ${own(why.failed.map(withCode))}`;
-    case "nobody":
-      return `${nameOf(why.wave)}: no site can show that the version works`;
-    case "silent":
-      return `more than ${why.atMost} of the sites are offline; ${own(why.sites)}`;
-    default:
-      return describePause(why);
-  }
+function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string): Sentence[] {
+  const { kind, wave, healthy, of, partial } = status;
+  const where = partial ? "In your part of the fleet, " : kind === "moving" ? `${inWave(wave)}, ` : "";
+  return [
+    of > 0 && `${where}${updated(healthy, of)}${partial ? "" : needs}`,
+    waitingFor(status.waitingFor),
+    ...notCounted(status),
+  ];
 }
 
-function describeWhole(status: RunStatus, describeReason = describePause): string {
-  switch (status.kind) {
-    case "preparing": {
-      const progress = `${status.ready} of ${status.of} ready${describeNeeded(status)}`;
-      const sites = list("waiting for", status.waitingFor, withOutcome) + list("not ready:", status.notReady, withCode);
-      return progress + sites + describeNotCounted(status);
-    }
-    case "moving":
-      return `${status.wave}: ${status.healthy} of ${status.of} healthy${describeNeeded(status)}${describeWaiting(status)}`;
-    case "soaking": {
-      const soaked = ofDuration(status.shortestSeconds, status.soakSeconds);
-      return `${status.wave}: ${status.healthy} of ${status.of} healthy for ${soaked}${describeWaiting(status)}`;
-    }
-    case "quorum": {
-      const { wave, counted, of, needed, returning } = status;
-      if (returning) {
-        const missing = list("missing:", status.offline, siteOnly);
-        return `waiting up to 1 min for the sites that were connected before the hub started: ${counted} of ${of} are back${missing}`;
-      }
-      return `${nameOf(wave)}: ${counted} of ${of} sites available, ${needed} needed${describeNotCounted(status)}`;
-    }
-    case "approval": {
-      const { wave, given, needed, notBy } = status;
-      const by = given.length === 0 ? "" : `; approved by ${firstOf(given)}`;
-      const starter = notBy === null ? "" : `; ${notBy} started the run and cannot approve it`;
-      return `${nameOf(wave)}: ${given.length} of ${needed} approvals${by}${starter}`;
-    }
-    case "after": {
-      const { rollout, forSeconds, soakSeconds } = status;
-      if (forSeconds === null) return `waiting for rollout ${rollout} to complete with this version`;
-      return `waiting for rollout ${rollout}: completed for ${ofDuration(forSeconds, soakSeconds)}`;
-    }
-    case "queued": {
-      const { run, rollout, site, sites } = status;
-      return `waiting for ${run} of rollout ${rollout}, which updates the same sites: ${firstOf([site], sites)}`;
-    }
-    case "reverting":
-    case "reverted": {
-      const { kind, why, back, of, behind, left, jobs, keeping } = status;
-      const notBack = left.length === 0 ? "" : `; cannot go back: ${firstOf(left)}`;
-      const sites = list("waiting for", behind, withOutcome) + notBack + describeKeeping(keeping);
-      const stopped = kind === "reverted" && back === 0 && of > 0 ? "the run is stopped, but " : "";
-      return `${kind}: ${stopped}${back} of ${of} back on their previous version${sites}${describeJobs(jobs)}; ${describeReason(why)}`;
-    }
-    case "paused": {
-      const { why, also = [], finishing, keeping } = status;
-      const reasons = [why, ...also].map(describeReason).join("; also paused: ");
-      return `paused: ${reasons}${describeKeeping(keeping)}${list("may still finish:", finishing, withOutcome)}`;
-    }
-    case "completed": {
-      const { healthy, of, behind, fleetPaused, stopped, keeping } = status;
-      const stop = stopped === undefined ? "" : `; stopped ${describeReason(stopped)}${describeKeeping(keeping)}`;
-      const pause = (fleetPaused ? "; the fleet is paused" : "") + stop;
-      const passed = healthy === 0 && of > 0 ? "all waves passed, but now " : "";
-      return `completed: ${passed}${healthy} of ${of} healthy${list("waiting for", behind, withOutcome)}${pause}`;
-    }
-    case "aborted":
-      return `aborted by ${status.who}: ${status.reason}`;
-    case "superseded":
-      return `superseded by ${status.by}`;
-    default:
-      return assertNever(status);
-  }
+function rollback(phase: string, status: StatusOf<"reverting" | "reverted">, version: string): Sentence[] {
+  const { why, back, of, behind, left, jobs, keeping, partial } = status;
+  return [
+    `${phase} ${describePause(why, { version, partial })}`,
+    ...pauseDetails(why, partial),
+    of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${back === 1 ? "has" : "have"} rolled back`,
+    waitingFor(behind),
+    left.length > 0 && `${firstOf(left)} cannot roll back`,
+    keepingIt(keeping),
+    jobs.length > 0 && `A rollback does not undo ${jobNames(jobs)}`,
+    partial && ONLY_OWN,
+  ];
 }
 
-export function describePause(why: PauseReason): string {
-  switch (why.kind) {
-    case "failures": {
-      const sites = firstOf(why.failed.map(withOutcomeAndCode));
-      return `${why.wave}: ${why.failed.length} of ${why.ended} failed, more than ${why.over}: ${sites}`;
-    }
-    case "cannotPass": {
-      const possible = `at most ${why.counted - why.failed.length} of ${why.counted} can become healthy`;
-      return `${why.wave}: ${possible}, ${why.needed} needed; failed: ${firstOf(why.failed.map(withOutcomeAndCode))}`;
-    }
-    case "notReady": {
-      const possible = `at most ${why.counted - why.failed.length} of ${why.counted} can become ready`;
-      return `${possible}, ${why.needed} needed; not ready: ${firstOf(why.failed.map(withCode))}`;
-    }
-    case "nobody":
-      return `${nameOf(why.wave)}: no site can show that the version works; ahead, skipped or ineligible: ${why.sites} of ${why.sites}`;
-    case "silent":
-      return `${why.sites.length} of ${why.of} sites are offline, more than ${why.atMost}: ${firstOf(why.sites)}`;
-    case "person":
-      return `by ${why.who}: ${why.reason}`;
-    case "file":
-      return why.words;
-    default:
-      return assertNever(why);
-  }
-}
-
-/** `pos-3 of pos 1.2.0 was reverted: by ada: wrong prices`. */
+/** For example: `pos 1.2.0 was reverted in run pos-3 by ada: wrong prices`. */
 export function describeStop({ id, target, revert, abort }: Pick<Run, "id" | "target" | "revert" | "abort">): string {
-  const how = revert ? `reverted: ${describePause(revert.because)}` : `aborted by ${abort?.who}: ${abort?.reason}`;
-  return `${id} of ${target.bundle} ${target.version} was ${how}`;
+  const cause = revert ? describePause(revert.because, { version: "it" }) : `by ${abort?.who}: ${abort?.reason}`;
+  return `${target.bundle} ${target.version} was ${revert ? "reverted" : "aborted"} in run ${id} ${cause}`;
 }
 
+/** The text of the event with which a rollback begins. It follows the id of the run. */
 export function describeRollback({ covers, because, jobs }: Revert, run: Pick<Run, "plan" | "sites">): string {
   const sites = typeof covers === "number" ? `wave ${run.plan.waves[covers]?.name}` : "all sites";
   const left = [...run.sites].flatMap(([site, { why, returnTo }]) => (returnTo === null ? [`${site} (${why})`] : []));
-  const reasons = firstOf(left);
-  const notBack = left.length === 0 ? "" : `; cannot go back: ${reasons}`;
-  return `sends ${sites} back to the previous version: ${describePause(because)}${notBack}${describeJobs(jobs)}`;
+  const notBack = left.length === 0 ? "" : `; ${firstOf(left)} cannot roll back`;
+  return `is reverted at ${sites} ${describePause(because)}${notBack}${describeJobs(jobs)}`;
 }
 
-/** Empty if there are none. */
+/** Returns a clause to append to the text of an event, or nothing if no Job has run. */
 export function describeJobs(jobs: readonly FinishedJob[]): string {
-  const names = jobs.map(({ job, sites }) => `Job ${job}${sites === 1 ? "" : ` (${sites} sites)`}`);
-  return jobs.length === 0 ? "" : `; not undone: ${firstOf(names)}`;
+  return jobs.length === 0 ? "" : `; a rollback does not undo ${jobNames(jobs)}`;
 }
 
-function nameOf(wave: string | null): string {
-  return wave ?? "before the first wave";
+function jobNames(jobs: readonly FinishedJob[]): string {
+  return firstOf(jobs.map(({ job, sites }) => `Job ${job}${sites === 1 ? "" : ` (${sites} sites)`}`));
 }
 
-function describeNeeded({ needed, of }: { needed: number; of: number }): string {
-  return needed === of ? "" : `, ${needed} needed`;
+function updated(healthy: number, of: number): string {
+  return `${sitesOf(healthy, of)} ${isOrAre(healthy)} updated and healthy`;
 }
 
-function describeWaiting(progress: WaveProgress): string {
-  return list("waiting for", progress.waitingFor, withOutcome) + describeNotCounted(progress);
+function inWave(wave: string | null): string {
+  return wave === null ? "Before the first wave" : `In wave "${wave}"`;
 }
 
-function describeNotCounted({ offline, held, deferred }: NotCounted): string {
-  return list("offline:", offline, siteOnly) + list("held:", held, siteOnly) + list("deferred:", deferred, withReason);
+function gateNeeds(needed: number, of: number): string {
+  return needed === of ? "" : `, and the gate needs ${needed}`;
 }
 
-function describeWait(code: ErrorCode): string {
-  return code === "rushed" ? "waits for its signed delay" : "waits for another bundle";
+function waitingFor(sites: SiteSample): Sentence {
+  return sites.count > 0 && `The run waits for ${namesOf(sites, withOutcome)}`;
 }
 
-const siteOnly = ({ site, note }: Failure) => (note === undefined ? site : `${site} (${note})`);
-const withOutcome = (site: Failure) => `${site.site} (${describeOutcome(site)})`;
-const describeOutcome = (site: Failure) => {
-  if (site.note === "node-down") return `its node ${site.node} is not ready`;
-  if (site.note === "disconnected") return "not connected, soon counted as offline";
-  return site.note ?? (downloadsImages(site) ? "downloading images" : site.outcome);
-};
-const withReason = ({ site, code }: Failure) => (code === null ? site : `${site} (${describeWait(code)})`);
-const withCode = ({ site, code }: Failure) => `${site} (${code})`;
-const withOutcomeAndCode = ({ site, outcome, code }: Failure) =>
-  `${site} (${code === null ? outcome : `${outcome}, ${code}`})`;
-
-function describeKeeping(sites: SiteSample | undefined): string {
-  return list("still on the reverted version:", sites, siteOnly);
+function keepingIt(sites: SiteSample | undefined): Sentence {
+  return sites && named(sites, withNote, "still on the reverted version");
 }
 
-function list(label: string, sites: SiteSample | undefined, describe: (site: Failure) => string): string {
-  return sites === undefined || sites.count === 0
-    ? ""
-    : `; ${label} ${firstOf(sites.first.map(describe), sites.count)}`;
+function notCounted({ offline, held, deferred }: NotCounted): Sentence[] {
+  return [named(offline, withNote, "offline"), named(held, withNote, "held"), named(deferred, withWait, "deferred")];
+}
+
+function named(sites: SiteSample, describe: (site: Failure) => string, state: string): Sentence {
+  return sites.count > 0 && `${namesOf(sites, describe)} ${isOrAre(sites.count)} ${state}`;
+}
+
+function namesOf({ first, count }: SiteSample, describe: (site: Failure) => string): string {
+  return firstOf(first.map(describe), count);
+}
+
+function withNote({ site, note }: Failure): string {
+  return note === undefined ? site : `${site} (${note})`;
+}
+
+function withCode({ site, code }: Failure): string {
+  return `${site} (${code})`;
+}
+
+function withWait({ site, code }: Failure): string {
+  if (code === null) return site;
+  return `${site} (waiting for ${code === "rushed" ? "its signed delay" : "another bundle"})`;
+}
+
+function withOutcome(progress: Failure): string {
+  const { site, note, node, outcome } = progress;
+  if (note === "node-down") return `${site} (its node ${node} is not ready)`;
+  if (note === "disconnected") return `${site} (not connected, soon counted as offline)`;
+  return `${site} (${note ?? (downloadsImages(progress) ? "downloading images" : outcome)})`;
 }
 
 function firstOf(items: readonly string[], count: number = items.length): string {
   return listFirst(items, 3, count);
 }
 
-/** Both in the unit that suits the longer one, rounded down: `6 of 10 s`. */
+/** Gives both times in the unit that suits the longer one, rounded down: `6 of 10 s`. */
 function ofDuration(seconds: number, of: number): string {
   const [unit, size] = of < 120 ? ["s", 1] : of < 7200 ? ["min", 60] : ["h", 3600];
   return `${Math.floor(seconds / size)} of ${Math.floor((of / size) * 10) / 10} ${unit}`;

@@ -1,8 +1,8 @@
 import { allowedVerbs, isVerbAllowed, type RunVerb, VERBS, type Verb, WAVE_VERBS } from "../../shared/run-verbs.ts";
 import { approvalsFor, isSamePerson, missingApproval } from "./approvals.ts";
 import type { Blocker } from "./blockers.ts";
+import { describePause } from "./pause-text.ts";
 import { type Approval, hasPause, isAutomatic, openWave, type Run } from "./run.ts";
-import { describePause } from "./run-status.ts";
 import { FAILURES, type SiteProgress } from "./sites/site-progress.ts";
 
 /**

@@ -4,6 +4,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import type { AuditHead } from "../common/audit/chain.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
 import { withStoredBlockCodes } from "../fleet/blocked.ts";
+import { type FleetPause, type Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import type { Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
@@ -17,8 +18,6 @@ import type { AlertState } from "./alert-state.ts";
 import {
   type CommitStatus,
   damagedDatabase,
-  type FleetPause,
-  type Freeze,
   type HubEvent,
   type Meta,
   type Person,

@@ -6,7 +6,7 @@ import type { SiteEvent } from "../../shared/messages/event.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { UserRole } from "../../shared/user-roles.ts";
 import type { AuditEntry, AuditRow } from "../common/audit/entry.ts";
-import type { PauseEntry } from "../fleet/pause-entry.ts";
+import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import type { Assigned, Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
@@ -205,23 +205,6 @@ export interface Meta {
   freezes?: readonly Freeze[];
   /** The last `fleet pause` or `fleet resume` of each person. */
   requests?: readonly PastRequest[];
-}
-
-/** A pause of the fleet between two times on the hub's clock, in ms since 1970. */
-export interface Freeze {
-  who: string;
-  reason: string;
-  from: number;
-  /** If this is null, the freeze lasts until a person resumes the fleet. */
-  until: number | null;
-}
-
-/** People paused all rollouts. New runs are paused too, until a person resumes the fleet. */
-export interface FleetPause {
-  /** When the first person paused the fleet. */
-  at: number;
-  /** Who paused the fleet. Freezes that have begun come first. */
-  by: readonly PauseEntry[];
 }
 
 /** An event of a site, or of the hub itself. */

@@ -7,7 +7,7 @@ import type { BundleVersion } from "../repository/repository-state.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { DELIVERY_WINDOW_MS, deliveryOf } from "../rollout/delivery.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
-import { bundleHistory } from "./bundle-history.ts";
+import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
 import { knownVersions } from "./known-versions.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 import { removedBundles } from "./version-traits.ts";
@@ -37,7 +37,7 @@ export function bundleList(snapshot: Snapshot): BundleList {
 }
 
 /** Null where the hub knows no bundle of this name. */
-export function bundleDetails(bundle: string, snapshot: Snapshot): BundleDetails | null {
+export function bundleDetails(bundle: string, snapshot: Snapshot, changes: VersionChanges): BundleDetails | null {
   const { members, bundles } = snapshot;
   const runs = allRuns(snapshot).filter(({ target }) => target.bundle === bundle);
   const names = knownVersions(snapshot);
@@ -76,7 +76,7 @@ export function bundleDetails(bundle: string, snapshot: Snapshot): BundleDetails
       waiting: sampleOf(waiting.get(key)),
     };
   });
-  const history = bundleHistory(runs.filter((run) => "sites" in run));
+  const history = bundleHistory(runs, members, changes);
   return { bundle, versions, history, delivery: deliveryView(runs, snapshot.now) };
 }
 

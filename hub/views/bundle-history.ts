@@ -1,56 +1,132 @@
+import { setImmediate } from "node:timers/promises";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
+import type { EventKind } from "../../shared/messages/event.ts";
 import type { BundleDetails } from "../common/contract/bundle.ts";
-import type { Run } from "../rollout/run.ts";
+import type { FleetMember } from "../fleet/site.ts";
+import type { AnyRun } from "../rollout/archived-run.ts";
+import { itemOf } from "../rollout/sites/evidence.ts";
+import type { HubPort } from "./snapshot.ts";
 
-/** More would not be seen in a plot. */
+/** A chart cannot show more points in time than this. */
 const MAX_TIMES = 200;
+const EVENTS_PER_READ = 1000;
+/** The hub keeps events for a limited time, and this bounds the memory of a hub that runs longer. */
+const MAX_CHANGES_PER_SITE = 32;
+/** After each of these events, the site runs the version that the event names. */
+const CHANGING: ReadonlySet<EventKind> = new Set(["applying", "committed", "reverted"]);
 
-interface Change {
-  at: number;
-  site: string;
-  /** That the site runs from then on. */
+/** A site began to run a version. `at` is by the site's clock, and never later than `storedAt`. */
+export interface VersionChange {
   digest: string;
+  at: number;
+  storedAt: number;
 }
 
-/** How many sites ran each version of a bundle over time. `runs`: of this bundle, oldest first. */
-export function bundleHistory(runs: readonly Run[]): BundleDetails["history"] {
-  const lastRuns = new Map(runs.map((run) => [shortenDigest(run.target.digest), run]));
-  const versions = [...lastRuns].map(([digest, run]) => ({
-    version: run.target.version,
+/** The changes of one bundle by site, oldest first. */
+export type VersionChanges = ReadonlyMap<string, readonly VersionChange[]>;
+
+/**
+ * Remembers when each site changed its versions. The first request reads all stored events, and
+ * later requests read only the new ones.
+ */
+export class VersionLog {
+  readonly #hub: Pick<HubPort, "events">;
+  readonly #bundles = new Map<string, Map<string, VersionChange[]>>();
+  #newestRow = 0;
+  #reading: Promise<void> = Promise.resolve();
+
+  constructor(hub: Pick<HubPort, "events">) {
+    this.#hub = hub;
+  }
+
+  async changesOf(bundle: string): Promise<VersionChanges> {
+    const read = () => this.#readNewEvents();
+    await (this.#reading = this.#reading.then(read, read));
+    return this.#bundles.get(bundle) ?? new Map();
+  }
+
+  async #readNewEvents(): Promise<void> {
+    const newestFirst: [bundle: string, site: string, VersionChange][] = [];
+    let newestRow = this.#newestRow;
+    for (let before = Number.MAX_SAFE_INTEGER; before > this.#newestRow; await setImmediate()) {
+      const rows = await this.#hub.events({ before, limit: EVENTS_PER_READ });
+      for (const { row, site, at: storedAt, event } of rows) {
+        const { kind, bundle, digest } = event;
+        newestRow = Math.max(newestRow, row);
+        if (row <= this.#newestRow || !CHANGING.has(kind) || bundle === undefined || digest === undefined) continue;
+        newestFirst.push([bundle, site, { digest, at: Math.min(Date.parse(event.at), storedAt), storedAt }]);
+      }
+      before = rows.length < EVENTS_PER_READ ? 0 : (rows.at(-1)?.row ?? 0);
+    }
+    for (const [bundle, site, change] of newestFirst.toReversed()) this.#add(bundle, site, change);
+    this.#newestRow = newestRow;
+  }
+
+  #add(bundle: string, site: string, change: VersionChange): void {
+    const sites = this.#bundles.get(bundle) ?? new Map<string, VersionChange[]>();
+    const changes = sites.get(site) ?? [];
+    if (changes.at(-1)?.digest === change.digest) return;
+    this.#bundles.set(bundle, sites.set(site, [...changes.slice(1 - MAX_CHANGES_PER_SITE), change]));
+  }
+}
+
+/** Counts the sites that ran each version of a bundle over time. `runs` has the oldest first. */
+export function bundleHistory(
+  runs: readonly AnyRun[],
+  members: readonly FleetMember[],
+  changes: VersionChanges,
+): BundleDetails["history"] {
+  const byDigest = Map.groupBy(runs, ({ target }) => shortenDigest(target.digest));
+  const versions = [...byDigest].map(([digest, ofVersion]) => ({
+    version: ofVersion[0]?.target.version ?? "",
     digest,
     sites: [] as number[],
-    ...(hasFailed(run) && { hasFailed: true as const }),
+    ...(ofVersion.slice(-1).some(hasFailed) && { hasFailed: true as const }),
   }));
-  const changes = runs.flatMap(changesOf).toSorted((a, b) => a.at - b.at);
-  const moments = [...Map.groupBy(changes, ({ at }) => Math.floor(at / 1000))];
+  const [first] = runs;
+  const steps = members.flatMap((member) =>
+    first === undefined ? [] : stepsOf(member, first.target.bundle, changes.get(member.id) ?? [], first.startedAt),
+  );
+  const moments = [...Map.groupBy(steps, ({ at }) => Math.floor(at / 1000))].toSorted(([a], [b]) => a - b);
   const every = Math.ceil(moments.length / MAX_TIMES);
   const times: string[] = [];
-  const current = new Map<string, string>();
-  const counts = new Map<string, number>();
-  for (const [index, [second, changed]] of moments.entries()) {
-    for (const { site, digest } of changed) {
-      const before = current.get(site);
-      if (before !== undefined) counts.set(before, (counts.get(before) ?? 0) - 1);
-      current.set(site, digest);
-      counts.set(digest, (counts.get(digest) ?? 0) + 1);
+  const counts = new Map<string | undefined, number>();
+  for (const [index, [second, ofSecond]] of moments.entries()) {
+    for (const { from, to } of ofSecond) {
+      counts.set(from, (counts.get(from) ?? 0) - 1);
+      counts.set(to, (counts.get(to) ?? 0) + 1);
     }
-    if ((moments.length - 1 - index) % every !== 0) continue;
+    // A version that ran only briefly must not vanish between two of the points that are kept.
+    const isNewVersion = versions.some(
+      ({ digest, sites }) => (sites.at(-1) ?? 0) === 0 && (counts.get(digest) ?? 0) > 0,
+    );
+    if ((moments.length - 1 - index) % every !== 0 && !isNewVersion) continue;
     times.push(formatTimestamp(second * 1000));
     for (const { digest, sites } of versions) sites.push(counts.get(digest) ?? 0);
   }
   return { times, versions };
 }
 
-/** A run can fail, be resumed and complete, and be reverted after that. */
-function hasFailed({ phase, milestones = {} }: Run): boolean {
-  const { failed = -1, reverted = -1, completed = -1 } = milestones;
-  return phase.kind !== "rolling" && Math.max(failed, reverted) > completed;
+/** The moves of one site between versions. They end with what its last report names. */
+function stepsOf({ site, retired }: FleetMember, bundle: string, changes: readonly VersionChange[], earliest: number) {
+  const item = itemOf(site, bundle);
+  if (item === undefined || site.report === null || retired === true) return [];
+  const storedAt = site.report.at;
+  const reported = { digest: item.digest, at: Math.min(Date.parse(item.since), storedAt), storedAt };
+  // Events can be lost or have expired, and they can also arrive before the report.
+  const last = changes.at(-1);
+  const all =
+    last === undefined || (last.digest !== item.digest && last.storedAt <= storedAt) ? [...changes, reported] : changes;
+  let time = earliest;
+  return all.map((change, index) => {
+    // A time before the first run, or before the site's previous change, comes from a wrong clock.
+    time = change.at + 1000 > time ? Math.max(time, change.at) : Math.max(time, change.storedAt);
+    return { at: time, from: all[index - 1]?.digest, to: change.digest };
+  });
 }
 
-function changesOf({ sites, target }: Run): Change[] {
-  return [...sites].flatMap(([site, { outcome, since, returnTo }]): Change[] => {
-    const isBack = outcome === "reverted" && returnTo != null;
-    const reached = isBack ? returnTo : outcome === "succeeded" ? target : undefined;
-    return reached === undefined ? [] : [{ at: since, site, digest: shortenDigest(reached.digest) }];
-  });
+/** A run can fail, be resumed and complete, and be reverted after that. */
+function hasFailed({ phase, milestones = {} }: AnyRun): boolean {
+  const { failed = -1, reverted = -1, completed = -1 } = milestones;
+  return phase.kind !== "rolling" && Math.max(failed, reverted) > completed;
 }

@@ -1,11 +1,13 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteConnection } from "../broker/bus.ts";
 import type { EventView, FleetView, RolloutList, RolloutView, RunView } from "../common/contract/fleet.ts";
+import { healthOf } from "../common/texts/site-health.ts";
+import type { JoinPort } from "../joins/join-port.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { isFinal } from "../rollout/run.ts";
 import type { StoredEvent } from "../store/store.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
-import type { JoinPort } from "./join-port.ts";
+import { fleetFacts } from "./run-summary.ts";
 import { archivedRunView, runView } from "./run-view.ts";
 import { runningImages } from "./running-images.ts";
 import { type SiteContext, siteContext, siteView } from "./site-view.ts";
@@ -41,14 +43,17 @@ export function fleetView(
   const rollouts = rolloutViews(snapshot);
   const removed = new Set(rollouts.flatMap((rollout) => (rollout.removed ? rollout.name : [])));
   const images = runningImages(snapshot);
+  const sites = members.map((member) => viewOf(member, context));
+  const health = new Map(sites.map((site) => [site.id, healthOf(site, site.bundles)]));
   return {
     fleet,
     now: formatTimestamp(now),
     root: root?.number ?? 0,
-    sites: members.map((member) => viewOf(member, context)).toSorted((a, b) => (a.id < b.id ? -1 : 1)),
+    sites: sites.toSorted((a, b) => (a.id < b.id ? -1 : 1)),
     runs: runViews(
       currentRuns(runs).flatMap(({ run }) => (removed.has(run.rollout) ? [] : run)),
       snapshot,
+      fleetFacts(snapshot, health),
     ),
     rollouts: rollouts.filter(({ name }) => !removed.has(name)),
     ...(Object.keys(images).length > 0 && { images }),
@@ -86,14 +91,13 @@ function commitView({ mainCommits, rolloutFiles }: Snapshot, commit: string): No
   return { read: index !== -1, changedSince: changed.map(([name]) => name) };
 }
 
-/** `runs`: of this snapshot. */
-export function runViews(runs: readonly AnyRun[], snapshot: Snapshot): RunView[] {
-  const members = new Map(snapshot.members.map((member) => [member.id, member]));
+/** The runs must belong to this snapshot. */
+export function runViews(runs: readonly AnyRun[], snapshot: Snapshot, fleet = fleetFacts(snapshot)): RunView[] {
   const whole = new Map(snapshot.runs.map((seen) => [seen.run, seen]));
   return runs.flatMap((run) => {
     if (!("sites" in run)) return archivedRunView(run);
     const seen = whole.get(run);
-    return seen === undefined ? [] : runView(seen, members);
+    return seen === undefined ? [] : runView(seen, fleet);
   });
 }
 

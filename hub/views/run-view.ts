@@ -1,5 +1,4 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { listFirst } from "../../shared/list-first.ts";
 import { suspensionsOf } from "../../shared/messages/suspension.ts";
 import type { PreviewView, RunView, WaveView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
@@ -7,17 +6,17 @@ import type { Preview } from "../preview/preview.ts";
 import { approvalsFor } from "../rollout/approvals.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../rollout/archived-run.ts";
 import { finalStatus, phaseSince } from "../rollout/phase.ts";
-import { hasPause, isFinal, type Run } from "../rollout/run.ts";
+import { isFinal, type Run } from "../rollout/run.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import { siteState, valuesSince } from "../rollout/sites/evidence.ts";
-import { FAILURES } from "../rollout/sites/site-progress.ts";
 import { failureReasons } from "./failure-reasons.ts";
 import { failureTraits } from "./failure-traits.ts";
+import { describeSuperseded, type FleetFacts, runSummary } from "./run-summary.ts";
 import { type NoteOf, siteNotes, withNotes } from "./site-notes.ts";
 import type { RunSnapshot } from "./snapshot.ts";
-import { getsOtherValuesOnResume } from "./version-traits.ts";
 
-export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, FleetMember>): RunView {
+export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
+  const { members } = fleet;
   const { run, openWave, verbs, preview } = snapshot;
   const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, members);
   const status = withNotes(snapshot.status, noteOf);
@@ -32,11 +31,7 @@ export function runView(snapshot: RunSnapshot, members: ReadonlyMap<string, Flee
     waves,
     left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
     because: status,
-    words:
-      describeStatus(status) +
-      laterFailures(status, waves) +
-      describeOlderValues(run, olderValues) +
-      warningBeforeResume(run, members),
+    ...runSummary({ ...snapshot, status }, fleet, olderValues),
     reasons: failureReasons(run, members),
     ...(inCommon.length > 0 && { inCommon }),
     ...(olderValues.length > 0 && { olderValues }),
@@ -57,7 +52,7 @@ export function archivedRunView(run: ArchivedRun): RunView {
     waves: run.waves.map((wave, index) => ({ ...wave, state: stateOf(run, null, index, wave.counts), sites: [] })),
     left: [],
     because,
-    words: describeStatus(because),
+    words: because.kind === "superseded" ? describeSuperseded(run) : describeStatus(because),
     reasons: [],
     verbs: [],
     notNow: [],
@@ -90,19 +85,6 @@ function previewView({ rows, more, sites }: Preview, run: Run): PreviewView {
   return { rows: rowViews, more, sites, of: run.sites.size };
 }
 
-/** The reason of a pause has the counts of its moment, and sites that had begun go on. */
-function laterFailures(status: RunView["because"], waves: readonly WaveView[]): string {
-  if (status.kind !== "paused" || status.partial) return "";
-  const { why } = status;
-  if (why.kind !== "failures" && why.kind !== "cannotPass") return "";
-  const counts = waves.find(({ name }) => name === why.wave)?.counts ?? {};
-  const failed = [...FAILURES].reduce((sum, outcome) => sum + (counts[outcome] ?? 0), 0);
-  const ended = failed + (counts.succeeded ?? 0);
-  const isSame = failed === why.failed.length && (why.kind === "cannotPass" || ended === why.ended);
-  // A run that has inherited its pause has no results of its own yet.
-  return isSame || ended === 0 ? "" : `; by now ${failed} of ${ended} failed`;
-}
-
 /** The sites of the run that have its bundle with values which a newer site record has replaced. */
 function sitesWithOlderValues(run: Run, members: ReadonlyMap<string, FleetMember>): string[] {
   const found: string[] = [];
@@ -113,23 +95,6 @@ function sitesWithOlderValues(run: Run, members: ReadonlyMap<string, FleetMember
       found.push(member.id);
   }
   return found.toSorted();
-}
-
-/** A run that is under way brings the newest values itself. */
-function describeOlderValues({ phase, rollout }: Run, sites: readonly string[]): string {
-  if (sites.length === 0 || (phase.kind !== "completed" && phase.kind !== "reverted" && phase.kind !== "aborted"))
-    return "";
-  const fix = phase.kind === "completed" ? `; \`skerry rollout start ${rollout}\` brings them` : "";
-  return `; the newest values are not at ${listFirst(sites, 3)}${fix}`;
-}
-
-/** Git still has the values of a reverted rotation, and a new hub does not know of the revert. */
-function warningBeforeResume(run: Run, members: ReadonlyMap<string, FleetMember>): string {
-  if (!hasPause(run, "restore") || isFinal(run)) return "";
-  const sites = [...members.values()].filter((member) => getsOtherValuesOnResume(run, member)).map(({ id }) => id);
-  if (sites.length === 0) return "";
-  const check = `\`skerry secret revert ${run.target.bundle} --dry-run\` compares the secret ones`;
-  return `; resume gives ${listFirst(sites.toSorted(), 3)} newer site records, which may have other values: ${check}`;
 }
 
 function suspendedSites({ sites, target }: Run, members: ReadonlyMap<string, FleetMember>) {

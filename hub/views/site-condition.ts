@@ -9,7 +9,7 @@ import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
 import type { Assigned, FleetMember, Site } from "../fleet/site.ts";
 import { isFinal, type Run } from "../rollout/run.ts";
-import { failureOf, itemOf } from "../rollout/sites/evidence.ts";
+import { failureOf, holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { type EstablishedRollout, establishedRollouts, missingBundle } from "./missing-bundles.ts";
 import { nodeProblem } from "./site-facts.ts";
@@ -144,9 +144,10 @@ function agentProblem({ member, connection }: Facts): Finding {
 }
 
 function noWayBack({ member, context }: Facts): Finding {
-  for (const { id, sites } of context.rollbacks) {
+  for (const { target, sites } of context.rollbacks) {
     const { returnTo, why } = sites.get(member.id) ?? {};
-    if (returnTo === null) return ["failed", "not-reverted", `cannot go back in the rollback of ${id}: ${why}`];
+    if (returnTo === null)
+      return ["failed", "not-reverted", `cannot roll back from ${target.bundle} ${target.version}, because ${why}`];
   }
   return null;
 }
@@ -212,6 +213,9 @@ function unfinishedUpdate({ member, items }: Facts): Finding {
   };
   const bundle = items.find(isMoving)?.bundle ?? Object.entries(assigned).find(isBehind)?.[0];
   if (bundle === undefined) return null;
+  if (holdReason(site) !== null && itemOf(site, bundle) === undefined) {
+    return ["unhealthy", "missing", `lacks the bundle ${bundle}, and gets it when its hold has ended`];
+  }
   const why =
     whyNotStarted(member, bundle) ??
     siteExplanation(member, bundle, shortenDigest(ownValue(assigned, bundle)?.digest ?? "")) ??
@@ -239,7 +243,8 @@ function isDelayed(site: Site, bundle: string, wanted: Assigned): boolean {
 
 function lacksBundle({ member, context }: Facts): Finding {
   const missing = missingBundle(member, context.established);
-  if (missing === null) return null;
+  // A held site waits on purpose, so it is neither moving nor unhealthy.
+  if (missing === null || (missing.isComing && holdReason(member.site) !== null)) return null;
   return missing.isComing ? ["moving", "updating", missing.message] : ["unhealthy", "missing", missing.message];
 }
 

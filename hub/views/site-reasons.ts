@@ -31,7 +31,7 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
   const newestFirst = runs.toReversed().map(({ run, status, openWave }) => ({
     run,
     openWave,
-    status: describeStatus(status),
+    status: describeStatus(status).replace(/\.$/, ""),
     excluded: new Map(run.plan.left.flatMap(({ site, why }) => (run.sites.has(site) ? [] : [[site, why]]))),
     isKeeping: "keeping" in status,
     // In a rollback, a site should run what it ran before, which is assigned to it.

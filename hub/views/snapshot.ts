@@ -1,12 +1,20 @@
 import type { RootDocument } from "../../shared/documents/root.ts";
 import type { Diff } from "../../shared/messages/diff.ts";
-import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
+import type { SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
-import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
-import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
-import type { Origin } from "../common/audit/entry.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
+import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import type {
+  FleetCommand,
+  FleetCommandResult,
+  LogCommand,
+  RepairCommand,
+  RepairOutcome,
+  Repeatable,
+  RunCommand,
+  SiteCommand,
+} from "../people/commands.ts";
 import type { Preview } from "../preview/preview.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
 import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/archived-run.ts";
@@ -15,7 +23,7 @@ import type { RollbackPreview } from "../rollout/revert.ts";
 import type { Run } from "../rollout/run.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import type { AvailableVerbs } from "../rollout/verb-rules.ts";
-import type { ConnectionChange, FleetPause, Freeze, Person, StoredEvent } from "../store/store.ts";
+import type { ConnectionChange, Person, StoredEvent } from "../store/store.ts";
 import type { HubProblem } from "./hub-problems.ts";
 
 /** The hub's state as of the last commit. It is shared, so nothing in it may be changed. */
@@ -62,80 +70,6 @@ export interface RunSnapshot extends AvailableVerbs {
   blockers?: readonly Blocker[];
   /** Left out where no site prepares it. */
   preview?: Preview;
-}
-
-export interface RunCommand {
-  run: string;
-  /** `start` starts a new run of the rollout; `run` is then the last one. */
-  verb: Verb;
-  who: string;
-  reason: string;
-  /** The wave that the person saw open. */
-  wave?: string | undefined;
-  /** Of `approve`: other names and addresses that may be those of `who`. */
-  aliases?: readonly string[];
-  /** Of `skip`. */
-  site?: string | undefined;
-  /** The person has no role without limits for this verb. */
-  isLimited?: boolean;
-  origin?: Origin;
-}
-
-export interface SiteCommand {
-  site: string;
-  verb: SiteVerb | "revert";
-  who: string;
-  reason: string;
-  /** Only for these bundles; left out: all. `revert` needs exactly one. */
-  bundles?: readonly string[];
-  /** The person has no role without limits for this verb. */
-  isLimited?: boolean;
-  origin?: Origin;
-}
-
-export interface LogCommand {
-  site: string;
-  query: LogQuery;
-  who: string;
-  origin: Origin;
-}
-
-export interface RepairCommand {
-  site: string;
-  request: RepairRequest;
-  who: string;
-  reason: string;
-  origin: Origin;
-}
-
-/** Without an answer, the site may have done it or not. */
-export type RepairOutcome = RepairResult | { isUnanswered: true };
-
-/** Pauses or resumes all rollouts. */
-export interface FleetCommand {
-  verb: FleetVerb;
-  who: string;
-  reason: string;
-  /** Either of them makes a `pause` a freeze, ms. */
-  from?: number;
-  until?: number;
-  /** `resume` cancels only the freezes that include this time. */
-  freeze?: number;
-  origin?: Origin;
-}
-
-export interface Repeatable {
-  /** The command was carried out before, so it has changed nothing now. */
-  isRepeated?: true;
-}
-
-export interface FleetCommandResult extends Repeatable {
-  /** The runs that it paused or resumed. */
-  runs: string[];
-  /** Runs that stay paused, for a reason of their own. */
-  left: { run: string; why: string }[];
-  /** The freezes that `resume` ended. */
-  cancelled?: readonly Freeze[];
 }
 
 /** `missing`: why there are none, as a sentence. `at`: when the site answered, ms. */

@@ -3,8 +3,8 @@ import type { CliContext } from "../../cli/context.ts";
 import { allCommands, createProgram } from "../../cli/program.ts";
 
 /** The commands of `skerry`, to look at them. They cannot run. */
-export function emptyProgram(): Command {
-  return createProgram({} as CliContext);
+export function emptyProgram(): Promise<Command> {
+  return createProgram({} as CliContext, () => true);
 }
 
 /** Commands without commands of their own. Hidden ones are left out. */

@@ -143,7 +143,7 @@ test.each([
 });
 
 test("docs/rollout.schema.json is up to date", async () => {
-  const { rolloutJsonSchema } = await import("../../cli/commands/rollout.ts");
+  const { rolloutJsonSchema } = await import("../../cli/commands/rollout/sign.ts");
   const file = new URL("../../docs/rollout.schema.json", import.meta.url);
   const expected = `${JSON.stringify(rolloutJsonSchema(), undefined, 2)}\n`;
   if (process.env["UPDATE_GOLDEN"] === "1") await writeFile(file, expected);

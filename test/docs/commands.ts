@@ -1,17 +1,27 @@
 import type { Command } from "commander";
-import { EXAMPLES } from "../../cli/examples.ts";
+import { EXAMPLES } from "../../cli/help/examples.ts";
 import { emptyProgram, leafCommands } from "../cli/program-tree.ts";
 import { markdown, table } from "./reference.ts";
 
 export const COMMANDS_TITLE = "Commands of skerry";
 
 const INTRO = `Each command has \`--help\`. \`skerry completion\` prints a script for your shell, which completes
-commands and names. Commands that ask the hub use the address in \`--hub\` or \`SKERRY_HUB\`, or that
-of the root in the fleet repository. \`--repo\` names this repository, if it is not the current folder.`;
+commands and names. Commands that ask the hub use the address in \`--hub\` or \`SKERRY_HUB\`, or else
+the address in the root of the fleet repository. If that repository is not the current folder, name
+it with \`--repo\`.
+
+Every command with \`-o\` takes the same four formats. \`wide\` is the usual output with no text cut
+off, and \`site ls\` adds columns to it. \`json\` and \`yaml\` have all fields. \`csv\` has one column
+for each field, and \`site ls\` has one for each label and bundle.
+
+The words of kubectl work too: \`skerry get sites\`, \`describe site s-0017\`, \`site list\`, \`status\`,
+\`logs\` and \`rollout undo\` run the matching command below.`;
+
+const PROGRAM = await emptyProgram();
 
 /** From the same texts as \`--help\`. */
 export function commandsPage(): string {
-  const groups = Map.groupBy(leafCommands(emptyProgram()), ({ path }) => path.split(" ")[0] ?? "");
+  const groups = Map.groupBy(leafCommands(PROGRAM), ({ path }) => path.split(" ")[0] ?? "");
   return markdown([
     `# ${COMMANDS_TITLE}`,
     INTRO,

@@ -1,5 +1,5 @@
-import { fleetStatusCommand } from "../../cli/commands/fleet-status.ts";
-import { runDetails, runLine } from "../../cli/commands/rollout-output.ts";
+import { fleetStatusCommand } from "../../cli/commands/fleet/status.ts";
+import { runDetails, runLine } from "../../cli/commands/rollout/output.ts";
 import type { CliContext } from "../../cli/context.ts";
 import { HubClient } from "../../cli/hub-client.ts";
 import { printSites } from "../../cli/inspect/site-table.ts";

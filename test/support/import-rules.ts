@@ -17,7 +17,7 @@ export const WHY = {
   "common-only": "cli/ and hub/common/ know nothing of the hub but hub/common/",
   "shared-alone": "shared/ is used by both programs and depends on neither",
   "browser-safe": "the web page bundles these files of shared/",
-  layers: "a room imports only rooms before it, so that it can be read without the later ones",
+  layers: "a module imports only modules before it, so that it can be read without the later ones",
   "adapters-at-the-edge": "only the wiring chooses adapters, so that tests can replace them",
   "pure-is-pure": "a decision without clock, randomness and I/O can be replayed and simulated",
   "ui-is-light": "the page runs in a browser and uses only the API contract and the texts",
@@ -27,8 +27,8 @@ export const WHY = {
 } as const;
 
 /**
- * The rooms of each program. A room imports only rooms before it, types included. A single file
- * that is listed counts as a room.
+ * The modules of each program. A module imports only modules before it, types included. A single file
+ * that is listed counts as a module.
  */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   shared: "files documents process database yaml kubernetes messages http crypto verify source images render".split(
@@ -40,12 +40,12 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ).split(" "),
   "hub/common": "audit grants contract texts repository waves tls mirror".split(" "),
   cli: (
-    "bundle-version.ts error-details.ts examples.ts run-process.ts output context.ts private-folder.ts git sign login " +
-    "hub-client.ts build images inspect publish join release init secrets completion commands program.ts"
+    "bundle-version.ts error-details.ts help run-process.ts output context.ts private-folder.ts git sign login " +
+    "hub-client.ts build images inspect publish join release init secrets completion commands command-list.ts program.ts"
   ).split(" "),
   hub: (
-    "tls broker fleet joins preview rollout audit people store sending commit-status admin repository " +
-    "mirror assignments views messages metrics engine alerts http process ui"
+    "tls broker fleet joins preview rollout audit people store sending admin repository " +
+    "mirror assignments views commit-status messages metrics engine alerts http process ui"
   ).split(" "),
 };
 
@@ -81,7 +81,7 @@ export function breaches(sources: readonly Source[]): Breach[] {
 function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[] {
   const found: Breach[] = [];
   const say = (rule: Breach["rule"], words: string) => found.push({ path, rule, words });
-  const { program, room } = placeOf(path);
+  const { program, module } = placeOf(path);
   const layers = LAYERS[program] ?? [];
   for (const to of imports) {
     if (to.startsWith("node:")) {
@@ -95,15 +95,15 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     if (other.program === "cli" && program !== "cli") say("hub-never-signs", to);
     if ((program === "cli" || program === "hub/common") && other.program === "hub") say("common-only", to);
     if (BROWSER_SAFE.test(path) && !BROWSER_SAFE.test(to)) say("browser-safe", to);
-    if ((room === "ui" || path.startsWith("hub/common/texts/")) && !isForPage(to)) say("ui-is-light", to);
+    if ((module === "ui" || path.startsWith("hub/common/texts/")) && !isForPage(to)) say("ui-is-light", to);
     if (ADAPTER.test(to) && !WIRING.test(path) && folderOf(path) !== folderOf(to)) say("adapters-at-the-edge", to);
-    if (program === other.program && room !== "" && other.room !== room) {
-      if (other.room === "" ? to.endsWith("/main.ts") : layers.indexOf(other.room) > layers.indexOf(room))
-        say("layers", `${to}: ${room} comes before ${other.room || "main.ts"}`);
+    if (program === other.program && module !== "" && other.module !== module) {
+      if (other.module === "" ? to.endsWith("/main.ts") : layers.indexOf(other.module) > layers.indexOf(module))
+        say("layers", `${to}: ${module} comes before ${other.module || "main.ts"}`);
     }
   }
   const isTopFile = program === "shared" || /\/(?:start|main|config)\.ts$/.test(path);
-  if (room === "" ? !isTopFile : !layers.includes(room)) say("layers", "in no room of LAYERS");
+  if (module === "" ? !isTopFile : !layers.includes(module)) say("layers", "in no module of LAYERS");
   if (PURE.test(path)) {
     const code = withoutComments(text);
     for (const [pattern, words] of IMPURE) if (pattern.test(code)) say("pure-is-pure", words);
@@ -113,10 +113,10 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
   return found;
 }
 
-/** The room is empty for a file directly in the folder of its program, unless it is listed. */
-function placeOf(path: string): { program: string; room: string } {
-  const [, program = "", room = "", slash] = /^(hub\/common|[^/]+)\/([^/]+)(\/)?/.exec(path) ?? [];
-  return { program, room: slash !== undefined || LAYERS[program]?.includes(room) ? room : "" };
+/** The module is empty for a file directly in the folder of its program, unless it is listed. */
+function placeOf(path: string): { program: string; module: string } {
+  const [, program = "", module = "", slash] = /^(hub\/common|[^/]+)\/([^/]+)(\/)?/.exec(path) ?? [];
+  return { program, module: slash !== undefined || LAYERS[program]?.includes(module) ? module : "" };
 }
 
 function isForPage(to: string): boolean {

@@ -69,8 +69,8 @@ export const bundleDetails = z.object({
   /** Newest first. */
   versions: z.array(bundleVersion),
   /**
-   * How many sites were on each version, as far as rollouts brought it: `sites` has a number for
-   * each of `times`.
+   * How many sites ran each version of the bundle's runs, by the events of the sites. `sites` has a
+   * number for each of `times`.
    */
   history: z.object({
     times: z.array(timestamp),

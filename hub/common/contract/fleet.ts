@@ -214,6 +214,9 @@ export const previewView = z.object({
 /** Why sites failed or are not ready. Sites with the same words share one entry. */
 export const reasonView = z.object({ code, words: z.string(), sites: count, first: z.array(siteId) });
 
+/** How many of `sites` are in each state now. The others are healthy. Retired sites do not count. */
+const healthCounts = z.object({ sites: count, unhealthy: count, silent: count, updating: count });
+
 export const runView = z.object({
   id: dnsLabel,
   rollout: dnsLabel,
@@ -235,8 +238,12 @@ export const runView = z.object({
   /** Selected sites that are in no wave. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
   because: runStatus,
-  /** `because` as a sentence. */
+  /** How the sites of the run are now. Left out for archived runs, and by hubs before 0.5.0. */
+  health: z.exactOptional(healthCounts),
+  /** What has happened and what the run waits for: `because` in whole sentences. */
   words: z.string(),
+  /** What a person can do next. Left out where the run needs nobody, and by hubs before 0.5.0. */
+  next: z.exactOptional(z.string()),
   /** Sites that lack the newest values of their site records. Left out where there is none. */
   olderValues: z.exactOptional(z.array(siteId)),
   /** The most sites first. Hubs of version 0.1.0 do not send it. */
@@ -271,8 +278,10 @@ export const runView = z.object({
 export const returnView = z.object({
   /** How many sites would return to what they ran before. */
   sites: count,
+  /** Further sites that had the version, and are back already. Left out where there is none. */
+  alreadyBack: z.optional(count),
   /**
-   * Of these: sites where a phase with `noReturn` has migrated the data. Left out where there is
+   * Of `sites`, those where a phase with `noReturn` has migrated the data. Left out where there is
    * none.
    */
   migrated: z.optional(count),
@@ -388,6 +397,7 @@ export type BundleView = z.infer<typeof bundleView>;
 export type SiteView = z.infer<typeof siteView>;
 export type PreviewView = z.infer<typeof previewView>;
 export type ReasonView = z.infer<typeof reasonView>;
+export type HealthCounts = z.infer<typeof healthCounts>;
 export type WaveView = z.infer<typeof waveView>;
 export type RunView = z.infer<typeof runView>;
 export type ReturnView = z.infer<typeof returnView>;

@@ -1,3 +1,4 @@
+import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { type Difference, differences } from "../../../shared/kubernetes/json-differences.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { redactSecret } from "../../../shared/render/encrypted-secret.ts";
@@ -54,8 +55,23 @@ export function compareVersions(
   return { changes, unchanged: names.filter((name) => name !== "bundle.json" && !changed.has(name)).length };
 }
 
+/** The floor as bundle.yaml names it. The default one moves with each version, and is no change. */
+function floorText({ floor, epoch, seq, prev }: VersionContent["manifest"]): string {
+  if (prev === null || (floor[0] === epoch && floor[1] === seq - 1)) return "previous";
+  return floor[0] === epoch && floor[1] === seq ? "this" : orderText(floor);
+}
+
+function orderText([epoch, seq]: VersionOrder): string {
+  return `version number ${seq} of epoch ${epoch}`;
+}
+
 function objectsByName({ manifest, files }: VersionContent): Map<string, JsonObject> {
-  const settings = Object.entries(manifest).filter(([key]) => !IGNORED_KEYS.has(key));
+  const readable = {
+    ...manifest,
+    floor: floorText(manifest),
+    ...(manifest.from && { from: orderText(manifest.from) }),
+  };
+  const settings = Object.entries(readable).filter(([key]) => !IGNORED_KEYS.has(key));
   const patches = new Set(manifest.overlays?.map(({ patch }) => patch));
   const objects = files.map(({ path, bytes }): [string, JsonObject] => {
     const content = JSON.parse(Buffer.from(bytes).toString()) as KubeObject;

@@ -1,9 +1,9 @@
 import { listFirst } from "../../../shared/list-first.ts";
 import type { FleetView, HubCause, RunView, SiteCause, SiteView } from "../contract/fleet.ts";
-import { formatCount, type IconName, type Label, SITE_STATE } from "./labels.ts";
+import { failedFirst, formatCount, hasFailed, type IconName, type Label, phaseLabel, SITE_STATE } from "./labels.ts";
 import { rolloutHref, runHref, sitesHref } from "./links.ts";
 import { reasonsOf } from "./site-reason.ts";
-import { type SiteState, sitesByState } from "./site-warnings.ts";
+import { type SiteState, shownCondition, sitesByState } from "./site-warnings.ts";
 import type { WaitingMachine } from "./waiting-machines.ts";
 
 export interface AttentionItem {
@@ -11,14 +11,18 @@ export interface AttentionItem {
   sign: Pick<Label, "tone" | "icon">;
   title: string;
   reason: string;
+  /** What a person can do about it, where the hub knows that. */
+  next?: string | undefined;
   since: string | null;
   href: string;
 }
 
 /** The text follows the number of sites. */
 const SITE_STATES = [
-  ["failed", "failed or refused a version"],
+  ["failed", "failed"],
   ["unhealthy", "with unhealthy objects"],
+  ["rolledBack", "rolled back, and healthy again"],
+  ["refused", "refused an update, and still healthy"],
   ["node", "with a node that is not ready or under pressure"],
   ["disk", "with a nearly full disk"],
   ["kubeCertificate", "with a certificate of Kubernetes that ends soon"],
@@ -61,9 +65,9 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
       const reason = "find out which one is right before you accept one";
       return { key: alarm, sign: BAD, title: alarm, reason, since: null, href: "#waiting" };
     }),
-    ...fleet.runs
-      .filter((run) => run.phase === "paused" && !isFrozen(run, fleet))
-      .map((run) => runItem(run, "is paused", BAD)),
+    ...failedFirst(fleet.runs, (run) => run)
+      .filter((run) => run.phase === "paused" && (hasFailed(run) || !isFrozen(run, fleet)))
+      .map((run) => runItem(run, "is paused", hasFailed(run) ? BAD : phaseLabel(run))),
     ...fleet.runs
       .filter(({ because }) => because.kind === "approval")
       .map((run) => runItem(run, "needs an approval", WAITING)),
@@ -92,7 +96,9 @@ export function hasOwnItem({ cause }: SiteView): boolean {
 }
 
 function isSaidByCause(site: SiteView, state: SiteState): boolean {
-  return hasOwnItem(site) && (state === site.condition || (state === "held" && site.held === site.cause?.message));
+  return (
+    hasOwnItem(site) && (state === shownCondition(site) || (state === "held" && site.held === site.cause?.message))
+  );
 }
 
 /** Rollout files that start no run. */
@@ -106,7 +112,7 @@ export function refusedRollouts({ rollouts }: FleetView): AttentionItem[] {
 
 function runItem(run: RunView, text: string, sign: AttentionItem["sign"]): AttentionItem {
   const title = `${run.bundle} ${run.version} ${text}`;
-  return { key: run.id, sign, title, reason: run.words.replace(/^paused: /, ""), since: run.since, href: runHref(run) };
+  return { key: run.id, sign, title, reason: run.words, next: run.next, since: run.since, href: runHref(run) };
 }
 
 /** One site: its page. Several: the list of them, with what most of them report. */

@@ -32,7 +32,7 @@ export const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
   unreachable: "there was no answer in time",
   "not-found": "a file, a version or an image is missing",
   kube: "the API server refused a request, or did not answer",
-  unhealthy: "its objects failed, or were not healthy in time",
+  unhealthy: "the objects did not become healthy",
   storage: "the disk is full or damaged",
   config: "the configuration cannot be used",
   usage: "the command is not possible",

@@ -1,10 +1,10 @@
 import { downloadsImages, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { type BundleFlag } from "../../../shared/messages/report.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import type { BundleState, BundleView, Condition, Connection, RunView, SiteView } from "../contract/fleet.ts";
+import type { BundleState, BundleView, Connection, RunView, SiteView } from "../contract/fleet.ts";
 import type { Failure, SiteNote } from "../contract/run-status.ts";
 import type { SiteObjectList } from "../contract/site.ts";
-import type { SiteState, SiteWarning } from "./site-warnings.ts";
+import type { ShownCondition, SiteState, SiteWarning } from "./site-warnings.ts";
 
 type Pod = SiteObjectList["bundles"][number]["objects"][number]["pods"][number];
 
@@ -36,14 +36,16 @@ export interface Label {
 /** The most urgent first. */
 export const CONDITION = {
   failed: { text: "failed", icon: "cross", tone: "bad" },
-  unhealthy: { text: "unhealthy", icon: "bang", tone: "warn" },
+  unhealthy: { text: "unhealthy", icon: "bang", tone: "bad" },
+  rolledBack: { text: "rolled back", icon: "undo", tone: "warn" },
+  refused: { text: "refused an update", icon: "dash", tone: "warn" },
   unknown: { text: "unknown", icon: "question", tone: "unknown" },
   offline: { text: "offline", icon: "away", tone: "away" },
   moving: { text: "moving", icon: "arrow", tone: "moving" },
   healthy: { text: "healthy", icon: "check", tone: "good" },
   empty: { text: "empty", icon: "ring", tone: "none" },
   retired: { text: "retired", icon: "dash", tone: "none" },
-} as const satisfies Record<Condition, Label>;
+} as const satisfies Record<ShownCondition, Label>;
 
 export const WARNING: Readonly<Record<SiteWarning, Label>> = {
   barred: { text: "blocked", icon: "cross", tone: "bad" },
@@ -90,7 +92,7 @@ const OUTCOME: Readonly<Record<SiteOutcome, Label>> = {
   verifying: { text: "verifying", icon: "eye", tone: "moving" },
   succeeded: { text: "succeeded", icon: "check", tone: "good" },
   failed: { text: "failed", icon: "cross", tone: "bad" },
-  reverted: { text: "reverted", icon: "undo", tone: "bad" },
+  reverted: CONDITION.rolledBack,
   timedOut: { text: "timed out", icon: "clock", tone: "bad" },
   offline: { text: "offline", icon: "away", tone: "away" },
   held: { text: "held", icon: "pause", tone: "away" },
@@ -100,28 +102,33 @@ const OUTCOME: Readonly<Record<SiteOutcome, Label>> = {
   ineligible: { text: "ineligible", icon: "dash", tone: "away" },
 };
 
-/** The columns of a wave. */
-export const STAGES: readonly { title: string; outcomes: readonly SiteOutcome[] }[] = [
-  { title: "Pending", outcomes: ["pending", "preparing", "ready"] },
-  { title: "Notified", outcomes: ["notified"] },
-  { title: "Applying", outcomes: ["applying"] },
-  { title: "Verifying", outcomes: ["verifying"] },
-  { title: "Succeeded", outcomes: ["succeeded"] },
-  { title: "Failed", outcomes: ["failed", "reverted", "timedOut"] },
-  { title: "Not counted", outcomes: ["offline", "held", "deferred", "ahead", "skipped", "ineligible"] },
-];
-
 export const PHASE: Readonly<Record<RunView["phase"], Label>> = {
   planned: { text: "planned", icon: "ring", tone: "none" },
   preparing: { text: "preparing", icon: "eye", tone: "moving" },
   rolling: { text: "rolling", icon: "arrow", tone: "moving" },
   paused: { text: "paused", icon: "pause", tone: "bad" },
   completed: { text: "completed", icon: "check", tone: "good" },
-  reverting: { text: "reverting", icon: "undo", tone: "bad" },
+  reverting: { text: "reverting", icon: "undo", tone: "warn" },
   reverted: { text: "reverted", icon: "undo", tone: "away" },
   aborted: { text: "aborted", icon: "cross", tone: "away" },
   superseded: { text: "superseded", icon: "ahead", tone: "away" },
 };
+
+/** A pause by a person is no failure, so it does not get the colour of one. */
+export function phaseLabel(run: Pick<RunView, "phase" | "because">): Label {
+  return run.phase === "paused" && !hasFailed(run) ? { ...PHASE.paused, tone: "away" } : PHASE[run.phase];
+}
+
+/** Whether something other than a person's decision has paused the run. */
+export function hasFailed({ because }: Pick<RunView, "because">): boolean {
+  return because.kind === "paused" && [because.why, ...(because.also ?? [])].some(({ kind }) => kind !== "person");
+}
+
+/** Sorts failed runs first, then those that roll back, and keeps the order of the others. */
+export function failedFirst<T>(items: readonly T[], runOf: (item: T) => RunView | null | undefined): T[] {
+  const rank = (run: RunView | null | undefined) => (run && hasFailed(run) ? 0 : run?.phase === "reverting" ? 1 : 2);
+  return items.toSorted((a, b) => rank(runOf(a)) - rank(runOf(b)));
+}
 
 export const VERB: Readonly<Record<Verb, string>> = {
   pause: "Pause",

@@ -129,7 +129,7 @@ const hasHold = (site: SiteView, { bundle }: BundleView) =>
 const waits = (facts: RunFacts) => {
   const { version, site, wave, isOpen, run, status } = facts;
   if (hasHold(site, facts.bundle)) return isHeld(facts);
-  return `waits for ${isOpen ? "its turn in " : ""}wave ${wave} of ${run}, which brings ${version}; now ${status}`;
+  return `waits for ${isOpen ? "its turn in " : ""}wave ${wave} of ${run}, which brings ${version}. ${status}`;
 };
 const atRest = ({ bundle, site }: RunFacts) =>
   reasonByAssignment(bundle, site) ??

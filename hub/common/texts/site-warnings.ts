@@ -1,5 +1,7 @@
 import type { MachineWarning } from "../contract/facts.ts";
 import type { Condition, SiteView } from "../contract/fleet.ts";
+import { hasWantedFailed } from "./labels.ts";
+import { healthOf } from "./site-health.ts";
 
 /** A site has one condition, and any number of warnings. */
 export const SITE_WARNINGS = [
@@ -17,7 +19,17 @@ export const SITE_WARNINGS = [
 ] as const;
 export type SiteWarning = (typeof SITE_WARNINGS)[number];
 
-export type SiteState = Condition | SiteWarning;
+/** The API calls both of these `failed`, although the applications at such a site work. */
+export type ShownCondition = Condition | "rolledBack" | "refused";
+
+export type SiteState = ShownCondition | SiteWarning;
+
+export function shownCondition(site: SiteView): ShownCondition {
+  const { condition, cause, bundles } = site;
+  const works = condition === "failed" && cause?.code === "failed" && healthOf(site, bundles) === "healthy";
+  if (!works || bundles.every(({ state }) => state === "none")) return condition;
+  return bundles.some(hasWantedFailed) ? "rolledBack" : "refused";
+}
 
 /** None for a retired site. */
 export function warningsOf({
@@ -52,7 +64,7 @@ export function warningsOf({
 export function sitesByState(sites: readonly SiteView[]): ReadonlyMap<SiteState, readonly SiteView[]> {
   const byState = new Map<SiteState, SiteView[]>();
   for (const site of sites) {
-    for (const state of [site.condition, ...warningsOf(site)]) {
+    for (const state of [shownCondition(site), ...warningsOf(site)]) {
       const list = byState.get(state);
       if (list === undefined) byState.set(state, [site]);
       else list.push(site);

@@ -1,6 +1,6 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { type FleetVerb, isVerbAllowed, type Verb } from "../../../shared/run-verbs.ts";
-import type { FleetView, RunView } from "../contract/fleet.ts";
+import type { FleetView, ReturnView, RunView } from "../contract/fleet.ts";
 import { nextWave } from "./gate-text.ts";
 import { formatCount } from "./labels.ts";
 
@@ -26,6 +26,20 @@ export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paus
   return verb === "pause"
     ? `${formatCount(open.length, "run")} will pause, and ${formatCount(sites.size, "site")} will wait. No new rollout starts until a person resumes.`
     : "All runs that this pause stopped continue. Runs that are paused for another reason stay paused.";
+}
+
+/** How many sites a revert would move. A site that has rolled back by itself does not move again. */
+export function revertEffect({
+  sites,
+  alreadyBack = 0,
+  left,
+}: Pick<ReturnView, "sites" | "alreadyBack" | "left">): string {
+  const back = `${formatCount(alreadyBack, "site")} ${alreadyBack === 1 ? "has" : "have"} rolled back already.`;
+  const moving =
+    sites + left.length === 0
+      ? "No site has to roll back, so a revert only closes the run."
+      : `${formatCount(sites, "site")} would roll back.`;
+  return alreadyBack === 0 ? moving : `${back} ${moving}`;
 }
 
 /** For people who are about to revert a run. */

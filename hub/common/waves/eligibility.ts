@@ -28,7 +28,7 @@ export function ineligibleReason(member: PlanSite, target: Target): Omit<Exclude
   }
   const floor = floorOf(member, target);
   if (floor === undefined || compareVersionOrder(pair, floor) >= 0) return null;
-  return { code: "floor", why: `its floor is pair ${floor.join(".")}, and ${version} is pair ${pair.join(".")}` };
+  return { code: "floor", why: `${version} is older than the oldest version that it may still run (its floor)` };
 }
 
 export function isOutOfScope(member: PlanSite, { scope }: Pick<Target, "scope">): boolean {

@@ -2,6 +2,8 @@ import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../common/contract/bundle.ts";
 import { bundleDetails, bundleList } from "../../views/bundle-details.ts";
+import { VersionLog } from "../../views/bundle-history.ts";
+import type { HubPort } from "../../views/snapshot.ts";
 import { addReadRoute, type ReadRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
@@ -23,10 +25,12 @@ const DETAILS = {
 
 export const BUNDLE_ROUTES: readonly ReadRoute[] = [LIST, DETAILS];
 
-export function addBundleRoutes(app: Hono): void {
+export function addBundleRoutes(app: Hono, hub: HubPort): void {
+  // All people share the log. The history counts only the sites that the caller may see.
+  const log = new VersionLog(hub);
   addReadRoute(app, LIST, ({ seen }) => bundleList(seen.hub.read()));
   addReadRoute(app, DETAILS, async ({ seen, parameters: { name = "" } }) => {
-    const snapshot = await seen.hub.readWithArchived(({ target }) => target.bundle === name);
-    return bundleDetails(name, snapshot) ?? problemResponse("not-found", `there is no bundle ${name}`);
+    const changes = await log.changesOf(name);
+    return bundleDetails(name, seen.hub.read(), changes) ?? problemResponse("not-found", `there is no bundle ${name}`);
   });
 }

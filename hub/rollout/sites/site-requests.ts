@@ -8,8 +8,8 @@ import { ownerOf } from "../admission.ts";
 import { isOfFleet } from "../blockers.ts";
 import { type BundleFacts, lastRunOf, targetOf } from "../bundle-facts.ts";
 import { activePin, type Desired, desiredVersion } from "../desired-version.ts";
+import { describePause } from "../pause-text.ts";
 import { rolloutOf } from "../run-id.ts";
-import { describePause } from "../run-status.ts";
 import { lastKnownGood } from "../way-back.ts";
 import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "./evidence.ts";
 

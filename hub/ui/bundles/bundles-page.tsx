@@ -1,6 +1,7 @@
 import type { BundleList } from "../../common/contract/bundle.ts";
 import { formatCount } from "../../common/texts/labels.ts";
 import { bundleHref, sitesHref } from "../../common/texts/links.ts";
+import { ListTable } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { useHub } from "../state/hub-answer.ts";
@@ -21,34 +22,22 @@ export function BundlesPage() {
         </p>
       )}
       {data !== null && data.bundles.length > 0 && (
-        <table class="list-table">
-          <thead>
-            <tr>
-              <th scope="col">Bundle</th>
-              <th scope="col">Newest</th>
-              <th scope="col" class="number">
-                Versions
+        <ListTable columns={["Bundle", "Newest", "Versions", "Runs at"]}>
+          {data.bundles.map(({ bundle, newest, versions, running }) => (
+            <tr key={bundle}>
+              <th scope="row">
+                <a href={bundleHref(bundle)}>{bundle}</a>
               </th>
-              <th scope="col">Runs at</th>
+              <td>
+                <code>{newest ?? "none"}</code>
+              </td>
+              <td>{versions}</td>
+              <td>
+                <Running bundle={bundle} running={running} />
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {data.bundles.map(({ bundle, newest, versions, running }) => (
-              <tr key={bundle}>
-                <th scope="row">
-                  <a href={bundleHref(bundle)}>{bundle}</a>
-                </th>
-                <td>
-                  <code>{newest ?? "none"}</code>
-                </td>
-                <td class="number">{versions}</td>
-                <td>
-                  <Running bundle={bundle} running={running} />
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+          ))}
+        </ListTable>
       )}
     </>
   );

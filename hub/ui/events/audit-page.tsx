@@ -1,6 +1,8 @@
 import type { AuditList } from "../../common/contract/people.ts";
+import { auditChanges } from "../../common/texts/audit-text.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
+import { ListTable } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { useHub } from "../state/hub-answer.ts";
@@ -36,22 +38,11 @@ export function AuditPage() {
       {data === null && refusal === null && <Loading what="the audit log" />}
       {data?.entries.length === 0 && <p class="empty-state">Nothing was changed yet.</p>}
       {data !== null && data.entries.length > 0 && (
-        <table class="list-table">
-          <thead>
-            <tr>
-              <th scope="col">Who</th>
-              <th scope="col">When</th>
-              <th scope="col">What</th>
-              <th scope="col">Change</th>
-              <th scope="col">Why</th>
-            </tr>
-          </thead>
-          <tbody>
-            {data.entries.map((entry) => (
-              <Row key={entry.number} entry={entry} />
-            ))}
-          </tbody>
-        </table>
+        <ListTable columns={["Who", "When", "What", "Change", "Why"]}>
+          {data.entries.map((entry) => (
+            <Row key={entry.number} entry={entry} />
+          ))}
+        </ListTable>
       )}
       <p class="pager">
         {before !== null && <a href={hrefWith({ before: null })}>Newest</a>}
@@ -62,7 +53,7 @@ export function AuditPage() {
 }
 
 function Row({ entry }: { entry: Entry }) {
-  const { who, by, address, claimedAddress, at, action, target, reason, before, after } = entry;
+  const { who, by, address, claimedAddress, at, action, target, reason } = entry;
   const from = [address, claimedAddress === null ? null : `for ${claimedAddress}`].filter((part) => part !== null);
   const [, site] = /^site (.+)$/.exec(target ?? "") ?? [];
   return (
@@ -80,25 +71,12 @@ function Row({ entry }: { entry: Entry }) {
       <td>
         <b>{action}</b> {site === undefined ? target : <a href={siteHref(site)}>{target}</a>}
       </td>
-      <td class="reason">{changeText(before, after)}</td>
+      <td class="reason">
+        {auditChanges(entry).map((line) => (
+          <div key={line}>{line}</div>
+        ))}
+      </td>
       <td class="reason">{reason}</td>
     </tr>
   );
-}
-
-/** Only the fields that differ: `phase: rolling → paused`. */
-function changeText(before: Entry["before"], after: Entry["after"]): string {
-  const fields = Object.entries(after ?? {}).map(([name, value]): [string, string, string] => [
-    name,
-    textOf(before?.[name]),
-    textOf(value),
-  ]);
-  const changed = fields.filter(([, old, now]) => old !== now);
-  return changed.map(([name, old, now]) => (old === "" ? `${name}: ${now}` : `${name}: ${old} → ${now}`)).join(", ");
-}
-
-/** Ids of commits and digests are shortened. */
-function textOf(value: NonNullable<Entry["after"]>[string] | undefined): string {
-  const text = Array.isArray(value) ? value.join(" ") : String(value ?? "");
-  return text.replaceAll(/\b([0-9a-f]{10})[0-9a-f]{22,}\b/g, "$1");
 }

@@ -1,10 +1,12 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
 import { attentionItems } from "../../common/texts/attention.ts";
 import { formatCount } from "../../common/texts/labels.ts";
+import { fleetHealth } from "../../common/texts/site-health.ts";
 import { AttentionRow } from "../parts/attention-row.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
+import { HealthLine } from "../parts/summary.tsx";
 import { joiningMachines } from "../state/joining.ts";
 import { Sites } from "./sites.tsx";
 import { StateBar } from "./state-bar.tsx";
@@ -17,6 +19,7 @@ export function FleetPage({ fleet }: { fleet: FleetView }) {
       <PageTitle title={fleet.fleet}>
         <StateBar sites={fleet.sites} find="" />
       </PageTitle>
+      {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} />}
       <AttentionList fleet={fleet} />
       <RunList fleet={fleet} />
       <WaitingList />

@@ -1,6 +1,7 @@
 import type { SiteView } from "../../common/contract/fleet.ts";
 import { CONDITION, formatCount } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
+import { shownCondition } from "../../common/texts/site-warnings.ts";
 import { Icon } from "../parts/icon.tsx";
 import { hrefWith } from "../state/router.ts";
 import { groupSites } from "./grouping.ts";
@@ -44,8 +45,9 @@ export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label
 function Cells({ sites, named }: { sites: readonly SiteView[]; named: boolean }) {
   return (
     <div class={named ? "cells cells-named" : "cells"}>
-      {sites.map(({ id, condition }) => {
-        const { tone, icon, text } = CONDITION[condition];
+      {sites.map((site) => {
+        const { id } = site;
+        const { tone, icon, text } = CONDITION[shownCondition(site)];
         const title = `${id} ${text}`;
         return (
           <a key={id} class={`cell tone-${tone}`} href={siteHref(id)} title={title} aria-label={title}>

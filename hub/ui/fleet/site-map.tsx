@@ -2,6 +2,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { SiteView } from "../../common/contract/fleet.ts";
 import { CONDITION, formatCount, type Tone } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
+import { shownCondition } from "../../common/texts/site-warnings.ts";
 import { hrefWith } from "../state/router.ts";
 import { areaAround, gridLines, type MapCell, mapCells, type Projection, projectionFor } from "./map-cells.ts";
 import { landPath, type Outline } from "./outlines.ts";
@@ -81,10 +82,10 @@ function Cell({ cell: { x, y, sites, area } }: { cell: MapCell }) {
   const radius = isOne ? 6 : Math.min(20, 9 + 3.5 * Math.log10(sites.length));
   const shares = TONES.map((tone) => ({
     tone,
-    count: sites.filter((site) => CONDITION[site.condition].tone === tone).length,
+    count: sites.filter((site) => CONDITION[shownCondition(site)].tone === tone).length,
   }));
   const states = shares.filter(({ count }) => count > 0);
-  const name = isOne ? `${first.id} ${CONDITION[first.condition].text}` : formatCount(sites.length, "site");
+  const name = isOne ? `${first.id} ${CONDITION[shownCondition(first)].text}` : formatCount(sites.length, "site");
   let before = 0;
   return (
     <a href={isOne ? siteHref(first.id) : hrefWith({ area: areaText(area), from: null })} aria-label={name}>

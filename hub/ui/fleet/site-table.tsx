@@ -1,10 +1,18 @@
 import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
-import { CONDITION, CONNECTION, formatCount, WARNING } from "../../common/texts/labels.ts";
+import {
+  CONDITION,
+  CONNECTION,
+  formatCount,
+  hasWantedFailed,
+  isStillFailed,
+  WARNING,
+} from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
-import { warningsOf } from "../../common/texts/site-warnings.ts";
+import { shownCondition, warningsOf } from "../../common/texts/site-warnings.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { columnTitles } from "../parts/list-table.tsx";
 import { hrefWith, queryValue } from "../state/router.ts";
 
 const PAGE_ROWS = 30;
@@ -38,7 +46,7 @@ export function SiteTable({ sites }: { sites: readonly SiteView[] }) {
   const from = Math.max(0, Math.min(Number(queryValue("from")) || 0, sites.length - 1));
   return (
     <>
-      <table class="site-table" role="table">
+      <table class="site-table" role="table" style={columnTitles([...COLUMNS.map(({ title }) => title), "Why"])}>
         <caption class="hidden">{formatCount(sites.length, "site")}</caption>
         <thead role="rowgroup">
           <tr role="row">
@@ -78,8 +86,10 @@ export function SiteTable({ sites }: { sites: readonly SiteView[] }) {
 }
 
 function Row({ site }: { site: SiteView }) {
-  const { id, condition, connection, lastHeard, bundles } = site;
-  const { tone, icon, text } = CONDITION[condition];
+  const { id, connection, lastHeard, bundles } = site;
+  const { tone, icon, text } = CONDITION[shownCondition(site)];
+  const remarks = warningsOf(site).filter((warning) => warning === "held" || warning === "suspended");
+  const failed = bundles.find((bundle) => bundle.failed !== null && isStillFailed(bundle));
   const [reason, ...others] = reasonsOf(site);
   return (
     <tr role="row" id={`site-${id}`}>
@@ -89,11 +99,11 @@ function Row({ site }: { site: SiteView }) {
       </th>
       <td role="cell" class={`state tone-${tone}`}>
         <Icon name={icon} /> {text}
-        {site.suspended !== undefined && (
-          <span class={`state also tone-${WARNING.suspended.tone}`}>
-            <Icon name={WARNING.suspended.icon} /> {WARNING.suspended.text}
+        {remarks.map((warning) => (
+          <span key={warning} class={`state also tone-${WARNING[warning].tone}`}>
+            <Icon name={WARNING[warning].icon} /> {WARNING[warning].text}
           </span>
-        )}
+        ))}
       </td>
       <td role="cell">
         {bundles.slice(0, MAX_BUNDLES).map((bundle) => (
@@ -108,14 +118,24 @@ function Row({ site }: { site: SiteView }) {
       <td role="cell" class="reason">
         {reason?.text}
         {others.length > 0 && <span class="detail"> and {others.length} more</span>}
+        {failed !== undefined && (
+          <>
+            {" "}
+            <a href={`${siteHref(id)}#bundle-${failed.bundle}`} aria-label={`Logs of ${id}`}>
+              Logs
+            </a>
+          </>
+        )}
       </td>
     </tr>
   );
 }
 
 /** `pos 1.1.0 → 1.2.0`: what runs, and what should. */
-function Versions({ bundle: { bundle, version, digest, wanted } }: { bundle: BundleView }) {
-  const isOther = wanted !== null && wanted.digest !== digest;
+function Versions({ bundle: view }: { bundle: BundleView }) {
+  const { bundle, version, digest, wanted } = view;
+  // An arrow to a version that the site has given up would look like an update in progress.
+  const isOther = wanted !== null && wanted.digest !== digest && !hasWantedFailed(view);
   return (
     <span class="versions">
       {bundle} <code>{digest === null ? "none" : (version ?? digest.slice(0, 8))}</code>
@@ -150,7 +170,7 @@ function versionsOf({ bundles }: SiteView): string {
 }
 
 function rankOf(site: SiteView): number {
-  const rank = ORDER.indexOf(site.condition);
+  const rank = ORDER.indexOf(shownCondition(site));
   // A whole fleet in a private network can be without proof.
   return warningsOf(site).some((warning) => warning !== "unproven") ? Math.min(rank, WARNING_RANK) : rank;
 }

@@ -1,15 +1,15 @@
 import type { SiteView } from "../../common/contract/fleet.ts";
 import { CONDITION } from "../../common/texts/labels.ts";
+import { shownCondition } from "../../common/texts/site-warnings.ts";
 import { hrefWith } from "../state/router.ts";
 
 const CONDITIONS = Object.keys(CONDITION) as (keyof typeof CONDITION)[];
 
 /** The states of these sites as shares of a bar, and as links to the sites with each. */
 export function StateBar({ sites, find }: { sites: readonly SiteView[]; find: string }) {
-  const counts = new Map<SiteView["condition"], number>();
-  for (const { condition } of sites) counts.set(condition, (counts.get(condition) ?? 0) + 1);
+  const byCondition = Map.groupBy(sites, shownCondition);
   const shown = CONDITIONS.flatMap((condition) => {
-    const count = counts.get(condition);
+    const count = byCondition.get(condition)?.length;
     return count === undefined ? [] : [{ condition, count, ...CONDITION[condition] }];
   });
   return (

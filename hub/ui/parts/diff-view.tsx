@@ -1,3 +1,4 @@
+import { shortenDigestsIn } from "../../../shared/documents/short-digests.ts";
 import type { Diff, DiffEntry } from "../../../shared/messages/diff.ts";
 import { formatCount } from "../../common/texts/labels.ts";
 import { useHub } from "../state/hub-answer.ts";
@@ -41,7 +42,8 @@ function ObjectChange({ entry }: { entry: Counted<DiffEntry> }) {
       {words !== undefined && <span> {words}</span>}
       {fields.map(({ path, from, to }) => (
         <div key={path} class="field">
-          <code>{path}</code> {from !== undefined && <del>{from}</del>} {to !== undefined && <ins>{to}</ins>}
+          <code>{path}</code> {from !== undefined && <del title={from}>{shortenDigestsIn(from)}</del>}{" "}
+          {to !== undefined && <ins title={to}>{shortenDigestsIn(to)}</ins>}
         </div>
       ))}
       {left !== undefined && <div class="field quiet">and {formatCount(left.count, "more field")}</div>}

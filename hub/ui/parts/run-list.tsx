@@ -1,9 +1,10 @@
 import type { FleetView, RunView } from "../../common/contract/fleet.ts";
-import { PHASE } from "../../common/texts/labels.ts";
+import { failedFirst, hasFailed, PHASE, phaseLabel } from "../../common/texts/labels.ts";
 import { runHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "./clock.tsx";
 import { FleetPauses, PauseButtons } from "./fleet-pause.tsx";
 import { Badge } from "./icon.tsx";
+import { WithCode } from "./summary.tsx";
 import { WaveTrack } from "./wave-track.tsx";
 
 const ENDED: ReadonlySet<RunView["phase"]> = new Set<RunView["phase"]>([
@@ -15,7 +16,7 @@ const ENDED: ReadonlySet<RunView["phase"]> = new Set<RunView["phase"]>([
 
 /** Runs that may still change something with their waves, then the last ones that have ended. */
 export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeading?: boolean }) {
-  const runs = fleet.runs.toReversed();
+  const runs = failedFirst(fleet.runs.toReversed(), (run) => run);
   const open = runs.filter(({ phase }) => !ENDED.has(phase));
   const ended = runs.filter(({ phase }) => ENDED.has(phase));
   return (
@@ -31,15 +32,21 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
         <p class="quiet">No runs yet. To start one, change the version in a rollout file of the fleet repository.</p>
       )}
       {open.map((run) => (
-        <article key={run.id} class={`run phase-${run.phase}`} aria-labelledby={`title-${run.id}`}>
+        <article
+          key={run.id}
+          class={`run phase-${run.phase} ${hasFailed(run) ? "has-failed" : ""}`}
+          aria-labelledby={`title-${run.id}`}
+        >
           <div class="run-head">
             <RunTitle run={run} />
-            <Badge sign={PHASE[run.phase]} detail={run.step === null ? "" : `: ${run.step}`} />
+            <Badge sign={phaseLabel(run)} detail={run.step === null ? "" : `: ${run.step}`} />
             <span class="quiet">
               <TimeAgo at={run.since} />
             </span>
           </div>
-          <p class="because">{run.words}</p>
+          <p class="because">
+            <WithCode text={run.words} />
+          </p>
           <WaveTrack run={run} />
         </article>
       ))}
@@ -49,7 +56,7 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
             <li key={run.id}>
               <RunTitle run={run} />
               <Badge sign={PHASE[run.phase]} />
-              <span class="quiet ended-words">{run.words.replace(`${run.phase}: `, "")}</span>
+              <span class="quiet ended-words">{run.words.replace(/^Completed: /, "")}</span>
               <span class="quiet">
                 <TimeAgo at={run.since} />
               </span>

@@ -4,7 +4,7 @@ import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { FreezeView, ReturnView, RunView } from "../../common/contract/fleet.ts";
 import { freezesEndedByResume, freezeText } from "../../common/texts/freeze-text.ts";
 import { formatCount, SITE_VERB, VERB } from "../../common/texts/labels.ts";
-import { fleetVerbEffect, migrationWarning, verbEffect } from "../../common/texts/verb-effect.ts";
+import { fleetVerbEffect, migrationWarning, revertEffect, verbEffect } from "../../common/texts/verb-effect.ts";
 import { type Answer, askHub } from "../state/hub-answer.ts";
 import { fleetView } from "../state/hub-stream.ts";
 import { clearResult, VerbForm } from "./verb-form.tsx";
@@ -72,11 +72,11 @@ function RevertPreview() {
   const preview = revertPreview.value;
   if (preview === null) return <p class="quiet">Counting the sites…</p>;
   if (preview.data === null) return <p class="problem">The hub cannot show the effect: {preview.refusal?.detail}</p>;
-  const { sites, migrated, left, jobs } = preview.data;
+  const { migrated, left, jobs } = preview.data;
   return (
     <div class="way-back">
       <p>
-        <b>{formatCount(sites, "site")} would roll back.</b>
+        <b>{revertEffect(preview.data)}</b>
       </p>
       {migrated !== undefined && <p class="problem">{migrationWarning(migrated)}.</p>}
       {jobs.length > 0 && (

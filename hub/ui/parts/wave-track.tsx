@@ -7,7 +7,8 @@ import { CONDITION, formatCount, formatDuration, type Tone } from "../../common/
 const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome[] }[] = [
   { tone: "good", text: "succeeded", outcomes: ["succeeded"] },
   { tone: "moving", text: "updating", outcomes: ["notified", "applying", "verifying"] },
-  { tone: "bad", text: "failed", outcomes: ["failed", "reverted", "timedOut"] },
+  { tone: "bad", text: "failed", outcomes: ["failed", "timedOut"] },
+  { tone: "warn", text: "rolled back", outcomes: ["reverted"] },
   { tone: "away", text: "not counted", outcomes: ["offline", "held", "deferred", "ahead", "skipped", "ineligible"] },
 ];
 
@@ -41,13 +42,13 @@ function TrackWave({ run, wave }: { run: RunView; wave: WaveView }) {
         <b>{name}</b> <span class="track-state">{waveState(run, wave)}</span>
       </span>
       <span class="track-bar" aria-hidden="true">
-        {parts.map(({ tone, count }) => (
-          <span key={tone} class={`track-part tone-${tone}`} style={{ width: `${(100 * count) / sites.length}%` }} />
+        {parts.map(({ tone, text, count }) => (
+          <span key={text} class={`track-part tone-${tone}`} style={{ width: `${(100 * count) / sites.length}%` }} />
         ))}
       </span>
       <span class="track-counts">
         {parts.map(({ tone, text, count }) => (
-          <span key={tone} class={`track-count tone-${tone}`}>
+          <span key={text} class={`track-count tone-${tone}`}>
             {count.toLocaleString("en")} {text}
           </span>
         ))}
@@ -57,7 +58,7 @@ function TrackWave({ run, wave }: { run: RunView; wave: WaveView }) {
         </span>
       </span>
       <span class="track-gate">
-        rule: needs {success} healthy{soak}
+        The gate needs {success} healthy{soak}
         {wave.approvals !== undefined && `, with ${formatCount(wave.approvals, "approval")}`}
       </span>
     </li>

@@ -2,13 +2,14 @@ import type { BundleDetails } from "../../common/contract/bundle.ts";
 import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
 import { gateSentences } from "../../common/texts/gate-text.ts";
-import { formatCount, PHASE } from "../../common/texts/labels.ts";
+import { formatCount, hasFailed, PHASE, phaseLabel } from "../../common/texts/labels.ts";
 import { bundleHref, rolloutHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Notice, Refused } from "../parts/states.tsx";
+import { HealthLine, NextStep, WithCode } from "../parts/summary.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { WaveTrack } from "../parts/wave-track.tsx";
 import { useHub } from "../state/hub-answer.ts";
@@ -17,7 +18,6 @@ import { Preview } from "./preview.tsx";
 import { RunActions } from "./run-actions.tsx";
 import { RunSites } from "./run-sites.tsx";
 import { RunTable } from "./run-table.tsx";
-import { Waves } from "./waves.tsx";
 
 /** Without `id` the last run of the rollout. */
 export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: string; id: string | undefined }) {
@@ -48,7 +48,7 @@ function Run({ run }: { run: RunView }) {
   const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}`, run).data;
   const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}`, run.phase).data;
   return (
-    <div class={`rollout phase-${run.phase}`}>
+    <div class={`rollout phase-${run.phase} ${hasFailed(run) ? "has-failed" : ""}`}>
       <PageTitle
         title={`${run.bundle} ${run.version}`}
         above={
@@ -58,7 +58,7 @@ function Run({ run }: { run: RunView }) {
           </>
         }
       >
-        <Badge sign={PHASE[run.phase]} detail={run.step === null ? "" : `: ${run.step}`} />
+        <Badge sign={phaseLabel(run)} detail={run.step === null ? "" : `: ${run.step}`} />
         <p class="facts">
           {run.back && "Rollback. "}
           {formatCount(sites, "site")} in {formatCount(run.waves.length, "wave")}, started{" "}
@@ -72,20 +72,23 @@ function Run({ run }: { run: RunView }) {
         </p>
         <Origin run={run} bundle={bundle} rollout={rollout} />
       </PageTitle>
-      <p class="because">{run.words}</p>
+      {run.health && <HealthLine health={run.health} />}
+      <p class="because">
+        <WithCode text={run.words} />
+      </p>
       <Reasons reasons={run.reasons} />
       {run.inCommon?.map(({ trait, words }) => (
-        <p key={trait} class="because">
+        <p key={trait} class="in-common">
           <b>In common:</b> {words}
         </p>
       ))}
+      <NextStep next={run.next} />
       <RunActions run={run} />
       <Changes key={run.id} run={run} />
       <section aria-labelledby="waves-title">
         <h2 id="waves-title">Waves</h2>
         <WaveTrack run={run} />
         <Gate run={run} />
-        <Waves run={run} />
       </section>
       <RunSites run={run} />
       <History run={run} bundle={bundle} rollout={rollout} />

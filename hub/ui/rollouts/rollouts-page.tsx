@@ -1,8 +1,10 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
 import { refusedRollouts } from "../../common/texts/attention.ts";
+import { fleetHealth } from "../../common/texts/site-health.ts";
 import { AttentionRow } from "../parts/attention-row.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
+import { HealthLine } from "../parts/summary.tsx";
 
 /** The last run of each rollout, and files that start none. */
 export function RolloutsPage({ fleet }: { fleet: FleetView }) {
@@ -10,6 +12,7 @@ export function RolloutsPage({ fleet }: { fleet: FleetView }) {
   return (
     <>
       <PageTitle title="Rollouts" />
+      {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} />}
       {refused.length > 0 && (
         <ul class="refused">
           {refused.map(({ key, ...item }) => (

@@ -6,6 +6,7 @@ import { siteHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
+import { ListTable } from "../parts/list-table.tsx";
 import { siteById } from "../state/hub-stream.ts";
 import { hrefWith, queryValue } from "../state/router.ts";
 
@@ -23,48 +24,47 @@ const WAITING: readonly SiteOutcome[] = [
   "ahead",
   "skipped",
 ];
+const FAILED: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 const MAX_ROWS = 20;
 const ALL_ROWS = 200;
 
 /** The sites that have begun or been passed over, and do not run the version. */
 export function RunSites({ run }: { run: RunView }) {
+  // In a rollback, a site that is back on its previous version is done.
+  const isRollback = run.phase === "reverting" || run.phase === "reverted";
   const waiting = run.waves
     .flatMap(({ name, sites }) => sites.map((site) => ({ ...site, wave: name, rank: WAITING.indexOf(site.outcome) })))
-    .filter(({ rank }) => rank >= 0)
+    .filter(({ rank, outcome }) => rank >= 0 && !(isRollback && outcome === "reverted"))
     .toSorted((a, b) => a.rank - b.rank || (a.site < b.site ? -1 : 1));
   if (waiting.length === 0) return null;
   const maxRows = queryValue("waiting") === "all" ? ALL_ROWS : MAX_ROWS;
   return (
     <section aria-labelledby="waiting-sites">
-      <h2 id="waiting-sites">Who waits, and why</h2>
-      <table class="list-table">
-        <thead>
-          <tr>
-            <th scope="col">Site</th>
-            <th scope="col">Wave</th>
-            <th scope="col">State</th>
-            <th scope="col">Since</th>
-            <th scope="col">Why</th>
+      <h2 id="waiting-sites">Sites that are not done</h2>
+      <ListTable columns={["Site", "Wave", "State", "Since", "Why"]}>
+        {waiting.slice(0, maxRows).map(({ site, wave, outcome, since, code, note }) => (
+          <tr key={site}>
+            <th scope="row">
+              <a href={siteHref(site)}>{site}</a>
+            </th>
+            <td>{wave}</td>
+            <td>
+              <Badge sign={outcomeLabel({ outcome, code, note })} />
+            </td>
+            <td>
+              <TimeAgo at={since} />
+            </td>
+            <td class="reason">
+              {whyOf(run, site) ?? (code && CODE_TEXT[code])}{" "}
+              {FAILED.has(outcome) && (
+                <a href={`${siteHref(site)}#bundle-${run.bundle}`} aria-label={`Logs of ${site}`}>
+                  Logs
+                </a>
+              )}
+            </td>
           </tr>
-        </thead>
-        <tbody>
-          {waiting.slice(0, maxRows).map(({ site, wave, outcome, since, code, note }) => (
-            <tr key={site}>
-              <th scope="row">
-                <a href={siteHref(site)}>{site}</a>
-              </th>
-              <td>{wave}</td>
-              <td>
-                <Badge sign={outcomeLabel({ outcome, code, note })} />
-              </td>
-              <td>
-                <TimeAgo at={since} />
-              </td>
-              <td class="reason">{whyOf(run, site) ?? (code && CODE_TEXT[code])}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </ListTable>
       {waiting.length > maxRows && (
         <p class="pager">
           {maxRows} of {formatCount(waiting.length, "site")}

@@ -30,7 +30,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
   const isUnwell = hasWantedFailed(bundle) || (objects?.healthy ?? 0) < (objects?.total ?? 0);
   return (
     <article class="site-bundle" aria-labelledby={`bundle-${name}`}>
-      <h3 id={`bundle-${name}`}>
+      <h3 id={`bundle-${name}`} tabIndex={-1}>
         <a href={bundleHref(name)}>{name}</a>
       </h3>
       <dl>

@@ -4,6 +4,7 @@ import type { SiteDetails } from "../../common/contract/site.ts";
 import { CONDITION, CONNECTION, headText, SITE_VERB, WARNING } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
+import { shownCondition } from "../../common/texts/site-warnings.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Badge } from "../parts/icon.tsx";
@@ -39,7 +40,8 @@ export function SitePage({ id }: { id: string }) {
         title={site.displayName === undefined ? id : `${id}: ${site.displayName}`}
         above={<a href="/">Fleet</a>}
       >
-        <Badge sign={CONDITION[site.condition]} />
+        <Badge sign={CONDITION[shownCondition(site)]} />
+        {site.heldSince != null && <Badge sign={WARNING.held} />}
         {site.suspended !== undefined && <Badge sign={WARNING.suspended} />}
         <Facts site={site} record={details?.record} />
       </PageTitle>
@@ -112,7 +114,7 @@ function Reasons({ site }: { site: SiteView }) {
       <h2 id="reasons">{PROBLEMS.has(site.condition) ? "What is wrong here" : "Good to know"}</h2>
       <ul>
         {reasons.map(({ text, since }) => (
-          <li key={text} class={`site-reason tone-${CONDITION[site.condition].tone}`}>
+          <li key={text} class={`site-reason tone-${CONDITION[shownCondition(site)].tone}`}>
             <span>{text}</span>
             {since !== null && <TimeAgo at={since} />}
           </li>

@@ -2,8 +2,10 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { covers, coversLabels, type Grant, grantsFor } from "../../common/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import type { LogCommand, RepairCommand, RunCommand, SiteCommand } from "../../people/commands.ts";
+import { forbidden } from "../../people/limit-pause.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
-import type { HubPort, LogCommand, RepairCommand, RunCommand, SiteCommand, Snapshot } from "../snapshot.ts";
+import type { HubPort, Snapshot } from "../snapshot.ts";
 
 /**
  * Throws `sender` where the person may not change all that the command changes. `hub` has the
@@ -83,8 +85,4 @@ export function limitRepairCommand(
   const bundles = asked.filter((bundle) => here.some((grant) => covers(grant, { bundle, labels })));
   if (bundles.length === 0) throw forbidden(`${request.do} needs a role for the bundle at ${site}`);
   return { ...command, request: { ...request, bundles } };
-}
-
-export function forbidden(message: string): AppError {
-  return new AppError("sender", message, { fix: "ask a person whose role is not limited to some sites or bundles" });
 }

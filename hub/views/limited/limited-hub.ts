@@ -2,18 +2,13 @@ import { setImmediate } from "node:timers/promises";
 import { AppError } from "../../../shared/errors.ts";
 import type { Action } from "../../../shared/user-roles.ts";
 import { covers, type Grant, grantsFor, isLimited } from "../../common/grants/grant.ts";
+import type { JoinPort } from "../../joins/join-port.ts";
 import { limitMember } from "../../people/limit-member.ts";
+import { forbidden } from "../../people/limit-pause.ts";
 import type { StoredEvent } from "../../store/store.ts";
-import type { JoinPort } from "../join-port.ts";
 import type { HubPort } from "../snapshot.ts";
 import { type LimitedMembers, limitSnapshot } from "./limit-snapshot.ts";
-import {
-  checkRunCommand,
-  forbidden,
-  limitLogCommand,
-  limitRepairCommand,
-  limitSiteCommand,
-} from "./limited-commands.ts";
+import { checkRunCommand, limitLogCommand, limitRepairCommand, limitSiteCommand } from "./limited-commands.ts";
 
 const EVENTS_PER_READ = 1000;
 

@@ -1,6 +1,6 @@
 import { parse } from "csv-parse/sync";
 import { expect, test } from "vitest";
-import { formatCsv } from "../../../cli/inspect/site-table.ts";
+import { dataFormat, formatCsv } from "../../../cli/output/formats.ts";
 import { displayWidth, formatDetails, formatTable } from "../../../cli/output/table.ts";
 import { plainJson, plainText } from "../../../shared/plain-text.ts";
 import { fc } from "../../support/property.ts";
@@ -75,4 +75,14 @@ test("CSV holds every text, and no formula", () => {
       for (const cell of read.flat()) expect(cell).not.toMatch(/^\s*[=+\-@]/);
     }),
   );
+});
+
+test("records in CSV share one header, and in YAML each is a document", async () => {
+  const [first, second] = [
+    { site: "s-1", labels: { ring: "lab" } },
+    { site: "=s-2", labels: null },
+  ];
+  const csv = await dataFormat("csv");
+  expect([...csv.record(first), ...csv.record(second)]).toEqual(["site,labels", 's-1,"{""ring"":""lab""}"', "'=s-2,"]);
+  expect((await dataFormat("yaml")).record(first)).toEqual(["---", "site: s-1", "labels:", "  ring: lab"]);
 });

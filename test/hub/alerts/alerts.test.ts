@@ -53,7 +53,8 @@ function world(names: readonly string[]) {
       monotonic: () => clock.monotonic(),
       after: (ms: number, run: () => void) => clock.after(ms, () => mine.alive && run()),
     };
-    const common = { fleet: "shops", page: null, random: () => 1, journal: noJournal, log: quiet };
+    const health = () => ({ sites: 3, unhealthy: 0, silent: 0, updating: 0 });
+    const common = { health, fleet: "shops", page: null, random: () => 1, journal: noJournal, log: quiet };
     new Alerts({ ...common, clock: ownClock, stored, receivers, writer, problems: async () => problems }).start();
   };
   start();

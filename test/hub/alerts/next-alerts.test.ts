@@ -10,6 +10,7 @@ import {
 import { notificationOf } from "../../../hub/alerts/notification.ts";
 import type { AlertKind, AlertState } from "../../../hub/store/alert-state.ts";
 
+const HEALTH = { sites: 40, unhealthy: 0, silent: 3, updating: 0 };
 const MINUTE = 60_000;
 const NOTHING: Problems = {
   paused: new Map(),
@@ -42,7 +43,7 @@ function play(minutes: number, at: (minute: number) => Problems) {
     // A restart of the hub is between any two minutes.
     state = nextAlerts(JSON.parse(JSON.stringify(state)) as AlertState, at(minute), minute * MINUTE);
     for (const alert of unsentAlerts(state, "slack")) {
-      messages.push(`${minute} ${notificationOf(alert, { fleet: "shops", page: null }).title}`);
+      messages.push(`${minute} ${notificationOf(alert, { fleet: "shops", page: null, health: HEALTH }).title}`);
       state = withSent(state, alert, "slack", ["slack"]);
     }
   }
@@ -97,9 +98,12 @@ test("a problem that came and went while a receiver was away is one message", ()
   const ended = nextAlerts(open, NOTHING, MINUTE);
   const [alert, ...more] = unsentAlerts(ended, "slack");
   expect(more).toEqual([]);
-  expect(alert && notificationOf(alert, { fleet: "shops", page: null })).toMatchObject({
+  expect(alert && notificationOf(alert, { fleet: "shops", page: null, health: HEALTH })).toMatchObject({
     state: "ended",
-    lines: ["Since 1970-01-01T00:00:00Z, until 1970-01-01T00:01:00Z"],
+    lines: [
+      "No site is unhealthy, and 3 of 40 sites are silent.",
+      "Since 1970-01-01T00:00:00Z, until 1970-01-01T00:01:00Z",
+    ],
   });
 });
 

@@ -1,39 +1,68 @@
 import { expect, test } from "vitest";
-import { currentStatuses } from "../../../hub/commit-status/commit-status.ts";
+import { unsentStatuses } from "../../../hub/commit-status/commit-status.ts";
+import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
+import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Phase } from "../../../hub/rollout/run.ts";
-import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
-import { run, seen } from "../../contract/store/samples.ts";
+import type { CommitStatus } from "../../../hub/store/store.ts";
+import { seen as fileOf } from "../../contract/store/samples.ts";
+import { runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 
 const COMMIT = "c".repeat(40);
 const person = { kind: "person", who: "ada", reason: "stock-taking" } as const;
+const WELL = "No site is unhealthy, and none is silent.";
+const BROKEN = { objects: { total: 3, healthy: 1, drifted: 0 } };
 
-function statuses(phase: Phase, more: Parameters<typeof seen>[1] = {}) {
-  const waves = ["lab", "rest"].map((name) => ({ name, sites: [], soakSeconds: 0, success: "100%" }));
-  const plan = { seed: "s", waves, left: [], doubly: [] };
-  const { run: stored } = run("pos-2", { phase, plan });
-  const rollouts = [seen("pos", { commit: COMMIT, ...more })];
-  const runs = [{ ...stored, id: "pos-1", phase: { kind: "completed", at: 1 } as const }, stored];
-  const withSites = runs.map((each) => ({ ...each, sites: ProgressMap.of([]) }));
-  return currentStatuses(rollouts, withSites).map(({ state, words }) => `${state} ${words}`);
+interface Scene {
+  file?: Parameters<typeof fileOf>[1];
+  members?: FleetMember[];
+  sent?: CommitStatus[];
 }
 
+function unsent(phase: Phase, { file = {}, members = [siteOf("s-1"), siteOf("s-2")], sent = [] }: Scene = {}) {
+  const status: RunStatus | undefined = phase.kind === "paused" ? { kind: "paused", why: phase.because } : undefined;
+  const older = seen(runOf({}, { id: "pos-1", phase: { kind: "completed", at: 1 } }));
+  const runs = [older, seen(runOf({ "s-1": [0, "reverted"], "s-2": [1, "pending"] }, { phase }), status)];
+  const snapshot = snapshotOf({ members, runs, rollouts: [fileOf("pos", { commit: COMMIT, ...file })] });
+  return unsentStatuses(snapshot, new Map(sent.map((each) => [each.rollout, each])));
+}
+
+const texts = (statuses: CommitStatus[]) => statuses.map(({ state, words }) => `${state} ${words}`);
+
 test.each<[Phase, string]>([
-  [{ kind: "planned" }, "pending pos-2: pos 1.4.2 is waiting to start"],
+  [{ kind: "planned" }, `pending ${WELL} pos-2 waits to start with pos 1.2.0.`],
   [
     { kind: "rolling", wave: 1, step: "soaking", since: 1 },
-    "pending pos-2: rolling out pos 1.4.2 to wave rest, 2 of 2",
+    `pending ${WELL} pos-2 is rolling pos 1.2.0 out to wave "rest" (2 of 2).`,
   ],
-  [{ kind: "paused", because: person, since: 1 }, "failure pos-2 paused: by ada: stock-taking"],
-  [{ kind: "completed", at: 1 }, "success pos-2: pos 1.4.2 completed"],
-  [{ kind: "reverted", at: 1, because: person }, "failure pos-2 reverted: by ada: stock-taking"],
-  [{ kind: "aborted", who: "ada", reason: "no", at: 1 }, "failure pos-2 aborted by ada: no"],
+  [
+    { kind: "paused", because: person, since: 1 },
+    `pending ${WELL} Paused by ada: stock-taking. To continue, run \`skerry rollout resume pos\`.`,
+  ],
+  [{ kind: "completed", at: 1 }, `success ${WELL} pos-2 has completed with pos 1.2.0.`],
+  [{ kind: "reverted", at: 1, because: person }, `failure ${WELL} pos-2 is reverted by ada: stock-taking.`],
+  [{ kind: "aborted", who: "ada", reason: "no", at: 1 }, `failure ${WELL} pos-2 was aborted by ada: no.`],
 ])("the status of a commit is that of the last run: %j", (phase, words) => {
-  expect(statuses(phase)).toEqual([words]);
+  expect(texts(unsent(phase))).toEqual([expect.stringContaining(words)]);
+  expect(unsent(phase, { sent: unsent(phase) })).toEqual([]);
+});
+
+test("a failure is sent again when its sites have recovered, and not at each change of their health", () => {
+  const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
+  const because = { kind: "failures", wave: "north", failed, ended: 1, over: "0%" } as const;
+  const phase = { kind: "paused", because, since: 1 } as const;
+  const first = unsent(phase, { members: [siteOf("s-1", BROKEN), siteOf("s-2")] });
+  expect(texts(first)[0]).toMatch(/^failure 1 of 2 sites is unhealthy, and none is silent\. Paused because/);
+  expect(unsent(phase, { members: [siteOf("s-1", BROKEN), siteOf("s-2", BROKEN)], sent: first })).toEqual([]);
+
+  const second = unsent(phase, { sent: first });
+  // GitHub shows 140 characters, and they reach the advice.
+  expect(second[0]?.words.slice(0, 140)).toMatch(/^No site is unhealthy, .* in wave "north"\. Release a fix, or run/);
+  expect(unsent(phase, { members: [siteOf("s-1", BROKEN)], sent: second })).toEqual([]);
 });
 
 test("a refused file has an error status with file and line; a deleted file, or an id that is no commit, has none", () => {
   const refused = "schema: unknown key (rollouts/pos.yaml:6 /waves/0/soack)";
-  expect(statuses({ kind: "planned" }, { refused })).toEqual([`error ${refused}`]);
-  expect(statuses({ kind: "planned" }, { sha256: null })).toEqual([]);
-  expect(statuses({ kind: "planned" }, { commit: "main#2" })).toEqual([]);
+  expect(texts(unsent({ kind: "planned" }, { file: { refused } }))).toEqual([`error ${refused}`]);
+  expect(unsent({ kind: "planned" }, { file: { sha256: null } })).toEqual([]);
+  expect(unsent({ kind: "planned" }, { file: { commit: "main#2" } })).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { FleetCommand } from "../../../hub/views/snapshot.ts";
+import type { FleetCommand } from "../../../hub/people/commands.ts";
 import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
 
 const STOP: FleetCommand = { verb: "pause", who: "ada", reason: "tills are down" };

@@ -1,16 +1,8 @@
+import type { FleetCommand, LogCommand, RepairCommand, RunCommand, SiteCommand } from "../../../hub/people/commands.ts";
 import type { RollbackPreview } from "../../../hub/rollout/revert.ts";
 import { refusalReason } from "../../../hub/rollout/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
-import type {
-  FleetCommand,
-  HubPort,
-  LogCommand,
-  ObjectsAnswer,
-  RepairCommand,
-  RunCommand,
-  SiteCommand,
-  Snapshot,
-} from "../../../hub/views/snapshot.ts";
+import type { HubPort, ObjectsAnswer, Snapshot } from "../../../hub/views/snapshot.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { Diff } from "../../../shared/messages/diff.ts";
 import type { SiteLogs } from "../../../shared/messages/site-logs.ts";

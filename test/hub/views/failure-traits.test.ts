@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { runDetails } from "../../../cli/commands/rollout-output.ts";
+import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { failureTraits } from "../../../hub/views/failure-traits.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";

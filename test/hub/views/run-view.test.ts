@@ -5,9 +5,10 @@ import { sampleOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 test.each([
-  ["pending", /s-1 \(reverted, unhealthy\)$/],
-  ["reverted", /1 of 1 failed.*; by now 2 of 2 failed$/],
-  ["succeeded", /1 of 1 failed.*; by now 1 of 2 failed$/],
+  ["pending", /^Paused because 1.2.0 failed at 1 of 1 sites in wave "lab", which is more than 2%\. At s-1, the/],
+  ["reverted", /failed at 2 of 2 sites .* At s-1, s-2, the objects did not become healthy\.$/],
+  // The share is lower by now, and no longer explains the pause.
+  ["succeeded", /failed at 1 of 1 sites /],
 ] as const)("the reason of a pause, after the second site became %s", (second, words) => {
   const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
   const why = { kind: "failures", wave: "lab", failed, ended: 1, over: "2%" } as const;
@@ -32,5 +33,5 @@ test.each([
   [{ completed: 2, reverted: 3 }, true],
 ])("the plot marks a version whose run had %o as failed: %s", (milestones, hasFailed) => {
   const run = runOf({ "s-1": [0, "succeeded"] }, { milestones, phase: { kind: "completed", at: NOW } });
-  expect(bundleHistory([run]).versions[0]?.hasFailed).toBe(hasFailed);
+  expect(bundleHistory([run], [], new Map()).versions[0]?.hasFailed).toBe(hasFailed);
 });

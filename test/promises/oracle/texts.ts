@@ -1,9 +1,14 @@
 /** Reads what the commands print. */
 import type { Shown } from "./facts.ts";
 
-/** The first line of `skerry rollout status`. */
+/**
+ * The run and what has happened to it, from the head of `skerry rollout status`. Since 0.5.0 the
+ * first line ends with the health of the sites, and the second line says what has happened.
+ */
 export function statusLine({ rollouts }: Shown, rollout: string): string {
-  return rollouts[rollout]?.split("\n")[0] ?? "";
+  const [first = "", second = ""] = rollouts[rollout]?.split("\n") ?? [];
+  const [, run] = /^(\S+ \S+ \S+ \w+:) .* unhealthy, .* silent/.exec(first) ?? [];
+  return run === undefined ? first : `${run} ${second}`;
 }
 
 /**
@@ -37,12 +42,12 @@ export function siteRow({ sites }: Shown, site: string): SiteRow {
   const versions = [...bundles.matchAll(/(\w+) (v[\d.]+)/g)].map(
     ([, bundle = "", version = ""]) => [bundle, version] as const,
   );
-  return { text, condition, versions: new Map(versions), why };
+  return { text, condition: condition.split(",")[0] ?? "", versions: new Map(versions), why };
 }
 
 /** `skerry fleet status` names a few sites, and counts the others. */
 export function needsYou(shown: Shown, site: string): boolean {
-  const list = shown.fleet.split("needs you:")[1] ?? "";
+  const list = /needs you:\n(.*?)\n\n/s.exec(shown.fleet)?.[1] ?? "";
   return list.includes(site) || (/ and \d+ more/.test(list) && siteRow(shown, site).condition === "failed");
 }
 

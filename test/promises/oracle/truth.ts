@@ -28,9 +28,13 @@ function* judgeCounts(past: Past, { rollout, file, listed }: Wish): Generator<Br
     rollbacksOf(past, site, past.history(site, file.bundle)).some(
       ({ release, force }) => force === "owed" && isSame(release, file),
     );
-  if (/ (\d+) of \1 back/.test(detail) && !/cannot (go|roll) back/.test(detail) && [...listed].some(isNotBack))
+  if (
+    / (\d+) of \1 (back|sites? ha(s|ve) rolled back)/.test(detail) &&
+    !/cannot (go|roll) back/.test(detail) &&
+    [...listed].some(isNotBack)
+  )
     yield { kind: "6: all sites are shown as back, and are not", detail };
-  const [, version, healthy = 0] = / (v[\d.]+) completed: (\d+) of/.exec(detail) ?? [];
+  const [, version, healthy = 0] = / (v[\d.]+) completed: (?:Completed: )?(\d+) of/.exec(detail) ?? [];
   const has = (site: string) => {
     const history = past.history(site, file.bundle);
     // A completed run still counts a site that another rollout has taken over since.

@@ -1,0 +1,149 @@
+import { realpath } from "node:fs/promises";
+import { relative } from "node:path";
+import { Command } from "commander";
+import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
+import { delegationFor } from "../../../shared/documents/root.ts";
+import { dnsLabel } from "../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../shared/errors.ts";
+import type { TrustedRoot } from "../../../shared/verify/root.ts";
+import { buildBundle, checkBundle } from "../../build/build-bundle.ts";
+import { combineErrors } from "../../build/error-list.ts";
+import { createBundle } from "../../build/new-bundle.ts";
+import { readStagedBundle, stageBundle } from "../../build/staged-bundle.ts";
+import { parseVersion } from "../../bundle-version.ts";
+import type { CliContext } from "../../context.ts";
+import { readSignedHistory, type SignedHistory } from "../../git/bundle-history.ts";
+import { fetchOrigin, isIncomplete, openRepository, type Repository } from "../../git/repository.ts";
+import { HubClient, type HubOptions } from "../../hub-client.ts";
+import type { MirrorOptions } from "../../images/version-images.ts";
+import { querySites } from "../../inspect/site-query.ts";
+import { printSites } from "../../inspect/site-table.ts";
+import { verifyStaged } from "../../publish/bundle-branch.ts";
+import { rootForCheck } from "../../release/extend-root.ts";
+import { repairLines } from "../../release/repair-keys.ts";
+import { updateLock } from "../../release/update-lock.ts";
+import { signingKeys } from "../../sign/local-keys.ts";
+import { readNewestRoots } from "../../sign/lost-documents.ts";
+import { roleKeys } from "../../sign/sign-file.ts";
+import { type OutputOption, outputOption, wantsData, withHubAddress } from "../options.ts";
+import { publishAndPrint, TO_OPTION } from "../publish.ts";
+import { bundleRemoveCommand } from "../release.ts";
+import { openFleet, type SigningOptions, signAndPrint, withSigningOptions } from "../signing.ts";
+import { bundleAddCommand } from "./add.ts";
+import { pruneImagesCommand } from "./images.ts";
+import { addInspectCommands } from "./inspect.ts";
+
+export function bundleCommand(context: CliContext): Command {
+  const command = new Command("bundle");
+  command
+    .command("init <name>")
+    .description("create a bundle with an example manifest and a commented bundle.yaml")
+    .action(async (name: string) => {
+      if (!dnsLabel.safeParse(name).success) {
+        throw new AppError("usage", `${name} is not a bundle name`, { fix: "use lower-case letters, digits and `-`" });
+      }
+      const { repository, newest } = await openFleet(context);
+      const repairs = await repairLines(context);
+      context.print(await createBundle(repository.folder, name, newest.document, context.journal, repairs));
+    });
+  command
+    .command("build <folder>")
+    .description("build bundles/<name> of the current commit into .skerry/<name>/<version>/")
+    .action(async (folder: string) => {
+      const { repository, newest, chain } = await openFleet(context);
+      const path = await pathInRepository(repository.folder, context.path(folder));
+      if (await isIncomplete(repository)) await fetchOrigin(repository);
+      const history = historyReader(context, repository, chain);
+      const build = () => buildBundle(repository, path, newest.document, history);
+      const built = await context.progress.during(`building ${path}`, build);
+      context.printNotes("warning", built.warnings);
+      const file = await stageBundle(repository.folder, built, context.journal);
+      const { manifest, digest } = built;
+      context.print(`${manifest.name}@${manifest.version} ${manifest.epoch}.${manifest.seq} sha256:${digest}`, file);
+    });
+  command
+    .command("check <folder>")
+    .description("report all errors and warnings of a build, uncommitted changes included")
+    .action(async (folder: string) => {
+      const { repository, newest, chain } = await openFleet(context);
+      const path = await pathInRepository(repository.folder, context.path(folder));
+      const history = historyReader(context, repository, chain);
+      const check = () =>
+        checkBundle(repository, path, (bundle) => rootForCheck(newest.document, bundle, context.now), history);
+      const { faults, warnings } = await context.progress.during(`checking ${path}`, check);
+      context.printNotes("warning", warnings);
+      if (faults.length > 0) throw combineErrors(faults);
+      context.print(`${path}: no errors`);
+    });
+  command
+    .command("lock <folder>")
+    .description("download charts, resolve image tags to digests, and write the digests to lock.yaml")
+    .action(async (folder: string) => {
+      const repository = await openRepository(context.repo());
+      const path = await pathInRepository(repository.folder, context.path(folder));
+      const update = () => updateLock(repository, path, context.env, context.journal);
+      const lines = await context.progress.during("asking the registries", update);
+      context.print(lines.length === 0 ? ["no digest changed"] : lines);
+    });
+  withSigningOptions(command.command("sign <name@version>").description("sign a built version")).action(
+    async (reference: string, options: SigningOptions) => {
+      const repository = await openRepository(context.repo());
+      const { newest } = await readNewestRoots(repository.folder);
+      const [name, version] = parseVersion(reference);
+      const keys = roleKeys(newest.document, delegationFor(newest.document, name));
+      const { fleet } = newest.document;
+      await signingKeys(context, options, fleet, keys); // wrong use is reported first
+      const { file } = await readStagedBundle(repository.folder, name, version);
+      await signAndPrint(context, options, { fleet, files: [file], namespace: BUNDLE_NAMESPACE, keys });
+    },
+  );
+  command
+    .command("verify <name@version>")
+    .description("verify a built version as the sites do")
+    .action(async (reference: string) => {
+      const { repository, newest } = await openFleet(context);
+      const digest = verifyStaged(await readStagedBundle(repository.folder, ...parseVersion(reference)), newest);
+      context.print(`${reference} sha256:${digest} is valid under root ${newest.document.number}`);
+    });
+  withHubAddress(command.command("publish <name@version>"))
+    .description("publish a signed version, and all signed roots, site records and the head, to origin")
+    .option(...TO_OPTION)
+    .action((reference: string, options: MirrorOptions) => publishAndPrint(context, parseVersion(reference), options));
+  command.addCommand(bundleAddCommand(context)).addCommand(bundleRemoveCommand(context));
+  command.addCommand(pruneImagesCommand(context));
+  addInspectCommands(command, context);
+  command.addCommand(bundleWhereCommand(context));
+  return command;
+}
+
+/** Reads the published versions of a bundle, and prints those that have no valid signatures. */
+function historyReader(context: CliContext, repository: Repository, chain: readonly TrustedRoot[]) {
+  return async (name: string): Promise<SignedHistory> => {
+    const { signed, leftOut } = await readSignedHistory(repository, name, chain);
+    context.printNotes("left out", leftOut);
+    return signed;
+  };
+}
+
+async function pathInRepository(repository: string, folder: string): Promise<string> {
+  const fix = "name the folder of a bundle, such as bundles/pos";
+  const realFolder = await realpath(folder).catch((cause: unknown) => {
+    throw new AppError("config", "the folder does not exist", { where: folder, fix, cause });
+  });
+  const path = relative(repository, realFolder);
+  if (path !== "" && !path.startsWith("..")) return path;
+  throw new AppError("usage", "the folder is not inside the fleet repository", { where: folder, fix });
+}
+
+function bundleWhereCommand(context: CliContext): Command {
+  const command = new Command("where")
+    .description("list the sites that run a version, and why they do not run a newer one")
+    .argument("<name@version>")
+    .addOption(outputOption());
+  return withHubAddress(command).action(async (reference: string, options: HubOptions & OutputOption) => {
+    const [bundle, version] = parseVersion(reference);
+    const sites = await querySites(new HubClient(context, options), { bundle, version });
+    if (sites.length === 0 && !wantsData(options.output)) return context.print(`no site runs ${reference}`);
+    printSites(context, sites, options.output);
+  });
+}

@@ -1,0 +1,37 @@
+import { Command } from "commander";
+import { AppError } from "../../../shared/errors.ts";
+import type { CliContext } from "../../context.ts";
+import type { HubClient } from "../../hub-client.ts";
+import { formatBytes } from "../../images/image-mirror.ts";
+import { unusedImageFiles } from "../../images/prune-images.ts";
+import { type MirrorOptions, withImageMirror } from "../../images/version-images.ts";
+import { withHubAddress } from "../options.ts";
+
+export function pruneImagesCommand(context: CliContext): Command {
+  const command = new Command("prune-images")
+    .description("delete the images of old versions from the hub's mirror; those that sites run stay")
+    .option("--to <folder>", "delete them from this mirror folder instead")
+    .option("--keep <number>", "versions of each bundle that keep their images", "4")
+    .option("--dry-run", "show how much would be deleted, and change nothing");
+  return withHubAddress(command).action(async (options: MirrorOptions & { keep: string; dryRun?: true }) => {
+    if (!/^[1-9]\d*$/.test(options.keep))
+      throw new AppError("usage", `--keep ${options.keep} is not a number of versions`, { fix: "give 1 or more" });
+    await withImageMirror(context, options, async (mirror, hub) => {
+      const rule = { newest: Number(options.keep), inUse: await versionsInUse(hub), now: Date.now() };
+      const unused = await unusedImageFiles(mirror, rule);
+      for (const { path } of options.dryRun ? [] : unused) await mirror.remove(path);
+      const bytes = formatBytes(unused.reduce((sum, { size }) => sum + size, 0));
+      context.print(
+        `${options.dryRun ? "would delete" : "deleted"} from ${mirror.name}: ${bytes} (files: ${unused.length})`,
+      );
+    });
+  });
+}
+
+/** Those that sites run or can go back to, and those that rollouts deploy. */
+async function versionsInUse(hub: HubClient | null): Promise<string[]> {
+  if (hub === null) return [];
+  const [{ sites }, { runs }] = [await hub.fleet(), await hub.rollouts({ last: 2 })];
+  const running = sites.flatMap((site) => site.runs.flatMap(({ digest, previous }) => [digest, previous ?? digest]));
+  return [...new Set([...running, ...runs.map(({ digest }) => digest)])];
+}

@@ -1,0 +1,99 @@
+import type { Command } from "commander";
+import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { plainJson } from "../../../shared/plain-text.ts";
+import type { TrustedRoot } from "../../../shared/verify/root.ts";
+import { parseVersion } from "../../bundle-version.ts";
+import type { CliContext } from "../../context.ts";
+import { listBundles } from "../../git/bundle-history.ts";
+import { openRepository } from "../../git/repository.ts";
+import { changesBetween, diffBundles } from "../../inspect/diff-bundles.ts";
+import { renderForSite } from "../../inspect/render-for-site.ts";
+import { findVersion, listVersions, readSigners, type VersionContent } from "../../inspect/versions.ts";
+import { type OutputOption, outputOption, wantsData } from "../options.ts";
+import { openFleet } from "../signing.ts";
+
+/** Commands that only read this repository; they do not fetch. */
+export function addInspectCommands(command: Command, context: CliContext): void {
+  command
+    .command("ls [name]")
+    .description("list built and published versions, as of the last fetch")
+    .addOption(outputOption())
+    .action(async (bundle: string | undefined, options: OutputOption) => {
+      const repository = await openRepository(context.repo());
+      const names = bundle === undefined ? await listBundles(repository) : [bundle];
+      const versions = await Promise.all(names.map((name) => listVersions(repository, name)));
+      if (wantsData(options.output)) {
+        return context.printData(
+          versions
+            .flat()
+            .map(({ name, version, pair, state, digest }) => ({ name, version, order: pair, state, digest })),
+        );
+      }
+      const rows = versions.flat().map(({ name, version, pair, state, digest }) => {
+        return [`${name}@${version}`, pair.join("."), `sha256:${digest.slice(0, 12)}`, state];
+      });
+      context.printTable(rows);
+    });
+  command
+    .command("show <name@version>")
+    .description("show the manifest, the signers and the source commit of a version")
+    .addOption(outputOption())
+    .action(async (reference: string, options: OutputOption) => {
+      const { repository, newest } = await openFleet(context);
+      const version = await findVersion(repository, ...parseVersion(reference));
+      if (options.output === "json") context.print(plainJson(canonicalJson(versionData(version, newest)).trimEnd()));
+      else if (wantsData(options.output)) context.printData(versionData(version, newest));
+      else context.printDetails(versionRows(version, newest));
+    });
+  command
+    .command("render <name@version>")
+    .description("print the objects that a site applies, one JSON object per line; secrets stay encrypted")
+    .requiredOption("--site <id>", "site whose signed record sets the values")
+    .addOption(outputOption())
+    .action(async (reference: string, { site, ...options }: OutputOption & { site: string }) => {
+      const { repository, newest } = await openFleet(context);
+      const version = await findVersion(repository, ...parseVersion(reference));
+      const objects = await renderForSite(repository.folder, version, site, newest);
+      if (wantsData(options.output)) for (const object of objects) context.printRecord(object);
+      else context.print(objects.map((object) => plainJson(canonicalJson(object).trimEnd())));
+    });
+  command
+    .command("diff <name@version> <name@version>")
+    .description("compare two versions, object by object")
+    .addOption(outputOption())
+    .action(async (one: string, two: string, options: OutputOption) => {
+      const repository = await openRepository(context.repo());
+      const before = await findVersion(repository, ...parseVersion(one));
+      const after = await findVersion(repository, ...parseVersion(two));
+      if (wantsData(options.output)) return context.printData(changesBetween(before, after));
+      const lines = diffBundles(before, after);
+      context.print(lines.length === 0 ? ["no differences"] : lines);
+    });
+}
+
+function versionData(version: VersionContent, root: TrustedRoot) {
+  const { state, digest, manifest } = version;
+  return { state, digest, signedBy: readSigners(version, root), manifest };
+}
+
+function versionRows(version: VersionContent, root: TrustedRoot): string[][] {
+  const { manifest, state, digest } = version;
+  const { keys, threshold } = readSigners(version, root);
+  const { source } = manifest;
+  const tools = Object.entries(source.inputs).map(([tool, toolVersion]) => `${tool} ${toolVersion}`);
+  return [
+    ["version", `${manifest.name}@${manifest.version} ${manifest.epoch}.${manifest.seq}, ${state}`],
+    ["digest", `sha256:${digest}`],
+    ["signed by", `${keys.join(", ") || "no key"} (root ${root.document.number} requires ${threshold})`],
+    ["commit", `${source.commit} ${source.path} of ${source.repo || "a repository without origin"}`],
+    ["created", manifest.createdAt],
+    ...(tools.length > 0 ? [["built with", tools.join(", ")]] : []),
+    ["floor", manifest.floor.join(".")],
+    ...(manifest.from === undefined ? [] : [["from", manifest.from.join(".")]]),
+    ...manifest.scope.map(({ sites, after }) => ["scope", `${JSON.stringify(sites)}${after ? ` after ${after}` : ""}`]),
+    ...(manifest.requires ?? []).map(({ bundle, atLeast }) => ["requires", `${bundle} ${atLeast} or later`]),
+    ...Object.keys(manifest.variables ?? {}).map((name) => ["variable", name]),
+    ...manifest.images.map(({ ref, digest: pinned }) => ["image", `${ref}@${pinned}`]),
+    ...manifest.files.map(({ path, size }) => ["file", `${path} (${size} bytes)`]),
+  ];
+}

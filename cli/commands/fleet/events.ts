@@ -1,0 +1,73 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { Command } from "commander";
+import type { EventView } from "../../../hub/common/contract/fleet.ts";
+import { duration, durationMs, formatTimestamp, timestamp } from "../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../shared/errors.ts";
+import type { CliContext } from "../../context.ts";
+import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { readEvents } from "../../inspect/read-events.ts";
+import { eventRow } from "../../output/event-row.ts";
+import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+
+const POLL_MS = 2_000;
+
+interface EventOptions extends HubOptions, OutputOption {
+  since: string;
+  site?: string;
+  who?: string;
+  follow?: true;
+}
+
+export function fleetEventsCommand(context: CliContext): Command {
+  const command = new Command("events")
+    .description("list what happened at the sites and at the hub, and who did it; the newest come last")
+    .option("--since <time>", "start: a duration such as 12h, or a time such as 2026-01-31T18:00:00Z", "24h")
+    .option("--site <id>", "events of this site")
+    .option("--who <name>", "what this person did")
+    .option("-f, --follow", "print new events until you stop it");
+  return withHubOptions(command).action(async (options: EventOptions) => {
+    const hub = new HubClient(context, options);
+    const since = startOf(options.since, context.now);
+    const isWanted = ({ who = null, words }: EventView) => {
+      if (options.who === undefined) return true;
+      // A hub of version 0.1.0 has the name in the text only.
+      return who === null ? (words ?? "").includes(` by ${options.who}`) : isPerson(who, options.who);
+    };
+    const { site } = options;
+    const isNew = ({ storedAt }: EventView) => Date.parse(storedAt) >= since;
+    const found = await readEvents(hub, { site, since: formatTimestamp(since), isNew });
+    const events = found.filter(isWanted);
+    const isData = wantsData(options.output);
+    if (options.follow === undefined) {
+      if (isData) context.printData(events);
+      else if (events.length === 0) context.print("no events");
+      else context.printDetails(events.map(eventRow));
+      return;
+    }
+    const printNew = (some: readonly EventView[]) => {
+      if (isData) for (const event of some) context.printRecord(event);
+      else context.printDetails(some.map(eventRow));
+    };
+    printNew(events);
+    for (let last = found.at(-1)?.row ?? 0; context.isOutputClosed?.() !== true; ) {
+      await pause(POLL_MS);
+      const news = await readEvents(hub, { site, isNew: (event) => (last === 0 ? isNew(event) : event.row > last) });
+      last = news.at(-1)?.row ?? last;
+      printNew(news.filter(isWanted));
+    }
+  });
+}
+
+function startOf(text: string, now: number): number {
+  if (timestamp.safeParse(text).success) return Date.parse(text);
+  if (duration.safeParse(text).success) return now - durationMs(text);
+  throw new AppError("usage", `--since ${text} is not a duration or a time`, {
+    fix: "write 12h, 7d or 2026-01-31T18:00:00Z",
+  });
+}
+
+/** `who` may have more than the name: `ada (by the hub's token)`, `Ada <ada@example.com>`. */
+function isPerson(who: string, name: string): boolean {
+  const [known, wanted] = [who.toLowerCase(), name.toLowerCase()];
+  return known === wanted || known.startsWith(`${wanted} `) || known.includes(`<${wanted}>`);
+}

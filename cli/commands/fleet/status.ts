@@ -1,0 +1,169 @@
+import { Command } from "commander";
+import {
+  type BundleView,
+  type FleetView,
+  type FreezeView,
+  type HealthCounts,
+  type RunView,
+} from "../../../hub/common/contract/fleet.ts";
+import type { JoinList } from "../../../hub/common/contract/joins.ts";
+import { attentionItems, hasOwnItem } from "../../../hub/common/texts/attention.ts";
+import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
+import { CONDITION, failedFirst, phaseLabel } from "../../../hub/common/texts/labels.ts";
+import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-health.ts";
+import { type ShownCondition, shownCondition } from "../../../hub/common/texts/site-warnings.ts";
+import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { listFirst } from "../../../shared/list-first.ts";
+import type { CliContext } from "../../context.ts";
+import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { endingSoon } from "../../inspect/ends-soon.ts";
+import type { Cell } from "../../output/table.ts";
+import { toned } from "../../output/tone.ts";
+import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+
+const SHOWN_SITES = 5;
+
+export function fleetStatusCommand(context: CliContext): Command {
+  const command = new Command("status").description(
+    "count sites by condition and version, show all rollouts, and list what needs a person or ends soon",
+  );
+  return withHubOptions(command).action(async (options: HubOptions & OutputOption) => {
+    const hub = new HubClient(context, options);
+    const fleet = await hub.sites();
+    const [joins, metrics] = await Promise.all([hub.joins().catch(withoutJoins), hub.metrics()]);
+    const machines = waitingMachines(joins);
+    const status = fleetStatus(fleet);
+    const attention = attentionItems(fleet, machines).map(({ key, title, reason, next }) => ({
+      title,
+      reason: sitesIn(key, fleet) ?? reason,
+      ...(next && { next }),
+    }));
+    const ending = endingSoon(Date.parse(status.now), joins.batches, metrics, hub.certificateEndsAt);
+    if (wantsData(options.output)) return context.printData({ ...status, attention, ending });
+    context.print(describeHealth(status.health), "", attention.length === 0 ? "nothing needs you" : "needs you:");
+    // These are no table, because a terminal would cut the sentences that say what to do.
+    context.print(
+      attention.flatMap(({ title, reason, next }) => [`  ${title}`, `    ${reason}`, ...(next ? [`    ${next}`] : [])]),
+    );
+    context.print("");
+    context.printDetails(headRows(status, fleet));
+    if (status.rollouts.length > 0) {
+      context.print("");
+      context.printTable(rolloutRows(status, fleet));
+    }
+    context.print("", ending.length === 0 ? "nothing ends soon" : "ends soon:");
+    context.printDetails(
+      ending.map(({ what, until, fix }) => [`  ${what}`, until === status.now ? fix : `${until}: ${fix}`]),
+    );
+  });
+}
+
+/** The sites in a condition, and the command that says why; null for everything else. */
+function sitesIn(key: string, { sites }: FleetView): string | null {
+  const found = sites.filter((site) => shownCondition(site) === key && !hasOwnItem(site));
+  if (found[0] === undefined) return null;
+  const names = found.map(({ id }) => id);
+  return `${listFirst(names, SHOWN_SITES)}; see \`skerry site ls --state ${found[0].condition}\``;
+}
+
+/** A hub of version 0.1.0 has no join files. */
+function withoutJoins(error: unknown): JoinList {
+  if (error instanceof AppError && error.code === "unsupported") return { batches: [], requests: [] };
+  throw error;
+}
+
+/** The JSON of `skerry fleet status -o json`, without `attention` and `ending`. */
+export interface FleetStatus {
+  fleet: string;
+  now: string;
+  root: number;
+  sites: number;
+  health: HealthCounts;
+  /** Sites by condition, without zeros. */
+  conditions: Record<string, number>;
+  /** Why people paused all rollouts; null where they did not. */
+  paused: string | null;
+  /** Pauses with dates that have not ended. */
+  freezes: FreezeView[];
+  /** What runs where: the most sites first. */
+  versions: { bundle: string; version: string | null; sites: number }[];
+  rollouts: {
+    name: string;
+    run: string | null;
+    version: string | null;
+    phase: RunView["phase"] | null;
+    /** How many sites of the run have the version, of all that are not retired. */
+    done: number;
+    of: number;
+    status: string;
+  }[];
+}
+
+export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, freezes = [] }: FleetView): FleetStatus {
+  const byCondition = Map.groupBy(sites, ({ condition }) => condition);
+  const retired = new Set(byCondition.get("retired")?.map(({ id }) => id));
+  const running = sites
+    .filter(({ id }) => !retired.has(id))
+    .flatMap(({ bundles }) => bundles.filter(({ digest }) => digest !== null));
+  return {
+    fleet,
+    now,
+    root,
+    sites: sites.length,
+    health: fleetHealth(sites),
+    conditions: Object.fromEntries([...byCondition].map(([condition, group]) => [condition, group.length])),
+    paused: paused == null ? null : pauseText(paused),
+    freezes,
+    versions: versionCounts(running),
+    rollouts: rollouts.map(({ name, version, refused, deleted }) => {
+      const run = runs.findLast((each) => each.rollout === name);
+      const ofRun = run?.waves.flatMap((wave) => wave.sites).filter(({ site }) => !retired.has(site)) ?? [];
+      return {
+        name,
+        run: run?.id ?? null,
+        version: run?.version ?? version,
+        phase: run?.phase ?? null,
+        done: ofRun.filter(({ outcome }) => outcome === "succeeded").length,
+        of: ofRun.length,
+        status: refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
+      };
+    }),
+  };
+}
+
+function versionCounts(running: readonly BundleView[]): FleetStatus["versions"] {
+  const groups = Map.groupBy(running, ({ bundle, digest }) => `${bundle} ${digest}`);
+  return [...groups.values()]
+    .map((group) => ({ bundle: group[0]?.bundle ?? "", version: group[0]?.version ?? null, sites: group.length }))
+    .toSorted((a, b) => (a.bundle === b.bundle ? b.sites - a.sites : a.bundle < b.bundle ? -1 : 1));
+}
+
+function headRows({ fleet, now, root, sites, versions, paused, freezes }: FleetStatus, view: FleetView): Cell[][] {
+  const byBundle = Map.groupBy(versions, ({ bundle }) => bundle);
+  const byCondition = Object.groupBy(view.sites, shownCondition);
+  const counts = Object.entries(CONDITION).flatMap(([name, { text }]) => {
+    const count = byCondition[name as ShownCondition]?.length;
+    return count === undefined ? [] : [`${count} ${text}`];
+  });
+  return [
+    ["fleet", `${fleet}, root ${root}, ${now}`],
+    ...(paused === null ? [] : [["paused", { text: `all rollouts, ${paused}`, tone: "warn" as const }]]),
+    ...freezes.filter(({ hasBegun }) => !hasBegun).map((freeze) => ["freeze", freezeText(freeze)]),
+    ["sites", sites === 0 ? "none" : `${sites}: ${counts.join(", ")}`],
+    ...[...byBundle].map(([bundle, of]): Cell[] => [
+      bundle,
+      of.map(({ version, sites: count }) => `${version ?? "unknown version"} on ${count}`).join(", "),
+    ]),
+  ];
+}
+
+function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView): Cell[][] {
+  const runOf = ({ run }: FleetStatus["rollouts"][number]) => runs.find(({ id }) => id === run);
+  const rows = failedFirst(rollouts, runOf).map((rollout): Cell[] => {
+    const { name, version, done, of, status } = rollout;
+    const run = runOf(rollout);
+    return [name, version ?? "-", run ? toned(run.phase, phaseLabel(run).tone) : "-", `${done} of ${of}`, status];
+  });
+  return [["ROLLOUT", "VERSION", "PHASE", "SITES", "STATUS"], ...rows];
+}

@@ -1,0 +1,85 @@
+import { Command } from "commander";
+import type { EventView } from "../../../hub/common/contract/fleet.ts";
+import { type RolloutDetails, rolloutDetails } from "../../../hub/common/contract/rollout.ts";
+import { PHASE } from "../../../hub/common/texts/labels.ts";
+import { positiveInteger } from "../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../shared/errors.ts";
+import type { CliContext } from "../../context.ts";
+import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { readEvents } from "../../inspect/read-events.ts";
+import type { Cell } from "../../output/table.ts";
+import { toned } from "../../output/tone.ts";
+import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+
+type Run = RolloutDetails["runs"][number];
+
+/** What a person did to a run. */
+interface Action {
+  at: string;
+  who: string;
+  what: string;
+}
+
+export function rolloutHistoryCommand(context: CliContext): Command {
+  const command = new Command("history")
+    .description("show the last runs of a rollout, and who committed, approved, paused or ended them")
+    .argument("<name>", "name of the rollout")
+    .option("--last <number>", "how many runs", parseCount, 5);
+  return withHubOptions(command).action(async (name: string, options: HubOptions & OutputOption & { last: number }) => {
+    const hub = new HubClient(context, options);
+    const { runs } = await hub.get(rolloutDetails, `/api/v1/rollouts/${encodeURIComponent(name)}`);
+    const shown = runs.slice(0, options.last);
+    const start = shown.at(-1)?.startedAt;
+    const events =
+      start === undefined ? [] : await readEvents(hub, { site: "", since: start, isNew: ({ at }) => at >= start });
+    const history = shown.map((run) => ({ ...run, actions: actionsOf(run, events) }));
+    if (wantsData(options.output)) return context.printData(history);
+    if (history.length === 0) return context.print(`${name} has no run yet`);
+    context.printDetails(history.flatMap((run, index) => [...(index === 0 ? [] : [[""]]), ...runRows(run)]));
+  });
+}
+
+/** Oldest first. The hub keeps the start and the approvals longer than its events. */
+function actionsOf(
+  { id, startedAt, startedBy, reason, commit, approvals }: Run,
+  events: readonly EventView[],
+): Action[] {
+  const start = reason === null ? `committed it in ${commit.slice(0, 9)}` : `started it: ${reason}`;
+  const kept: Action[] = [
+    { at: startedAt, who: startedBy ?? "unknown", what: start },
+    ...approvals.map(({ at, who, reason: why, ...waves }) => ({
+      at,
+      who,
+      what: `approved ${approvedText(waves)}: ${why}`,
+    })),
+  ];
+  const known = new Set(kept.map(({ at, who }) => `${at} ${who}`));
+  const others = events.flatMap(({ at, who, words }): Action[] => {
+    const isOfRun = (words ?? "").split(/[\s:]+/).includes(id);
+    return who == null || !isOfRun || known.has(`${at} ${who}`) ? [] : [{ at, who, what: words ?? "" }];
+  });
+  return [...kept, ...others].toSorted((a, b) => (a.at < b.at ? -1 : 1));
+}
+
+/** Names the wave as `skerry rollout approve` does. */
+function approvedText({ approved, wave }: Pick<Run["approvals"][number], "approved" | "wave">): string {
+  const next = wave === null ? "the end" : `the start of wave ${wave}`;
+  return approved == null ? next : `wave ${approved}, for ${next}`;
+}
+
+function runRows({ id, version, phase, result, since, words, counts, actions }: Run & { actions: Action[] }): Cell[][] {
+  // Sites that are retired, or cannot run the version, were never meant to get it.
+  const sites = Object.values(counts).reduce((sum, count) => sum + count, 0) - (counts.ineligible ?? 0);
+  const state = result === undefined ? phase : `${result}, ${phase}`;
+  return [
+    [toned(id, PHASE[phase].tone), `${version}, ${state} since ${since}, ${counts.succeeded ?? 0} of ${sites} sites`],
+    ...(phase === "superseded" || phase === "completed" ? [] : [["", words]]),
+    ...actions.map(({ at, who, what }) => [`  ${at}`, what.includes(who) ? what : `${who} ${what}`]),
+  ];
+}
+
+function parseCount(text: string): number {
+  const count = Number(text);
+  if (positiveInteger.safeParse(count).success) return count;
+  throw new AppError("usage", `--last ${text} is not a number of runs`, { fix: "write a whole number such as 20" });
+}

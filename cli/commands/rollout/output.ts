@@ -1,0 +1,87 @@
+import type { ReturnView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
+import { formatCount } from "../../../hub/common/texts/labels.ts";
+import { describeHealth } from "../../../hub/common/texts/site-health.ts";
+import { migrationWarning, revertEffect } from "../../../hub/common/texts/verb-effect.ts";
+import { listFirst } from "../../../shared/list-first.ts";
+import { describeSuspension } from "../../../shared/messages/suspension.ts";
+import { formatTable } from "../../output/table.ts";
+
+/** Of sites with the same reason. */
+const LISTED_SITES = 3;
+
+export function runLine({ id, bundle, version, phase, words }: RunView): string {
+  const beginsWithPhase = words.toLowerCase().startsWith(phase);
+  return `${id} ${bundle} ${version} ${beginsWithPhase ? phase + words.slice(phase.length) : `${phase}: ${words}`}`;
+}
+
+/** How the sites are now, what happened, and what to do. Older hubs tell only what happened. */
+function summaryLines(run: RunView): string[] {
+  const { id, bundle, version, phase, health, words, next } = run;
+  const head = health ? [`${id} ${bundle} ${version} ${phase}: ${describeHealth(health)}`, words] : [runLine(run)];
+  return [
+    ...head,
+    ...reasonLines(run),
+    ...(run.inCommon ?? []).map((trait) => `in common: ${trait.words}`),
+    ...(next === undefined ? [] : [next]),
+  ];
+}
+
+/** `revert`: the effect of that verb; null if it is not allowed now. */
+export function runDetails(run: RunView, revert: ReturnView | null, dryRun: readonly string[] = []): string[] {
+  const { values, startedAt, since, left, verbs, waves } = run;
+  const hubValues = Object.entries(values).map(([name, value]) => `${name}=${String(value)}`);
+  const rows = waves.map(({ name, state, counts, sites, success, soakSeconds, approvals }) => [
+    name,
+    state,
+    `${sites.length}`,
+    outcomesText({ counts, sites }),
+    `${success} healthy for ${soakSeconds} s${approvals === undefined ? "" : `, then ${formatCount(approvals, "approval")}`}`,
+  ]);
+  return [
+    ...summaryLines(run),
+    "",
+    `started ${startedAt}, ${run.phase} since ${since}${run.back ? ", a rollback" : ""}`,
+    ...(hubValues.length === 0 ? [] : [`values ${hubValues.join(" ")}`]),
+    ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
+    ...(run.suspended ?? []).map(({ site, ...suspension }) => `${site}: ${describeSuspension(suspension)}`),
+    ...left.map(({ site, why }) => `left out ${site}: ${why}`),
+    ...(dryRun.length === 0 ? [] : ["", ...dryRun]),
+    ...(revert === null ? [] : ["", ...revertLines(revert)]),
+    "",
+    `allowed verbs: ${verbs.join(", ") || "none"}`,
+  ];
+}
+
+/** A site with a note is counted by that. */
+function outcomesText({ counts, sites }: Pick<WaveView, "counts" | "sites">): string {
+  const all = new Map<string, number>(Object.entries(counts));
+  for (const { outcome, note } of sites) {
+    if (note === undefined) continue;
+    all.set(outcome, (all.get(outcome) ?? 1) - 1).set(note, (all.get(note) ?? 0) + 1);
+  }
+  return [...all].flatMap(([word, count]) => (count === 0 ? [] : `${count} ${word}`)).join(", ");
+}
+
+/** Why sites failed or are not ready. A hub of version 0.1.0 does not send this. */
+function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): string[] {
+  return reasons.map(({ code, words, sites, first }) => {
+    return `${listFirst(first, first.length, sites)}: ${code}: ${words}`;
+  });
+}
+
+function revertLines(revert: ReturnView): string[] {
+  const { migrated, left, jobs } = revert;
+  return [
+    `if you revert: ${revertEffect(revert)}`,
+    ...(migrated === undefined ? [] : [`warning: ${migrationWarning(migrated)}`]),
+    ...[...Map.groupBy(left, ({ why }) => why)].map(([why, same]) => `revert leaves out ${listSites(same)}: ${why}`),
+    ...jobs.map(({ job, sites }) => `revert does not undo Job ${job} (sites: ${sites})`),
+  ];
+}
+
+function listSites(sites: readonly { site: string }[]): string {
+  return listFirst(
+    sites.map(({ site }) => site),
+    LISTED_SITES,
+  );
+}

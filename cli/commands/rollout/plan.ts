@@ -1,0 +1,140 @@
+import { basename } from "node:path";
+import { Command } from "commander";
+import { type FleetExport, fleetExport } from "../../../hub/common/contract/fleet-export.ts";
+import { openRolloutFile, withLocation } from "../../../hub/common/repository/open-rollout-file.ts";
+import { approvalsAfter, approvalWarnings } from "../../../hub/common/waves/approvals.ts";
+import { createPlan } from "../../../hub/common/waves/create-plan.ts";
+import { jobsOfDowngrades } from "../../../hub/common/waves/finished-jobs.ts";
+import { checkHubValues } from "../../../hub/common/waves/hub-values.ts";
+import type { Plan, Target } from "../../../hub/common/waves/plan.ts";
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { Rollout } from "../../../shared/documents/rollout.ts";
+import { validate } from "../../../shared/documents/validate.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { listFirst } from "../../../shared/list-first.ts";
+import { hashValues } from "../../../shared/render/values-hash.ts";
+import type { CliContext } from "../../context.ts";
+import { HubClient } from "../../hub-client.ts";
+import { dryRunResults } from "../../inspect/dry-run-results.ts";
+import { plannedChanges } from "../../inspect/planned-changes.ts";
+import { readBytes, readText } from "../../sign/signed-files.ts";
+import { type OutputOption, outputOption, wantsData } from "../options.ts";
+
+const MAX_SITES_SHOWN = 12;
+
+export function rolloutPlanCommand(context: CliContext): Command {
+  return new Command("plan")
+    .description("show which sites each wave of a rollout file would have")
+    .argument("<file>", "rollouts/<name>.yaml")
+    .option("--fleet <export.json>", "saved answer of `GET /api/v1/fleet/export` (default: the hub is asked)")
+    .option("--hub <url>", "address of the hub (default: $SKERRY_HUB)")
+    .option("--json", "the same as `-o json`")
+    .addOption(outputOption())
+    .action(async (file: string, options: OutputOption & { fleet?: string; hub?: string; json?: boolean }) => {
+      const bytes = await readBytes(context.path(file));
+      const { spec, where } = openRolloutFile(bytes, file);
+      const hub = options.fleet === undefined ? new HubClient(context, options) : null;
+      const fleet = hub === null ? await readExport(context.path(options.fleet ?? "")) : await hub.fleet();
+      const published = fleet.versions.find(
+        ({ bundle, version }) => bundle === spec.bundle && version === spec.version,
+      );
+      const members = fleet.sites.map(({ runs, ...site }) => ({
+        ...site,
+        site: { report: { body: { items: runs } } },
+      }));
+      const target = targetOf(spec, published);
+      let plan: Plan;
+      try {
+        if (published?.variables !== undefined) checkHubValues(spec, published.variables);
+        plan = createPlan(spec, target, members, sha256Hex(bytes));
+      } catch (error) {
+        throw withLocation(error, where);
+      }
+      context.printNotes("warning", approvalWarnings(spec, plan));
+      if (options.json === true || wantsData(options.output)) return context.printData(plan);
+      const planned = new Set(plan.waves.flatMap(({ sites }) => sites));
+      const sites = fleet.sites.filter(({ id }) => planned.has(id));
+      context.print(
+        ...planLines(plan, spec, published !== undefined),
+        ...(await plannedChanges(context.repo(), spec, { ...fleet, sites }, hub)),
+        ...jobsOfDowngrades(plan, members, target).map(
+          ({ job, sites: count }) => `the rollback does not undo Job ${job} (sites: ${count})`,
+        ),
+        ...(hub === null ? [] : await dryRunLines(hub, target)),
+      );
+    });
+}
+
+/**
+ * Dry-run results of an earlier run with the same version and values: they hold for this plan too.
+ */
+async function dryRunLines(hub: HubClient, { bundle, version, given }: Target): Promise<string[]> {
+  const { runs } = await hub.rollouts({ last: 2 });
+  const same = runs.filter((run) => {
+    return run.bundle === bundle && run.version === version && equalJson(run.values, given) && run.preview !== null;
+  });
+  const last = same.at(-1);
+  return last === undefined ? [] : await dryRunResults(hub, last);
+}
+
+async function readExport(path: string): Promise<FleetExport> {
+  const text = await readText(path);
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (cause) {
+    throw new AppError("malformed", "the export is not JSON", {
+      where: basename(path),
+      cause,
+      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope'`",
+    });
+  }
+  return validate(fleetExport, value, basename(path));
+}
+
+/** A version that is not published yet counts as newer than all others. */
+function targetOf(spec: Rollout, published: FleetExport["versions"][number] | undefined): Target {
+  const unpublished = {
+    digest: "0".repeat(64),
+    pair: [Number.MAX_SAFE_INTEGER, 1],
+    floor: [1, 1],
+  } satisfies Partial<Target>;
+  const { digest, pair, floor } = published ?? unpublished;
+  const { bundle, version, values: given } = spec;
+  const scope = published?.scope;
+  return {
+    bundle,
+    version,
+    digest,
+    pair: [...pair],
+    floor: [...floor],
+    given,
+    values: hashValues(given),
+    ...(scope && { scope }),
+  };
+}
+
+function planLines({ waves, left, doubly, own = [] }: Plan, spec: Rollout, isPublished: boolean): string[] {
+  const count = waves.reduce((sum, { sites }) => sum + sites.length, 0);
+  const namedWaves = new Set(spec.waves.map(({ name }) => name));
+  return [
+    `${spec.bundle} ${spec.version}: sites: ${count}, waves: ${waves.length}, left out: ${left.length}`,
+    ...(isPublished ? [] : ["the hub has not read this version yet: the plan takes it as the newest"]),
+    ...(isPublished || Object.keys(spec.values).length === 0 ? [] : ["its values are not checked yet"]),
+    ...(spec.lane === "emergency" ? ["first 2 people must approve: this is an emergency"] : []),
+    ...waves.flatMap(({ name, sites }) => {
+      const remark = namedWaves.has(name) ? "" : ", in no wave of the file";
+      const approvals = approvalsAfter(spec, name);
+      return [
+        `wave ${name} (sites: ${sites.length}${remark}): ${listFirst(sites, MAX_SITES_SHOWN, sites.length, " ")}`,
+        ...(approvals === 0
+          ? []
+          : [`  then ${approvals} ${approvals === 1 ? "person" : "people"} must approve wave ${name}`]),
+      ];
+    }),
+    ...own.map(({ site, names }) => `${site} keeps ${names.join(", ")} from its site record`),
+    ...left.map(({ site, why }) => `left out ${site}: ${why}`),
+    ...doubly.map(({ site, waves: matching }) => `${site} matches ${matching.join(" and ")}: the first wave has it`),
+  ];
+}

@@ -1,0 +1,83 @@
+import { type Command, Option } from "commander";
+import type { RolloutList, RolloutView, RunView } from "../../../hub/common/contract/fleet.ts";
+import { AppError } from "../../../shared/errors.ts";
+
+/** Name a run by what was pushed to `main`, as a pipeline needs it. */
+export interface PushedOptions {
+  version?: string;
+  commit?: string;
+}
+
+export function withPushedOptions(command: Command): Command {
+  return command
+    .option("--version <version>", "wait until the hub has read this version in the rollout file")
+    .addOption(
+      new Option("--commit <sha>", "wait until the hub has read this commit of main")
+        .argParser(parseCommit)
+        .conflicts("version"),
+    );
+}
+
+function parseCommit(text: string): string {
+  if (/^[0-9a-f]{7,64}$/i.test(text)) return text.toLowerCase();
+  throw new AppError("usage", `--commit ${text} is not a commit`, { fix: "write at least 7 hexadecimal digits" });
+}
+
+/**
+ * The run that the commit started, or what the hub still waits for. Throws if no run will start.
+ */
+export function findRunOfCommit({ rollouts, runs, commit }: RolloutList, name: string, sha: string): RunView | string {
+  if (commit === undefined) {
+    throw new AppError("unsupported", "this hub does not support --commit", { fix: "upgrade the hub" });
+  }
+  if (!commit.read) return `the hub has not read commit ${sha} yet`;
+  if (commit.changedSince.includes(name)) {
+    throw new AppError("busy", `a later commit changed rollouts/${name}.yaml`, {
+      where: sha,
+      fix: `run \`skerry rollout status ${name}\` to see the current run`,
+    });
+  }
+  const rollout = rollouts.find((each) => each.name === name);
+  if (rollout === undefined) throw new AppError("not-found", `the commit has no rollouts/${name}.yaml`);
+  return startedRun(rollout, runs);
+}
+
+/** The same for a version. `first`: the first answer of the hub, to recognize new runs. */
+export function findRunOfVersion(
+  { rollouts, runs }: RolloutList,
+  name: string,
+  version: string,
+  first: RolloutList,
+): RunView | string {
+  const rollout = rollouts.find((each) => each.name === name);
+  if (rollout?.version === version) return startedRun(rollout, runs);
+  // The next commit may have superseded the run before it was seen here.
+  const superseded = runs.findLast((run) => run.rollout === name && run.version === version);
+  if (superseded !== undefined && first.runs.every(({ id }) => id !== superseded.id)) return superseded;
+  const refused = rollout?.refused ?? null;
+  if (
+    refused !== null &&
+    !isWaiting(refused) &&
+    refused !== first.rollouts.find((each) => each.name === name)?.refused
+  ) {
+    throw noRunStarts(refused);
+  }
+  const until = rollout?.version == null ? "" : `; it still has ${rollout.version}`;
+  return `waiting for the hub to read version ${version} in rollouts/${name}.yaml${until}`;
+}
+
+function startedRun({ name, refused, deleted }: RolloutView, runs: readonly RunView[]): RunView | string {
+  if (deleted) throw new AppError("not-found", `rollouts/${name}.yaml was deleted`);
+  if (refused !== null && isWaiting(refused)) return refused;
+  if (refused !== null) throw noRunStarts(refused);
+  return runs.findLast((run) => run.rollout === name) ?? `rollout ${name} has no run yet`;
+}
+
+/** The hub tries these files again at its next poll, when it may have the version. */
+export function isWaiting(refused: string): boolean {
+  return /^unreachable: |; the rollout waits/.test(refused);
+}
+
+function noRunStarts(refused: string): AppError {
+  return new AppError("not-found", `no run starts: ${refused}`);
+}

@@ -1,0 +1,168 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { Command, Option } from "commander";
+import type { RolloutList, RunView } from "../../../hub/common/contract/fleet.ts";
+import { failedFirst } from "../../../hub/common/texts/labels.ts";
+import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../shared/errors.ts";
+import type { RunPhase } from "../../../shared/run-verbs.ts";
+import type { CliContext } from "../../context.ts";
+import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { dryRunResults } from "../../inspect/dry-run-results.ts";
+import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+import { runDetails, runLine } from "./output.ts";
+import { findRunOfCommit, findRunOfVersion, isWaiting, type PushedOptions, withPushedOptions } from "./pushed.ts";
+
+const POLL_MS = 2_000;
+/** More than can start between two polls. */
+const RUNS_PER_POLL = 20;
+const IN_PROGRESS = 3;
+
+/** 0: succeeded. 1: failed, or waits for a person. 3: in progress. */
+const EXIT_CODES: Readonly<Record<RunPhase, number>> = {
+  planned: IN_PROGRESS,
+  preparing: IN_PROGRESS,
+  rolling: IN_PROGRESS,
+  reverting: IN_PROGRESS,
+  completed: 0,
+  paused: 1,
+  reverted: 1,
+  aborted: 1,
+  superseded: 1,
+};
+
+interface StatusOptions extends HubOptions, PushedOptions, OutputOption {
+  run?: string;
+}
+
+export function rolloutLsCommand(context: CliContext): Command {
+  return withHubOptions(new Command("ls").description("list rollouts with their latest run")).action(
+    async (options: HubOptions & OutputOption) => {
+      const { rollouts, runs } = await new HubClient(context, options).rollouts({ last: 1 });
+      const latest = rollouts
+        .filter(({ removed }) => removed !== true)
+        .map((rollout) => ({
+          ...rollout,
+          run: runs.findLast((run) => run.rollout === rollout.name) ?? null,
+        }));
+      if (wantsData(options.output)) return context.printData(latest);
+      const rows = failedFirst(latest, ({ run }) => run).map(({ name, version, deleted, refused, run }) => [
+        name,
+        run?.version ?? version ?? "-",
+        run?.id ?? "-",
+        run?.phase ?? "-",
+        refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
+      ]);
+      context.printTable([["NAME", "VERSION", "RUN", "PHASE", "STATUS"], ...rows]);
+    },
+  );
+}
+
+export function rolloutStatusCommand(context: CliContext): Command {
+  const command = statusCommand("status", "show a run; exit code 0: completed, 1: stopped, 3: in progress");
+  return command.action(async (name: string, options: StatusOptions) => {
+    const client = new HubClient(context, options);
+    const run = await runReader(client, name, options)();
+    if (typeof run === "string") {
+      printStatus(context, run, options);
+      return context.setExitCode(IN_PROGRESS);
+    }
+    const revert = run.verbs.includes("revert") ? await client.revertPreview(run) : null;
+    if (wantsData(options.output)) context.printData({ ...run, return: revert });
+    else context.print(runDetails(run, revert, await dryRunResults(client, run)));
+    context.setExitCode(EXIT_CODES[run.phase]);
+  });
+}
+
+export function rolloutWatchCommand(context: CliContext): Command {
+  const command = statusCommand(
+    "watch",
+    "print the status of a run whenever it changes, until the run ends or pauses; it waits through approvals; exit codes as for status",
+  ).option("--timeout, --for <duration>", "stop after this time, such as 30m", parseDuration);
+  return command.action(async (name: string, options: StatusOptions & { for?: number }) => {
+    await watchRollout(context, name, options);
+  });
+}
+
+/** Sets the exit code, and returns it. */
+export async function watchRollout(
+  context: CliContext,
+  name: string,
+  options: StatusOptions & { for?: number },
+): Promise<number> {
+  const client = new HubClient(context, options);
+  const isLatest = (options.run ?? options.version ?? options.commit) === undefined;
+  const readRun = isLatest ? () => findNextRun(client, name) : runReader(client, name, options);
+  const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
+  for (let printed = ""; ; ) {
+    const run = await readRun();
+    const shown = wantsData(options.output) ? JSON.stringify(run) : statusLine(run);
+    if (shown !== printed) printStatus(context, run, options);
+    printed = shown;
+    const code = typeof run === "string" ? IN_PROGRESS : EXIT_CODES[run.phase];
+    context.setExitCode(code);
+    const remaining = end - performance.now();
+    if (code !== IN_PROGRESS || remaining <= 0) return code;
+    await pause(Math.min(POLL_MS, remaining));
+  }
+}
+
+function statusCommand(name: string, description: string): Command {
+  const command = new Command(name)
+    .description(description)
+    .argument("<name>", "name of the rollout")
+    .addOption(new Option("--run <id>", "run to show (default: the latest)").conflicts(["version", "commit"]));
+  return withHubOptions(withPushedOptions(command));
+}
+
+/** Reads the run that the options name, or a text: what the hub still waits for. */
+function runReader(client: HubClient, name: string, options: StatusOptions): () => Promise<RunView | string> {
+  const { run, version, commit } = options;
+  if (commit !== undefined)
+    return async () => findRunOfCommit(await client.rollouts({ rollout: name, last: 1, commit }), name, commit);
+  if (version === undefined) return () => findRun(client, name, run);
+  let first: RolloutList | null = null;
+  return async () => {
+    const list = await client.rollouts({ rollout: name, last: RUNS_PER_POLL });
+    first ??= list;
+    return findRunOfVersion(list, name, version, first);
+  };
+}
+
+function printStatus(context: CliContext, run: RunView | string, options: OutputOption): void {
+  if (wantsData(options.output)) context.printRecord(typeof run === "string" ? { words: run } : run);
+  else context.print(statusLine(run));
+}
+
+function statusLine(run: RunView | string): string {
+  return typeof run === "string" ? run : runLine(run);
+}
+
+/** The latest run, unless the hub waits for the version of a newer one. */
+async function findNextRun(client: HubClient, name: string): Promise<RunView | string> {
+  const list = await client.rollouts({ rollout: name, last: 1 });
+  const refused = list.rollouts.find((rollout) => rollout.name === name)?.refused;
+  return refused != null && isWaiting(refused) ? refused : runIn(list, name);
+}
+
+/** The latest run of a rollout, or the one with this id. Throws `not-found`. */
+export async function findRun(client: HubClient, rollout: string, id?: string): Promise<RunView> {
+  return runIn(await client.rollouts({ rollout, ...(id === undefined ? { last: 1 } : { run: id }) }), rollout, id);
+}
+
+function runIn({ rollouts, runs }: RolloutList, rollout: string, id?: string): RunView {
+  const run = runs.findLast((each) => each.rollout === rollout && (id === undefined || each.id === id));
+  if (run !== undefined) return run;
+  const refused = rollouts.find(({ name }) => name === rollout)?.refused;
+  if (refused != null) throw new AppError("not-found", `${rollout} has no run: ${refused}`);
+  const message = id === undefined ? `the hub has no rollout ${rollout}` : `${rollout} has no run ${id}`;
+  const names = rollouts.map(({ name }) => name).join(", ");
+  throw new AppError("not-found", message, {
+    fix: `rollouts of this hub: ${names || "none"}; a new one appears after the next poll of the hub`,
+  });
+}
+
+export function parseDuration(text: string): number {
+  const ms = duration.safeParse(text).success ? durationMs(text) : 0;
+  if (ms > 0) return ms;
+  throw new AppError("usage", `${text} is not a duration`, { fix: "write 90s, 30m or 2h" });
+}

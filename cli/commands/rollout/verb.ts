@@ -1,0 +1,56 @@
+import { Command } from "commander";
+import { migrationWarning, REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
+import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
+import type { CliContext } from "../../context.ts";
+import { HubClient } from "../../hub-client.ts";
+import { waitForRecords } from "../../inspect/wait-for-records.ts";
+import { type VerbOptions, wantsData, withVerbOptions } from "../options.ts";
+import { runLine } from "./output.ts";
+import { findRun } from "./status.ts";
+
+interface RunVerbOptions extends VerbOptions {
+  run?: string;
+  wave?: string;
+  site?: string;
+}
+
+const DESCRIPTIONS: Readonly<Record<Verb, string>> = {
+  pause: "stop assigning the version to more sites",
+  resume: "continue a paused run; it pauses again if the failures are still there",
+  approve: "approve the open wave; the next one opens when the gate passes, too",
+  promote: "open the next wave now, without waiting for the gate",
+  skip: "take one site out of the run",
+  retry: "assign the version again to failed sites, and repeat the dry run where a site was not ready",
+  revert: "roll back all sites of the run to their previous version",
+  abort: "end the run; sites keep the version that they have",
+  start: "start a new run of the same version, to apply newer site records or to try a stopped version again",
+};
+
+export function rolloutVerbCommands(context: CliContext): Command {
+  const group = new Command("rollout");
+  for (const verb of Object.keys(VERBS) as Verb[]) {
+    const command = group
+      .command(verb)
+      .description(`${DESCRIPTIONS[verb]} (phases: ${VERBS[verb].join(", ")})`)
+      .argument("<name>", "name of the rollout")
+      .option("--run <id>", "run to change (default: the latest)");
+    if (verb === "skip") command.requiredOption("--site <id>", "site to take out");
+    else if (verb !== "start") {
+      command.option("--wave <name>", "fail unless this wave is open; required for approve and promote");
+    }
+    withVerbOptions(command).action(async (name: string, options: RunVerbOptions) => {
+      const { reason, wave, site, who, output } = options;
+      const client = new HubClient(context, options);
+      if (verb === "start") await waitForRecords(context, client);
+      const run = await findRun(client, name, options.run);
+      const { migrated } = verb === "revert" && run.verbs.includes(verb) ? await client.revertPreview(run) : {};
+      if (migrated !== undefined) context.printNotes("warning", [migrationWarning(migrated)]);
+      const body = { reason, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
+      const changed = await client.runVerb(run, verb, body);
+      if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
+      if (wantsData(output)) context.printData(changed);
+      else context.print(runLine(changed));
+    });
+  }
+  return group;
+}

@@ -1,0 +1,203 @@
+import type { Command } from "commander";
+import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { AppError, formatError } from "../../../shared/errors.ts";
+import type { CliContext } from "../../context.ts";
+import type { HubOptions } from "../../hub-client.ts";
+import { readSites } from "../../release/change-records.ts";
+import { earlierFiles, earlierRecords, runningEntries } from "../../secrets/earlier-values.ts";
+import { valueAt } from "../../secrets/entry-content.ts";
+import { entriesInRecords, exposureOf, sitesByEntry } from "../../secrets/exposure.ts";
+import { readValuesFile } from "../../secrets/read-values-file.ts";
+import { sealerOf } from "../../secrets/seal-records.ts";
+import {
+  describeEntry,
+  type Entry,
+  isOf,
+  NAMED_SITES,
+  type ValuesFile,
+  type Variable,
+  variableOf,
+} from "../../secrets/values-file.ts";
+import type { RootChain } from "../../sign/root-chain.ts";
+import { readSiteRecords } from "../../sign/write-site-records.ts";
+import { type OutputOption, outputOption, wantsData, withHubAddress } from "../options.ts";
+import { openFleet } from "../signing.ts";
+
+interface GetOptions extends SiteOption, HubOptions {
+  running?: true;
+}
+
+interface Fleet {
+  folder: string;
+  roots: RootChain;
+  file: ValuesFile;
+  records: SiteRecord[];
+  /** The records of the sites that are not retired. */
+  active: SiteRecord[];
+}
+
+interface SiteOption {
+  site?: string;
+}
+
+export function addSecretInspectCommands(command: Command, context: CliContext): void {
+  command
+    .command("ls")
+    .description("list the secret variables and their readers, without the values")
+    .option("--site <id>", "all secrets that this site has ever had, and which of them are still in use")
+    .addOption(outputOption())
+    .action(({ site, output }: SiteOption & OutputOption) =>
+      site === undefined ? listEntries(context, output) : listOfSite(context, site, output),
+    );
+  const get = command
+    .command("get <bundle> <NAME>")
+    .description("print the values of a secret variable in plain text, as CSV")
+    .option("--site <id>", "print only the value of this site")
+    .option("--running", "the values that the sites run now, as they have told the hub (default: those in Git)");
+  withHubAddress(get).action((bundle: string, name: string, options: GetOptions) =>
+    printValues(context, { bundle, name }, options),
+  );
+}
+
+/** The newest signed record of a site counts, also if somebody has changed or deleted its file. */
+async function readFleet(context: CliContext, only?: string): Promise<Fleet> {
+  const { repository, ...roots } = await openFleet(context);
+  const { folder } = repository;
+  const { sites, faults } = await readSites(repository, roots.newest, only === undefined ? undefined : [only]);
+  const lost = [...faults.values()].filter(({ code }) => code === "record");
+  context.printNotes("warning", lost.slice(0, NAMED_SITES).map(formatError));
+  const unsigned = faults.size > lost.length ? (await readSiteRecords(folder)).filter(({ id }) => faults.has(id)) : [];
+  const records = [
+    ...new Map([...unsigned, ...sites.map(({ record }) => record)].map((each) => [each.id, each])).values(),
+  ];
+  const active = records.filter(({ retired }) => retired !== true);
+  return { folder, roots, file: await readValuesFile(folder, roots, ["HEAD"]), records, active };
+}
+
+async function listEntries(context: CliContext, output: OutputOption["output"]): Promise<void> {
+  const { file, active } = await readFleet(context);
+  const entries = [...sitesByEntry(file, active)].toSorted(([a], [b]) => variableOf(a).localeCompare(variableOf(b)));
+  if (wantsData(output)) {
+    const values = entries.map(([{ bundle, name, kind, setAt, knownTo = [] }, sites]) => ({
+      bundle,
+      name,
+      kind,
+      setAt,
+      knownTo,
+      sites,
+    }));
+    return context.printData({ readers: file.readers, values });
+  }
+  const rows = entries.map(([entry, sites]) => [
+    entry.bundle,
+    entry.name,
+    String(sites.length),
+    entry.setAt,
+    describeEntry(entry) + (entry.knownTo === undefined ? "" : `; rotate it: known to ${entry.knownTo.join(", ")}`),
+  ]);
+  if (rows.length === 0) context.print("the fleet has no secret values");
+  else context.printTable([["BUNDLE", "NAME", "SITES", "SET", "VALUE"], ...rows]);
+  if (file.number > 0) context.print(`readers: ${Object.keys(file.readers).join(", ")}`);
+}
+
+async function listOfSite(context: CliContext, site: string, output: OutputOption["output"]): Promise<void> {
+  const fleet = await readFleet(context);
+  const { folder, file, records } = fleet;
+  const history = [...records.filter(({ id }) => id === site), ...(await earlierRecords(folder, site))];
+  if (history.length === 0) throw new AppError("not-found", `there is no site ${site}`, { fix: "run `git pull`" });
+  const had = entriesInRecords(history);
+  const known = await valuesOfSite(context, fleet, site, had);
+  const opened = had.length === 0 ? [] : await sealerOf(context, file).openReadable(file.entries);
+  const values = exposureOf(site, { had, values: known }, file, opened, records);
+  const groups = [...new Set(history.flatMap((record) => Object.keys(record.groups)))].toSorted();
+  if (wantsData(output)) return context.printData({ site, values, groups });
+  const rows = values.map(({ bundle, name, stillAt }) => {
+    const others = stillAt.filter((id) => id !== site).length;
+    const shared = `yes, at ${others} other site${others === 1 ? "" : "s"}`;
+    return [bundle, name, others > 0 ? shared : stillAt.length > 0 ? "yes, only here" : "no"];
+  });
+  if (rows.length === 0) context.print(`${site} never had a secret variable`);
+  else context.printTable([["BUNDLE", "NAME", "STILL SET"], ...rows]);
+  if (groups.length > 0) context.print(`it had the keys of these groups of SOPS files: ${groups.join(", ")}`);
+}
+
+/** What a site got from these entries. Signatures do not matter: a planted entry only adds one. */
+async function valuesOfSite(
+  context: CliContext,
+  { folder, roots, file }: Fleet,
+  site: string,
+  had: readonly (Variable & { id: string })[],
+): Promise<Set<string>> {
+  const sealer = sealerOf(context, file);
+  const ids = new Set(had.map(({ id }) => id));
+  const [tried, read, values] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  for await (const { file: earlier } of earlierFiles(folder, roots)) {
+    for (const entry of earlier.entries) {
+      if (!ids.has(entry.id) || tried.has(entry.encrypted)) continue;
+      tried.add(entry.encrypted);
+      try {
+        values.add(valueAt(entry, await sealer.open(entry), site));
+        read.add(entry.id);
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error;
+      }
+    }
+  }
+  const unread = new Set(had.flatMap((each) => (read.has(each.id) ? [] : variableOf(each))));
+  if (unread.size > 0) {
+    context.printNotes("warning", [
+      `you cannot decrypt all that ${site} had of ${[...unread].join(", ")}, so "no" is wrong if somebody has set the same value again`,
+    ]);
+  }
+  return values;
+}
+
+/** By site, the entry that it runs. */
+async function findRunning(
+  context: CliContext,
+  { folder, roots, file, active }: Fleet,
+  { bundle, name }: Variable,
+  options: GetOptions,
+): Promise<[site: string, entry: Entry][]> {
+  const running = await runningEntries(context, options, folder, roots, { bundle, site: options.site });
+  const ids = active.flatMap(({ id: site }) => {
+    const id = running.get(site)?.[name];
+    return id === undefined ? [] : [{ site, id }];
+  });
+  const entries = new Map(file.entries.map((entry) => [entry.id, entry]));
+  const missing = new Set(ids.flatMap(({ id }) => (entries.has(id) ? [] : id)));
+  for await (const { file: earlier, isSigned } of earlierFiles(folder, roots)) {
+    if (missing.size === 0) break;
+    if (!earlier.entries.some(({ id }) => missing.has(id)) || !(await isSigned())) continue;
+    for (const entry of earlier.entries) if (missing.delete(entry.id)) entries.set(entry.id, entry);
+  }
+  return ids.map(({ site, id }) => {
+    const entry = entries.get(id);
+    if (entry !== undefined) return [site, entry];
+    throw new AppError("not-found", `no validly signed file in this clone has the value that ${site} runs`, {
+      fix: "run `git pull`, or `git fetch --unshallow` in a shallow clone",
+    });
+  });
+}
+
+async function printValues(context: CliContext, variable: Variable, options: GetOptions): Promise<void> {
+  const { site } = options;
+  const fleet = await readFleet(context, site);
+  const entries = options.running
+    ? await findRunning(context, fleet, variable, options)
+    : [...sitesByEntry(fleet.file, fleet.active)].flatMap(([entry, sites]) =>
+        isOf(entry, variable) ? sites.map((id) => [id, entry] as const) : [],
+      );
+  const sealer = sealerOf(context, fleet.file);
+  const values: [site: string, value: string][] = [];
+  for (const [id, entry] of entries) values.push([id, valueAt(entry, await sealer.open(entry), id)]);
+  const [first] = values;
+  if (first === undefined) {
+    throw new AppError("not-found", `${variableOf(variable)} has no value at ${site ?? "any site"}`, {
+      fix: "see `skerry secret ls`",
+    });
+  }
+  if (site !== undefined) return context.printAsIs(first[1].replace(/\n$/, ""));
+  const rows = values.map(([id, value]) => `${id},"${value.replaceAll('"', '""')}"`).toSorted();
+  context.printAsIs([`site,${variable.name}`, ...rows].join("\n"));
+}

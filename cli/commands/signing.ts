@@ -1,0 +1,38 @@
+import type { Command } from "commander";
+import type { CliContext } from "../context.ts";
+import { openRepository, type Repository } from "../git/repository.ts";
+import { signingKeys } from "../sign/local-keys.ts";
+import { type RootChain, readRootChain } from "../sign/root-chain.ts";
+import { type SignatureRequest, signFiles } from "../sign/sign-file.ts";
+
+/** What the commands have in common that sign single documents of the fleet repository. */
+
+export interface SigningOptions {
+  key?: string;
+  as?: string;
+}
+
+export function withSigningOptions(command: Command): Command {
+  return command
+    .option("--key <file>", "private key, or the public key of a key in ssh-agent (default: that of `skerry init`)")
+    .option("--as <name>", "name of the key (default: its name in the root)");
+}
+
+/**
+ * Signs files with the key of `--key` or the local ones, and prints the paths of the signatures.
+ */
+export async function signAndPrint(
+  context: CliContext,
+  options: SigningOptions,
+  { fleet, ...document }: Pick<SignatureRequest, "files" | "namespace" | "keys"> & { fleet: string },
+): Promise<void> {
+  for (const keyFile of await signingKeys(context, options, fleet, document.keys)) {
+    context.print(await signFiles({ ...document, keyFile, as: options.as }, context.journal));
+  }
+}
+
+/** The fleet repository of `--repo`, with its chain of roots. */
+export async function openFleet(context: CliContext): Promise<RootChain & { repository: Repository }> {
+  const repository = await openRepository(context.repo());
+  return { repository, ...(await readRootChain(repository.folder)) };
+}

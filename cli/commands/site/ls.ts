@@ -1,0 +1,73 @@
+import { Command } from "commander";
+import { CONDITIONS, type Condition } from "../../../hub/common/contract/fleet.ts";
+import type { JoinList } from "../../../hub/common/contract/joins.ts";
+import { parseStatement } from "../../../shared/crypto/join-secret.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
+import { parseBundleVersion } from "../../bundle-version.ts";
+import type { CliContext } from "../../context.ts";
+import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { querySites } from "../../inspect/site-query.ts";
+import { printSites } from "../../inspect/site-table.ts";
+import { type OutputOption, outputOption, wantsData, withHubAddress } from "../options.ts";
+
+interface ListOptions extends HubOptions, OutputOption {
+  selector?: string;
+  state?: Condition[];
+  version?: string;
+  image?: string;
+  waiting?: true;
+}
+
+export function siteLsCommand(context: CliContext): Command {
+  return withHubAddress(new Command("ls").description("list sites: what they run, and why not something else"))
+    .option("-l, --selector <labels>", "only sites with these labels, as for kubectl: ring=lab,region in (north,south)")
+    .option("--version <version>", "only sites that run this version: 1.4.0 or pos@1.4.0")
+    .option("--image <image>", "only sites that run this image: till or registry.example.com/till:1.2.0", parseImage)
+    .option("--state <states>", `only sites in these conditions: ${CONDITIONS.join(", ")}`, parseConditions)
+    .option("--waiting", "list the machines that ask to join instead")
+    .addOption(outputOption())
+    .action(async (options: ListOptions) => {
+      const { selector, state: conditions, image } = options;
+      const hub = new HubClient(context, options);
+      if (options.waiting) {
+        const { requests } = await hub.joins();
+        if (wantsData(options.output)) context.printData(requests.map(readable));
+        else context.printTable(await waitingRows(requests));
+        return;
+      }
+      const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
+      printSites(context, await querySites(hub, { selector, conditions, bundle, version, image }), options.output);
+    });
+}
+
+function parseImage(text: string): string {
+  if (IMAGE_PATTERN.test(text)) return text;
+  throw new AppError("usage", `--image ${text} is not an image`, { fix: "write NAME, NAME:TAG or NAME@sha256:..." });
+}
+
+function parseConditions(text: string): Condition[] {
+  return text.split(",").map((word) => {
+    const condition = CONDITIONS.find((known) => known === word.trim());
+    if (condition !== undefined) return condition;
+    throw new AppError("usage", `--state ${word} is not a condition`, { fix: `use ${CONDITIONS.join(", ")}` });
+  });
+}
+
+/** The hub's copy of what a machine said. Only `skerry site accept` checks it. */
+function readable({ request, ...rest }: JoinList["requests"][number]) {
+  return { ...rest, machine: parseStatement(request) };
+}
+
+async function waitingRows(requests: JoinList["requests"]): Promise<string[][]> {
+  // These modules include a list of 2,048 words, which an ordinary `site ls` should not load.
+  const { joinWords } = await import("../../../shared/crypto/join-words.ts");
+  const { describeMachine } = await import("../../join/accept-plan.ts");
+  const rows = requests.map((request) => {
+    const { batch, machine, firstSeen, lastSeen, address } = readable(request);
+    const { site = "-" } = machine;
+    const words = batch === null && machine.site !== undefined ? joinWords({ ...machine, site }) : "-";
+    return [describeMachine(machine), site, batch ?? "-", firstSeen, lastSeen, address, words];
+  });
+  return [["MACHINE", "SITE", "BATCH", "SINCE", "LAST ASKED", "FROM", "WORDS"], ...rows];
+}

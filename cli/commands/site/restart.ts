@@ -1,0 +1,142 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { Command, Option } from "commander";
+import { siteObjectList } from "../../../hub/common/contract/site.ts";
+import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { AppError, formatError } from "../../../shared/errors.ts";
+import { positiveDuration, type RestartedWorkload } from "../../../shared/messages/site-repair.ts";
+import type { CliContext } from "../../context.ts";
+import { HubClient } from "../../hub-client.ts";
+import { querySites } from "../../inspect/site-query.ts";
+import { type VerbOptions, wantsData, withVerbOptions } from "../options.ts";
+
+/** The hub asks a site for its objects at most every 10 s. */
+const POLL_MS = 5_000;
+
+interface RestartOptions extends VerbOptions {
+  selector?: string;
+  namespace?: string;
+  bundle?: string;
+  atOnce: number;
+  timeout: number;
+}
+
+interface Outcome {
+  site: string;
+  /** `refused`: nothing was restarted. `unknown`: the hub or the site did not answer. */
+  result: "ready" | "not-ready" | "refused" | "unknown" | "not-asked";
+  words: string;
+}
+
+export function siteRestartCommand(context: CliContext): Command {
+  const timeout = new Option("--timeout <time>", "how long to wait until the new Pods are ready");
+  const command = new Command("restart")
+    .description("restart the Pods of a workload, if its bundle allows that, and wait until they are ready")
+    .argument("[site]", "id of the site; left out with --selector")
+    .argument("[workload]", "such as till or statefulset/db")
+    .option("-l, --selector <labels>", "at all sites with these labels; stops when it does not come back at one")
+    .option("--at-once <sites>", "with --selector: how many sites restart at the same time", parseCount, 1)
+    .option("-n, --namespace <name>", "only in this namespace")
+    .option("--bundle <name>", "only in this bundle, and at sites that have it")
+    .addOption(timeout.argParser(parseTimeout).default(300_000, "5m"));
+  return withVerbOptions(command).action(
+    async (first: string | undefined, second: string | undefined, options: RestartOptions) => {
+      const { selector, bundle, output } = options;
+      if (first === undefined || (selector === undefined) === (second === undefined))
+        throw new AppError("usage", "name a site and a workload, or --selector and a workload");
+      const hub = new HubClient(context, options);
+      const restart = (site: string) => restartAt(hub, site, second ?? first, options);
+      const show = (outcome: Outcome): Outcome => {
+        if (output !== "json") context.print(outcome.words);
+        return outcome;
+      };
+      let outcomes: Outcome[];
+      if (selector === undefined) outcomes = [show(await restart(first))];
+      else {
+        const rows = await querySites(hub, { selector, bundle });
+        const sites = rows.filter(({ condition }) => condition !== "retired").map(({ id }) => id);
+        if (sites.length === 0) throw new AppError("not-found", `no site matches ${selector}`);
+        outcomes = await inTurns(sites, options.atOnce, async (site) => show(await orFailure(site, restart(site))));
+        if (output !== "json") context.print(summaryOf(outcomes));
+      }
+      if (wantsData(output)) context.printData(outcomes);
+      if (outcomes.some(({ result }) => result !== "ready")) context.setExitCode(1);
+    },
+  );
+}
+
+async function restartAt(hub: HubClient, site: string, workload: string, options: RestartOptions): Promise<Outcome> {
+  const { namespace, bundle, reason, who, timeout } = options;
+  const end = performance.now() + timeout;
+  const { words, restarted } = await hub.repair(site, "restart", { workload, namespace, bundle, reason, who });
+  if (restarted === undefined) return { site, result: "unknown", words };
+  if (restarted.ready) return { site, result: "ready", words };
+  let problem: string | null = null;
+  while (performance.now() < end) {
+    await sleep(POLL_MS);
+    problem = await problemOf(hub, site, restarted).catch(formatError);
+    const title = `${site}: ${restarted.kind} ${restarted.namespace}/${restarted.name} was restarted`;
+    if (problem === null) return { site, result: "ready", words: `${title}, and is ready again` };
+    problem = `${title}, and has not come back: ${problem}`;
+  }
+  return { site, result: "not-ready", words: problem ?? words };
+}
+
+/** Null where the workload is healthy. */
+async function problemOf(hub: HubClient, site: string, workload: RestartedWorkload): Promise<string | null> {
+  const { bundles, missing } = await hub.get(siteObjectList, `/api/v1/sites/${encodeURIComponent(site)}/objects`);
+  const bundle = bundles.find((each) => each.bundle === workload.bundle);
+  const object = bundle?.objects.find(
+    ({ kind, namespace, name }) => kind === workload.kind && namespace === workload.namespace && name === workload.name,
+  );
+  if (object !== undefined) return object.health === "healthy" ? null : (object.reason ?? object.health);
+  // A long list leaves healthy objects out.
+  if (bundle !== undefined && bundle.more > 0 && bundle.healthy === bundle.total) return null;
+  return missing ?? "the site does not list it";
+}
+
+async function orFailure(site: string, outcome: Promise<Outcome>): Promise<Outcome> {
+  try {
+    return await outcome;
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    const result = error.code === "busy" || error.code === "sender" ? "refused" : "unknown";
+    return { site, result, words: error.message.startsWith(`${site}: `) ? error.message : `${site}: ${error.message}` };
+  }
+}
+
+/** No further site begins once a workload may be down. */
+async function inTurns(
+  sites: readonly string[],
+  atOnce: number,
+  restart: (site: string) => Promise<Outcome>,
+): Promise<Outcome[]> {
+  const outcomes = new Map<string, Outcome>();
+  const queue = sites.values();
+  let isStopped = false;
+  const work = async (): Promise<void> => {
+    for (const site of queue) {
+      if (isStopped) return;
+      const outcome = await restart(site);
+      outcomes.set(site, outcome);
+      isStopped ||= outcome.result === "not-ready" || outcome.result === "unknown";
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(atOnce, sites.length) }, work));
+  return sites.map((site) => outcomes.get(site) ?? { site, result: "not-asked", words: `${site}: not asked` });
+}
+
+function summaryOf(outcomes: readonly Outcome[]): string {
+  const count = (wanted: Outcome["result"]) => outcomes.filter(({ result }) => result === wanted).length;
+  const stopped = count("not-asked") === 0 ? "" : `; stopped, with ${count("not-asked")} not asked`;
+  return `restarted and ready at ${count("ready")} of ${outcomes.length} sites${stopped}`;
+}
+
+function parseCount(text: string): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new AppError("usage", `--at-once ${text} is not a number of sites`, { fix: "use 1 or more" });
+}
+
+function parseTimeout(text: string): number {
+  if (positiveDuration.safeParse(text).success) return durationMs(text);
+  throw new AppError("usage", `--timeout ${text} is not a duration`, { fix: "write 90s or 10m" });
+}

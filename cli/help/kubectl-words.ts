@@ -1,0 +1,63 @@
+import { AppError } from "../../shared/errors.ts";
+
+/** What `get`, `list` and `describe` take, with the commands for all of them and for one. */
+const RESOURCES: Readonly<Record<string, readonly [all: string, one: string]>> = {
+  site: ["site ls", "site show"],
+  cluster: ["site ls", "site show"],
+  rollout: ["rollout ls", "rollout status"],
+  bundle: ["bundle ls", "bundle ls"],
+  secret: ["secret ls", "secret ls"],
+  event: ["fleet events", "fleet events --site"],
+};
+
+/** The words that a person typed, and the command that they stand for. */
+const SYNONYMS: Readonly<Record<string, string>> = {
+  status: "fleet status",
+  events: "fleet events",
+  logs: "site logs",
+  undo: "rollout revert",
+  version: "--version",
+  "rollout undo": "rollout revert",
+  "rollout show": "rollout status",
+  "rollout describe": "rollout status",
+  "site undo": "site revert",
+  "site status": "site show",
+  "site describe": "site show",
+  "bundle describe": "bundle show",
+  ...Object.fromEntries(
+    ["site", "rollout", "bundle", "secret", "join", "audit"].map((noun) => [`${noun} list`, `${noun} ls`]),
+  ),
+};
+
+/** These have no single counterpart, so the error says what to use. */
+const ADVICE: Readonly<Record<string, string>> = {
+  apply: "sites apply only signed bundles: change the files in bundles/NAME, and run `skerry release NAME`",
+  delete: "use `skerry bundle remove NAME` for an application, or `skerry site retire SITE` for a site",
+  restart: "use `skerry site restart SITE WORKLOAD`",
+  "rollout restart":
+    "use `skerry site restart --selector LABELS WORKLOAD` for Pods, or `skerry rollout start NAME` for a new run",
+  diff: "use `skerry release NAME --dry-run`, or `skerry bundle diff` for two versions",
+};
+
+/** Replaces the words of kubectl at the start of a command line. Throws `usage` with advice. */
+export function fromKubectlWords(args: readonly string[]): readonly string[] {
+  const [first = "", second = "", third] = args;
+  if (first === "get" || first === "list" || first === "describe") {
+    const resource = second.replace(/s$/, "");
+    if (!Object.hasOwn(RESOURCES, resource)) {
+      const known = Object.keys(RESOURCES).map((name) => `${name}s`);
+      throw new AppError("usage", `\`skerry ${first}\` needs to know what to show`, {
+        fix: `add one of ${known.join(", ")}`,
+      });
+    }
+    const isOne = third !== undefined && !third.startsWith("-");
+    return [...(RESOURCES[resource]?.[isOne ? 1 : 0].split(" ") ?? []), ...args.slice(2)];
+  }
+  for (const length of [2, 1]) {
+    const typed = args.slice(0, length).join(" ");
+    if (Object.hasOwn(SYNONYMS, typed)) return [...(SYNONYMS[typed]?.split(" ") ?? []), ...args.slice(length)];
+    if (Object.hasOwn(ADVICE, typed))
+      throw new AppError("usage", `there is no command \`skerry ${typed}\``, { fix: ADVICE[typed] ?? "" });
+  }
+  return args;
+}

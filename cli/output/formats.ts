@@ -1,0 +1,57 @@
+import { plainJson, plainText } from "../../shared/plain-text.ts";
+
+/** What `-o` takes, in every command that has it. `wide` is the output for people, with nothing cut. */
+export const OUTPUT_FORMATS = ["wide", "json", "yaml", "csv"] as const;
+export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
+
+/** Turns data into lines. The records of one command form one stream, such as one CSV table. */
+export interface DataFormat {
+  data(value: unknown): string[];
+  record(value: object): string[];
+}
+
+export const JSON_FORMAT: DataFormat = {
+  data: (value) => [plainJson(JSON.stringify(value, undefined, 2))],
+  record: (value) => [plainJson(JSON.stringify(value))],
+};
+
+export async function dataFormat(format: OutputFormat | undefined): Promise<DataFormat> {
+  if (format === "csv") return csvFormat();
+  if (format !== "yaml") return JSON_FORMAT;
+  const { stringify } = await import("yaml");
+  const data = (value: unknown) =>
+    stringify(value, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd().split("\n").map(plainText);
+  return { data, record: (value) => ["---", ...data(value)] };
+}
+
+/** Each field becomes a column, and a field that has parts is written as JSON. */
+function csvFormat(): DataFormat {
+  let columns: string[] | undefined;
+  const lines = (records: readonly Record<string, unknown>[]) => {
+    const header = columns === undefined && records.length > 0 ? [[...new Set(records.flatMap(Object.keys))]] : [];
+    columns ??= header[0];
+    return formatCsv([...header, ...records.map((record) => (columns ?? []).map((name) => cellOf(record[name])))]);
+  };
+  return {
+    data: (value) => lines([value].flat() as Record<string, unknown>[]),
+    record: (value) => lines([{ ...value }]),
+  };
+}
+
+function cellOf(value: unknown): string {
+  return value == null ? "" : typeof value === "string" ? value : JSON.stringify(value);
+}
+
+/** A spreadsheet runs a cell that begins with one of these as a formula. */
+const FORMULA = /^\s*[=+\-@]/;
+
+/** RFC 4180, a line for each row. A cell that looks like a formula gets a `'`, and stays text. */
+export function formatCsv(rows: readonly (readonly string[])[]): string[] {
+  return rows.map((row) => row.map(formatCell).join(","));
+}
+
+function formatCell(cell: string): string {
+  const text = plainText(cell);
+  const safe = FORMULA.test(text) ? `'${text}` : text;
+  return /[",]|^\s|\s$/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+}

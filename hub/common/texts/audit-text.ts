@@ -1,0 +1,45 @@
+import { shortenDigestsIn } from "../../../shared/documents/short-digests.ts";
+import type { AuditEntry } from "../audit/entry.ts";
+
+/** One line for each field that differs, such as `phase: rolling → paused`. */
+export function auditChanges({ before, after }: Pick<AuditEntry, "before" | "after">): string[] {
+  return Object.entries(after ?? {}).flatMap(([name, value]) => {
+    const [old, now] = [textOf(before?.[name]), textOf(value)];
+    if (old === now) return [];
+    return old === "" ? `${label(name)}: ${now}` : `${label(name)}: ${old} → ${now || "none"}`;
+  });
+}
+
+/** The log stores the parts of a root as JSON texts. They are written out here. */
+function textOf(value: unknown): string {
+  if (Array.isArray(value))
+    return value.map((item) => (isObject(item) ? `(${textOf(item)})` : textOf(item))).join(", ");
+  if (isObject(value)) return Object.entries(value).map(fieldText).join("; ");
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  const parsed = typeof value === "string" ? parseJson(value) : undefined;
+  return parsed === undefined ? shortenDigestsIn(String(value ?? "")) : textOf(parsed);
+}
+
+function fieldText([name, value]: [string, unknown]): string {
+  const text = textOf(value);
+  return `${label(name)} ${text === "" ? "none" : isObject(value) ? `(${text})` : text}`;
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return /^["[{]/.test(text) ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** `signedBy` becomes `signed by`. Names that people chose, such as those of keys, stay. */
+function label(name: string): string {
+  return /^[a-z]+(?:[A-Z][a-z]+)+$/.test(name)
+    ? name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
+    : name;
+}

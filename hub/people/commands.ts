@@ -1,0 +1,81 @@
+import type { LogQuery } from "../../shared/messages/site-logs.ts";
+import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
+import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
+import type { Origin } from "../common/audit/entry.ts";
+import type { Freeze } from "../fleet/pause-entry.ts";
+
+/** What people can ask the hub to do, and the answers that they get. */
+
+export interface RunCommand {
+  run: string;
+  /** `start` starts a new run of the rollout; `run` is then the last one. */
+  verb: Verb;
+  who: string;
+  reason: string;
+  /** The wave that the person saw open. */
+  wave?: string | undefined;
+  /** Of `approve`: other names and addresses that may be those of `who`. */
+  aliases?: readonly string[];
+  /** Of `skip`. */
+  site?: string | undefined;
+  /** The person has no role without limits for this verb. */
+  isLimited?: boolean;
+  origin?: Origin;
+}
+
+export interface SiteCommand {
+  site: string;
+  verb: SiteVerb | "revert";
+  who: string;
+  reason: string;
+  /** Only for these bundles; left out: all. `revert` needs exactly one. */
+  bundles?: readonly string[];
+  /** The person has no role without limits for this verb. */
+  isLimited?: boolean;
+  origin?: Origin;
+}
+
+export interface LogCommand {
+  site: string;
+  query: LogQuery;
+  who: string;
+  origin: Origin;
+}
+
+export interface RepairCommand {
+  site: string;
+  request: RepairRequest;
+  who: string;
+  reason: string;
+  origin: Origin;
+}
+
+/** Without an answer, the site may have done it or not. */
+export type RepairOutcome = RepairResult | { isUnanswered: true };
+
+/** Pauses or resumes all rollouts. */
+export interface FleetCommand {
+  verb: FleetVerb;
+  who: string;
+  reason: string;
+  /** Either of them makes a `pause` a freeze, ms. */
+  from?: number;
+  until?: number;
+  /** `resume` cancels only the freezes that include this time. */
+  freeze?: number;
+  origin?: Origin;
+}
+
+export interface Repeatable {
+  /** The command was carried out before, so it has changed nothing now. */
+  isRepeated?: true;
+}
+
+export interface FleetCommandResult extends Repeatable {
+  /** The runs that it paused or resumed. */
+  runs: string[];
+  /** Runs that stay paused, for a reason of their own. */
+  left: { run: string; why: string }[];
+  /** The freezes that `resume` ended. */
+  cancelled?: readonly Freeze[];
+}

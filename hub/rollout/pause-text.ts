@@ -1,0 +1,98 @@
+import { listFirst } from "../../shared/list-first.ts";
+import type { Failure, PauseReason } from "../common/contract/run-status.ts";
+import { CODE_TEXT } from "../common/texts/code-text.ts";
+import { isOrAre, sitesOf } from "../common/texts/site-health.ts";
+
+interface PauseText<Reason> {
+  /** Continues a sentence that begins with "Paused" or "Reverted". */
+  cause(why: Reason, version: string): string;
+  /** The same without figures, which a person with a limited role may not see. */
+  briefly?(why: Reason): string;
+  /** The sites that caused it. */
+  sites?(why: Reason): string[];
+  /** What a person can do about it. */
+  next(why: Reason, rollout: string): string;
+}
+
+type FailedWave = Extract<PauseReason, { kind: "failures" | "cannotPass" }>;
+
+const FAILED_WAVE = {
+  briefly: ({ wave }) => `because too many sites failed in wave "${wave}"`,
+  sites: ({ failed }) => byCode(failed),
+  next: (_, rollout) => `Release a fix, or run \`skerry rollout revert ${rollout}\``,
+} satisfies Partial<PauseText<FailedWave>>;
+
+/** The one table that turns the reason of a pause or a revert into sentences. */
+const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { kind: Kind }>> } = {
+  failures: {
+    ...FAILED_WAVE,
+    cause: ({ wave, failed, ended, over }, version) =>
+      `because ${version} failed at ${sitesOf(failed.length, ended)} in wave "${wave}"${over === "0%" ? "" : `, which is more than ${over}`}`,
+  },
+  cannotPass: {
+    ...FAILED_WAVE,
+    cause: ({ wave, failed, counted, needed }, version) =>
+      `because ${version} failed at ${sitesOf(failed.length, counted)} in wave "${wave}", whose gate needs ${needed} healthy`,
+  },
+  notReady: {
+    cause: ({ failed, counted, needed }) =>
+      `because ${sitesOf(failed.length, counted)} ${isOrAre(failed.length)} not ready, and the first wave needs ${needed} ready`,
+    briefly: () => "because too many sites are not ready",
+    sites: ({ failed }) => byCode(failed),
+    next: (_, rollout) => `Release a fix, or repair these sites and run \`skerry rollout retry ${rollout}\``,
+  },
+  nobody: {
+    cause: ({ wave }) =>
+      `because no site ${wave === null ? "of the run" : `in wave "${wave}"`} can show that the version works: all are ahead, skipped or ineligible`,
+    next: ({ wave }, rollout) =>
+      `Correct rollouts/${rollout}.yaml, or go on with \`skerry rollout promote ${rollout}${wave === null ? "" : ` --wave ${wave}`}\``,
+  },
+  silent: {
+    cause: ({ sites, of, atMost }) =>
+      `because ${sitesOf(sites.length, of)} ${isOrAre(sites.length)} offline, which is more than ${atMost}`,
+    briefly: ({ atMost }) => `because more than ${atMost} of the sites are offline`,
+    sites: ({ sites }) => (sites.length === 0 ? [] : [`The hub does not hear from ${listFirst(sites, 3)}`]),
+    next: (_, rollout) => `When the sites are back, run \`skerry rollout resume ${rollout}\``,
+  },
+  person: {
+    cause: ({ who, reason }) => `by ${who}: ${reason}`,
+    next: (_, rollout) => `To continue, run \`skerry rollout resume ${rollout}\``,
+  },
+  file: {
+    cause: ({ words }) => `because its file cannot be used: ${words}`,
+    next: (_, rollout) => `Push a valid rollouts/${rollout}.yaml`,
+  },
+};
+
+function textOf({ kind }: PauseReason): PauseText<PauseReason> {
+  return PAUSES[kind] as PauseText<PauseReason>;
+}
+
+/** Returns a clause such as `by ada: stock-taking`. With `partial`, it has no counts of sites. */
+export function describePause(
+  why: PauseReason,
+  { version = "the version", partial }: { version?: string; partial?: true | undefined } = {},
+): string {
+  const { cause, briefly } = textOf(why);
+  return partial && briefly ? briefly(why) : cause(why, version);
+}
+
+/** Names the sites that caused the pause. With `partial`, `why` has only the person's own sites. */
+export function pauseDetails(why: PauseReason, partial?: true): string[] {
+  const sentences = textOf(why).sites?.(why);
+  return partial && sentences?.length === 0 ? ["None of your sites is among them"] : (sentences ?? []);
+}
+
+export function stepAfterPause(why: PauseReason, rollout: string): string {
+  return textOf(why).next(why, rollout);
+}
+
+const MAX_CODES = 3;
+
+function byCode(failed: readonly Failure[]): string[] {
+  const groups = [...Map.groupBy(failed, ({ code }) => code)].toSorted(([, a], [, b]) => b.length - a.length);
+  return groups.slice(0, MAX_CODES).map(([code, group]) => {
+    const sites = group.map(({ site }) => site);
+    return `At ${listFirst(sites, 3)}, ${code === null ? "the update failed" : CODE_TEXT[code]}`;
+  });
+}

@@ -1,0 +1,109 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { attentionItems } from "../../../hub/common/texts/attention.ts";
+import { auditChanges } from "../../../hub/common/texts/audit-text.ts";
+import { CONDITION, phaseLabel } from "../../../hub/common/texts/labels.ts";
+import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-health.ts";
+import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
+import { revertEffect } from "../../../hub/common/texts/verb-effect.ts";
+import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
+import { HubLab, rollout } from "../engine/hub-lab.ts";
+
+/** What people read first in an incident. s-1 and s-2 are the first wave, and all run 1.0.0. */
+let lab: HubLab;
+beforeEach(async () => {
+  lab = new HubLab();
+  for (const id of ["s-1", "s-2"]) lab.addSite(id, { ring: "lab" });
+  for (const id of ["s-3", "s-4"]) lab.addSite(id, { ring: "shop" });
+  lab.publish(1);
+  await lab.start();
+  lab.deploy(rollout("1.0.0"));
+  await lab.pass(30);
+  lab.publish(2);
+});
+afterEach(() => lab.end());
+
+const fleet = () => fleetView(lab.hub.read());
+function lastRun() {
+  const run = fleet().runs.at(-1);
+  if (run?.health === undefined) throw new Error("no run");
+  return { ...run, health: describeHealth(run.health) };
+}
+
+async function failInTheFirstWave(): Promise<void> {
+  for (const id of ["s-1", "s-2"]) lab.site(id).sick.add("1.1.0");
+  lab.deploy(rollout("1.1.0"));
+  await lab.pass(10);
+}
+
+test("a failed rollout says that its sites work, what happened, and what to do", async () => {
+  await failInTheFirstWave();
+  const run = lastRun();
+  expect(run.health).toBe("No site is unhealthy, and none is silent.");
+  expect(run.words).toMatch(/^Paused because 1\.1\.0 failed at 2 of 2 sites in wave "lab"/);
+  expect(run.words).toMatch(/ Both have rolled back to 1\.0\.0 and are healthy\.$/);
+  expect(run.next).toMatch(/^Release a fix, or run `skerry rollout revert pos`\. .*`skerry site logs s-[12] --failed`/);
+  expect(phaseLabel(run).tone).toBe("bad");
+  expect(fleet().sites.map((site) => CONDITION[shownCondition(site)].text)).toEqual([
+    "rolled back",
+    "rolled back",
+    "healthy",
+    "healthy",
+  ]);
+});
+
+test("a site that is silent after its rollback is not called healthy", async () => {
+  await failInTheFirstWave();
+  lab.site("s-2").dark = true;
+  await lab.pass(400);
+  expect(lastRun().health).toBe("No site is unhealthy, and 1 of 4 sites is silent.");
+  expect(lastRun().words).toMatch(/ s-1 has rolled back to 1\.0\.0 and is healthy\.$/);
+  expect(describeHealth(fleetHealth(fleet().sites))).toBe(lastRun().health);
+});
+
+test("a revert does not announce a rollback of sites that are back already", async () => {
+  await failInTheFirstWave();
+  const preview = lab.hub.previewRollback("pos-2");
+  expect(preview && revertEffect({ ...preview, left: [...preview.left] })).toBe(
+    "2 sites have rolled back already. No site has to roll back, so a revert only closes the run.",
+  );
+});
+
+test("a pause by a person does not look like a failure", async () => {
+  lab.deploy(rollout("1.1.0"));
+  await lab.pass(4);
+  await lab.hub.act({ run: "pos-2", verb: "pause", who: "ada", reason: "stock-taking" });
+  expect(lastRun().next).toBe("To continue, run `skerry rollout resume pos`.");
+  expect(
+    [phaseLabel(lastRun()), ...attentionItems(fleet(), []).map(({ sign }) => sign)].map(({ tone }) => tone),
+  ).toEqual(["away", "away"]);
+});
+
+test("an old run says how it had ended before a newer one superseded it", async () => {
+  await failInTheFirstWave();
+  await lab.hub.act({ run: "pos-2", verb: "revert", who: "ada", reason: "wrong prices" });
+  lab.publish(3);
+  lab.deploy(rollout("1.2.0"));
+  await lab.pass(30);
+  expect(rolloutList(lab.hub.read()).runs.map(({ words }) => words)).toEqual([
+    "Completed. Superseded by pos-2.",
+    "Reverted by ada: wrong prices. Superseded by pos-3.",
+    "Completed: 4 of 4 sites are updated and healthy.",
+  ]);
+});
+
+test("the audit log shows a change of the root without JSON", () => {
+  const before = { "role release": JSON.stringify({ keys: ["ada"], threshold: 1 }) };
+  const delegation = { keys: ["ci"], allow: { namespaces: ["shop", "till"], kinds: [] } };
+  const after = {
+    "role release": JSON.stringify({ keys: ["ada", "bob"], threshold: 2 }),
+    "bundles pos": JSON.stringify(delegation),
+    signedBy: ["ada"],
+    commit: "0f1e2d3c4b5a69788796a5b4c3d2e1f001234567",
+  };
+  expect(auditChanges({ before, after })).toEqual([
+    "role release: keys ada; threshold 1 → keys ada, bob; threshold 2",
+    "bundles pos: keys ci; allow (namespaces shop, till; kinds none)",
+    "signed by: ada",
+    "commit: 0f1e2d3c4b5a",
+  ]);
+});
