@@ -10,7 +10,7 @@ import {
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import type { ObjectPath } from "../../shared/kubernetes/managed-fields.ts";
-import { serviceClaimsOf, servicesInTheWay } from "../../shared/kubernetes/service-claims.ts";
+import { serviceReservationsOf, servicesInTheWay } from "../../shared/kubernetes/service-reservations.ts";
 import type { FieldChange } from "../../shared/messages/diff.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import { BUNDLE_LABEL, type RenderedBundle, type RenderedObject } from "../../shared/render/render.ts";
@@ -93,7 +93,7 @@ function formerHolder(
   return servicesInTheWay(wanted.object, desired.bundle, live).find(({ name, claim }) => {
     const next = desired.objects.find(({ ref }) => formatRef(ref) === name)?.object;
     if (next === undefined) return true;
-    return !serviceClaimsOf(next).includes(claim) && servicesInTheWay(next, desired.bundle, live).length === 0;
+    return !serviceReservationsOf(next).includes(claim) && servicesInTheWay(next, desired.bundle, live).length === 0;
   });
 }
 

@@ -1,6 +1,6 @@
 import type { V1Lease } from "@kubernetes/client-node";
 import { formatError } from "../../shared/errors.ts";
-import { CLAIM_LEASE } from "../../shared/kubernetes/agent-failover.ts";
+import { FAILOVER_LEASE } from "../../shared/kubernetes/agent-failover.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
@@ -69,7 +69,7 @@ export class FailoverLease {
         message = `waiting until the agent ${record.holder ? `on node ${nodeOf(record.holder)}` : "of another node"} has stopped`;
       } catch (error) {
         if (!(error instanceof KubeError)) throw error;
-        message = `cannot use the Lease ${CLAIM_LEASE.name}, so another node may act: ${formatError(error)}`;
+        message = `cannot use the Lease ${FAILOVER_LEASE.name}, so another node may act: ${formatError(error)}`;
       }
       await onWait(message);
       await sleep(clock, POLL_MS);
@@ -144,7 +144,7 @@ export class FailoverLease {
       // A deleted Lease still counts as held only if it has not expired. Otherwise another agent
       // may have acquired it before the deletion.
       const isOwn = holder === own || (holder === null && this.isHeld());
-      if (!isOwn) return this.lose(`the Lease ${CLAIM_LEASE.name} no longer names this agent`);
+      if (!isOwn) return this.lose(`the Lease ${FAILOVER_LEASE.name} no longer names this agent`);
       if (this.isOver || (await this.write(version))) return;
     } catch (error) {
       log.warn({ words: formatError(error) }, "cannot renew the claim; trying again");
@@ -154,7 +154,7 @@ export class FailoverLease {
 }
 
 export async function readFailoverLease(kube: Pick<Kube, "get">): Promise<LeaseRecord> {
-  const lease = await kube.get(CLAIM_LEASE);
+  const lease = await kube.get(FAILOVER_LEASE);
   if (lease === null) return { holder: null, version: null };
   const { holderIdentity } = objectAt(lease, "spec");
   const holder = typeof holderIdentity === "string" ? holderIdentity : RELEASED;
@@ -170,7 +170,7 @@ export async function writeFailoverLease(
   holder: string,
   readVersion: string | null,
 ): Promise<string | null> {
-  const { apiVersion, kind, namespace, name } = CLAIM_LEASE;
+  const { apiVersion, kind, namespace, name } = FAILOVER_LEASE;
   // Other agents notice a renewal only by the new resource version, so each write must change
   // something.
   const renewal: Metadata =

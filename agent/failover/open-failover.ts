@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
-import { CLAIM_LEASE } from "../../shared/kubernetes/agent-failover.ts";
+import { FAILOVER_LEASE } from "../../shared/kubernetes/agent-failover.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { type Clock, type Log, noJournal } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
@@ -30,7 +30,7 @@ const STATE_LIMITS = { timeoutMs: 20_000, maxBodyBytes: 4 * 1024 * 1024 };
  * later are still taken.
  */
 const COPY_SECONDS = 15;
-const PAUSE_REASON = `the API server has not renewed the Lease ${CLAIM_LEASE.name} for ${VALID_MS / 1000} s, so the agent changes nothing until it answers again`;
+const PAUSE_REASON = `the API server has not renewed the Lease ${FAILOVER_LEASE.name} for ${VALID_MS / 1000} s, so the agent changes nothing until it answers again`;
 
 export interface FailoverDeps {
   clock: Clock;

@@ -99,7 +99,7 @@ async function openWebSocket(
   webSocket.once("unexpected-response", (_request, { socket, statusCode }) => {
     const untrusted = serverError(socket as TLSSocket, ca, hostOf(url));
     if (untrusted === null && statusCode !== 404) onWebServer?.();
-    const message = `something else than a hub answers, with status ${statusCode}`;
+    const message = `something other than a hub answers, with status ${statusCode}`;
     // The error is emitted directly, because `destroy` would replace it with an error of its own.
     stream.emit(
       "error",

@@ -15,10 +15,10 @@ import type {
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { AGENT_CONTAINER, PRESSURE_TOLERATIONS, SELINUX_LEVEL } from "../../shared/kubernetes/agent-deployment.ts";
 import {
-  CLAIM_LEASE,
   COPY_NAME,
   COPY_PORT,
   FAILOVER,
+  FAILOVER_LEASE,
   FAILOVER_VARIABLE,
   NO_AGENT_LABEL,
   STATE_SECRET,
@@ -52,7 +52,7 @@ export function failoverObjects(folder: string): KubeObject[] {
   const metadata = { name: FAILOVER, namespace } satisfies Metadata;
   const write = ["get", "create", "patch"];
   const rules = [
-    { apiGroups: ["coordination.k8s.io"], resources: ["leases"], resourceNames: [CLAIM_LEASE.name], verbs: write },
+    { apiGroups: ["coordination.k8s.io"], resources: ["leases"], resourceNames: [FAILOVER_LEASE.name], verbs: write },
     { apiGroups: [""], resources: ["secrets"], resourceNames: [STATE_SECRET.name], verbs: [...write, "list", "watch"] },
     // The Pods are listed to find the addresses of the copies.
     { apiGroups: [""], resources: ["pods"], verbs: ["list"] },

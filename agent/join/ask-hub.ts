@@ -57,7 +57,7 @@ function foreignAnswer(status: number, location: string | undefined, host: strin
   const target = location !== undefined && URL.canParse(location) ? ` and leads to ${new URL(location).host}` : "";
   return new AppError(
     "malformed",
-    `something else than a hub answers for ${host}: it sends status ${status}${target}`,
+    `something other than a hub answers for ${host}: it sends status ${status}${target}`,
     {
       fix: `if this network has a login page, log in there or allow ${host} without login`,
     },

@@ -27,7 +27,9 @@ export function awaitedNode(
   const nodeOf = (pod: ObservedPod): DownNode | undefined => {
     const { node, unscheduled, hasEnded } = pod;
     if (hasEnded) return undefined;
-    return down.find(({ name, hasRoomFor }) => (unscheduled === undefined ? name === node : hasRoomFor(unscheduled)));
+    return down.find(({ name, hasCapacityFor }) =>
+      unscheduled === undefined ? name === node : hasCapacityFor(unscheduled),
+    );
   };
   const hasNoOwnFault = (pod: ObservedPod): boolean => {
     const node = nodeOf(pod);

@@ -12,7 +12,7 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 import { fieldsAt, isOurApply, managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
 import { isScaled, REPLICAS, scaleTargetOf } from "../../shared/kubernetes/replicas.ts";
-import { serviceClaimsOf } from "../../shared/kubernetes/service-claims.ts";
+import { serviceReservationsOf } from "../../shared/kubernetes/service-reservations.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import { BUNDLE_LABEL, type RenderedBundle } from "../../shared/render/render.ts";
@@ -56,7 +56,7 @@ export function observeObject(
   const podRevision = podRevisionOf(object);
   const uid = String(object.metadata["uid"] ?? "");
   const keep = keepMarkOf(object);
-  const serviceClaims = serviceClaimsOf(object);
+  const serviceReservations = serviceReservationsOf(object);
   const scaleTarget = scaleTargetOf(object);
   const caBundles = caBundlesOf(object);
   const startedBy = objectAt(object.metadata, "annotations")[STARTED_BY];
@@ -69,7 +69,7 @@ export function observeObject(
     verdict: healthOf(object, rule),
     ...deletionOf(object),
     ...(mayBeInTheWay(object) && { mayBeInTheWay: true }),
-    ...(serviceClaims.length > 0 && { serviceClaims }),
+    ...(serviceReservations.length > 0 && { serviceReservations }),
     ...(scaleTarget !== undefined && { scaleTarget }),
     ...(caBundles !== undefined && { caBundles }),
     ...(typeof startedBy === "string" && { startedBy }),

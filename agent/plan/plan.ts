@@ -1,5 +1,5 @@
 import { formatRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
-import { servicesInTheWay } from "../../shared/kubernetes/service-claims.ts";
+import { servicesInTheWay } from "../../shared/kubernetes/service-reservations.ts";
 import { type ApplyPlan, describeWaiting, type PlanInput, type Step, type WaitingObject } from "./apply-plan.ts";
 import { applyStep, findDrift } from "./apply-step.ts";
 import { blockingPodStep } from "./blocking-pods.ts";

@@ -18,7 +18,7 @@ export function asDownNode(node: KubeObject): DownNode | null {
   return {
     name: place.name,
     since: Date.parse(String(condition(status, "Ready")?.["lastTransitionTime"])),
-    hasRoomFor: (spec) => mayRunOn(spec, place) && fits(spec, allocatable),
+    hasCapacityFor: (spec) => mayRunOn(spec, place) && fits(spec, allocatable),
   };
 }
 

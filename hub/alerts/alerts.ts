@@ -1,6 +1,6 @@
 import { AppError, formatError } from "../../shared/errors.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
-import { TurnQueue } from "../../shared/process/turn-queue.ts";
+import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import type { HealthCounts } from "../common/contract/fleet.ts";
 import { RetryingSender } from "../sending/retrying-sender.ts";
@@ -39,7 +39,7 @@ export class Alerts {
   private readonly senders: readonly RetryingSender<Alert>[];
   /** By receiver and alert: when it was sent last, monotonic. For receivers that forget. */
   private readonly repeated = new Map<string, number>();
-  private readonly writes = new TurnQueue();
+  private readonly writes = new SerialQueue();
   private cancel = (): void => {};
   private isStored = true;
   private stopped = false;

@@ -2,7 +2,7 @@ import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { BUILT_AT } from "../../shared/process/built-at.ts";
-import { TurnQueue } from "../../shared/process/turn-queue.ts";
+import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import type { Site } from "../fleet/site.ts";
@@ -69,7 +69,7 @@ export class Engine implements HubPort, BusEvents {
   private readonly archiveReader: ArchiveReader;
   private readonly wakeTimer: WakeTimer;
   private readonly subscribers = new Set<() => void>();
-  private readonly turns = new TurnQueue();
+  private readonly turns = new SerialQueue();
   private isDecisionQueued = false;
   /** No stored time is later. Before the first turn, that is not known. */
   private lastTime = Number.POSITIVE_INFINITY;

@@ -5,7 +5,7 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import type { JoinStatement } from "../../shared/messages/join.ts";
 import { toRelay } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import { TurnQueue } from "../../shared/process/turn-queue.ts";
+import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import type { Origin } from "../common/audit/entry.ts";
@@ -66,7 +66,7 @@ export class SiteJoins implements JoinPort {
   private readonly machines = new Map<string, Machine>();
   private readonly misuses = new RateLimit(1, MISUSE_REPORTED_MS);
   /** One change after the other, so that each sees the one before. */
-  private readonly changes = new TurnQueue();
+  private readonly changes = new SerialQueue();
 
   constructor({ stored, ...options }: SiteJoinsOptions) {
     this.options = options;

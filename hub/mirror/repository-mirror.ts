@@ -5,7 +5,7 @@ import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { type Log, noJournal, type SignedDocument } from "../../shared/ports.ts";
-import { TurnQueue } from "../../shared/process/turn-queue.ts";
+import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { type MirrorIndex, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
 import type { Source } from "../../shared/source/source.ts";
 import { addChunk, finishFile, startFile } from "../../shared/verify/bundle-file.ts";
@@ -47,7 +47,7 @@ export class RepositoryMirror {
   private recordsToWrite: RepositoryState["records"] | null = null;
   private versionsWritten: Promise<void> = Promise.resolve();
   private recordsWritten: Promise<void> | null = null;
-  private readonly indexWrites = new TurnQueue();
+  private readonly indexWrites = new SerialQueue();
   private readonly lastErrors = new Map<"versions" | "records", string>();
   private isStopped = false;
 

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { AppError, messageOf } from "../../shared/errors.ts";
-import { TurnQueue } from "../../shared/process/turn-queue.ts";
+import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
 import { fencedError, readLease, SERVER_TIME } from "./postgres-lease.ts";
 import { commitNumber, type Position, type PostgresWitness } from "./postgres-witness.ts";
@@ -32,7 +32,7 @@ export class PostgresWriter implements Writer {
   readonly #witness: PostgresWitness | undefined;
   /** The id of the newest commit. The database must have no other commit after it. */
   #lastCommit: string;
-  readonly #commits = new TurnQueue();
+  readonly #commits = new SerialQueue();
 
   constructor(
     postgres: Postgres,

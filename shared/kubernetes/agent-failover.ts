@@ -20,7 +20,7 @@ export const COPY_FOLDER = "copy";
 /** A node with this label gets neither the agent nor a copy of its content. */
 export const NO_AGENT_LABEL = "skerry.dev/no-agent";
 
-export const CLAIM_LEASE: ObjectRef = {
+export const FAILOVER_LEASE: ObjectRef = {
   apiVersion: "coordination.k8s.io/v1",
   kind: "Lease",
   namespace: AGENT_NAMESPACE,

@@ -95,7 +95,7 @@ export interface ObservedObject extends Fingerprint {
   /**
    * For a Service, the node ports and addresses that no other Service can have at the same time.
    */
-  serviceClaims?: readonly string[];
+  serviceReservations?: readonly string[];
   /** For an autoscaler, the workload that it scales. */
   scaleTarget?: ObjectRef;
   /** The annotation or label that protects the object from pruning, as `name: value`. */
@@ -165,7 +165,7 @@ export interface DownNode {
   /** When the node went down, in ms since 1970 on the cluster's clock. */
   since: number;
   /** Whether a Pod with this spec could run there, if the node were ready and empty. */
-  hasRoomFor(spec: JsonObject): boolean;
+  hasCapacityFor(spec: JsonObject): boolean;
 }
 
 export interface PodProblem {

@@ -94,10 +94,10 @@ export function guardProblem(value: string, { name, encodings }: Reference): str
   // Previews show the name of a variable in place of its value.
   if (value === `\${${name}}`) return null;
   const guard = encodings.filter(isGuard).find((each) => GUARDS[each].refuses.test(value));
-  return guard === undefined ? null : guardWords(guard);
+  return guard === undefined ? null : describeGuard(guard);
 }
 
-export function guardWords(guard: Guard): string {
+export function describeGuard(guard: Guard): string {
   return GUARDS[guard].problem;
 }
 

@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "../errors.ts";
-import { TurnQueue } from "../process/turn-queue.ts";
+import { SerialQueue } from "../process/serial-queue.ts";
 import {
   branchFolder,
   errorOf,
@@ -48,7 +48,7 @@ export class GitProcess {
   #knownServer: GitServer | undefined;
   #running: ChildProcess | undefined;
   #idle: NodeJS.Timeout | undefined;
-  readonly #calls = new TurnQueue();
+  readonly #calls = new SerialQueue();
   #closed = false;
   /** Aborts the request for the branch heads, if one is running. */
   #abortPoll = (_error: AppError): void => {};

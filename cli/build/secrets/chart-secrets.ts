@@ -1,7 +1,7 @@
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
-import { formatReference, type Guard, guardWords, parseReference } from "../../../shared/render/encodings.ts";
+import { describeGuard, formatReference, type Guard, parseReference } from "../../../shared/render/encodings.ts";
 import { keysWithVariables, variablesIn } from "../../../shared/render/secret-variables.ts";
 import { withDetails } from "../../error-details.ts";
 import { type ChartTrial, counterpartOf, renderOrNull, withField } from "../content/chart-trial.ts";
@@ -62,7 +62,7 @@ export async function withGuards(trial: ChartTrial): Promise<{ files: readonly O
       for (const { path, text, where } of changedTexts(trial, file, original, run)) {
         files[index] = withField(files[index] ?? file, path, guarded(text, names, guard));
         warnings.push(
-          `${where}: the chart changes some values of ${variablesIn(text, names).join(" or ")}, so sites refuse a value that ${guardWords(guard)}; to allow every value, ${FIX}`,
+          `${where}: the chart changes some values of ${variablesIn(text, names).join(" or ")}, so sites refuse a value that ${describeGuard(guard)}; to allow every value, ${FIX}`,
         );
       }
     }

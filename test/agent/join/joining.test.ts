@@ -108,7 +108,7 @@ test("it says what is in the way, and goes on when that is gone", async () => {
   hub.reply = () => ({ status: 302, headers: { location: "https://login.example.com/wifi?x=1" }, body: "" });
   await says("it sends status 302 and leads to login.example.com", "log in there");
   hub.reply = () => ({ status: 200, body: "<html>Welcome to the guest network</html>" });
-  await says("something else than a hub answers", "log in there");
+  await says("something other than a hub answers", "log in there");
   hub.reply = () => ({ status: 502, body: "Bad Gateway" });
   await says("the server in front of the hub answers 502", "start the hub");
   hub.reply = (statement) => accepted(statement, { reportKeys: [line(keys.stranger)] });

@@ -56,7 +56,7 @@ export async function openShop({ noReturn = true, backoffLimit = 0, bundle }: Sh
   let assigned: [seq: number, item: Partial<Assignment>] | null = null;
 
   const tellDownNodes = (): void =>
-    site.live().setDownNodes(downNodes.map((name) => ({ name, since: Date.now(), hasRoomFor: () => true })));
+    site.live().setDownNodes(downNodes.map((name) => ({ name, since: Date.now(), hasCapacityFor: () => true })));
   const pods = (): KubeObject[] =>
     lab.store.list(PODS).filter((pod) => phaseOf(pod) === "Pending" && !isLost(pod) && !isDeleting(pod));
   const assign = (seq: number, item: Partial<Assignment> = {}): void => {

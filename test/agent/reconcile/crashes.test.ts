@@ -74,7 +74,7 @@ describe("a crash loop", () => {
     const site = await shop();
     await site.edit(deployment("logs", "stuck"));
     await site.until("a Pod", () => site.live().view().pods?.has("apps/v1 Deployment shop/logs") === true);
-    site.live().setDownNodes([{ name: site.lab.node.fail(), since: 0, hasRoomFor: () => false }]);
+    site.live().setDownNodes([{ name: site.lab.node.fail(), since: 0, hasCapacityFor: () => false }]);
     site.assign(2, [till("crash")], LATE);
     await site.until("given up", () => site.failure() !== undefined);
     expect(site.failure()?.words).toBe(LOOP);

@@ -1,5 +1,5 @@
 /** Runs asynchronous tasks one at a time, in the order in which they were added. */
-export class TurnQueue {
+export class SerialQueue {
   private last: Promise<unknown> = Promise.resolve();
 
   run<T>(work: () => Promise<T>): Promise<T> {

@@ -4,7 +4,7 @@ import { formatRef, groupKindOf, type KubeObject, type LiveView, objectAt, objec
  * Lists the node ports and addresses that only one Service in a cluster can have, such as
  * `node port 31883`.
  */
-export function serviceClaimsOf(object: KubeObject): string[] {
+export function serviceReservationsOf(object: KubeObject): string[] {
   if (groupKindOf(object) !== "Service") return [];
   const spec = objectAt(object, "spec");
   const ports = [...objectsAt(spec, "ports").map(({ nodePort }) => nodePort), spec["healthCheckNodePort"]];
@@ -22,11 +22,11 @@ export function servicesInTheWay(
   bundle: string,
   live: LiveView,
 ): { name: string; claim: string }[] {
-  const reserved = serviceClaimsOf(wanted);
+  const reserved = serviceReservationsOf(wanted);
   if (reserved.length === 0) return [];
   const own = formatRef(refOf(wanted));
   return [...live.objects].flatMap(([name, observed]) => {
-    const claim = observed.serviceClaims?.find((each) => reserved.includes(each));
+    const claim = observed.serviceReservations?.find((each) => reserved.includes(each));
     return claim === undefined || name === own || observed.bundle !== bundle ? [] : [{ name, claim }];
   });
 }
