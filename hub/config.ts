@@ -14,24 +14,25 @@ import { GIT_HOSTS } from "./commit-status/git-host.ts";
 import { loginConfig } from "./people/config.ts";
 
 /**
- * The queue of new connections at each port. All sites return within seconds after a restart. The
- * kernel drops those for which it has no room, and they try again later and later.
+ * Sets the length of each port's queue of new connections. All sites reconnect within seconds after
+ * a restart. The kernel drops the connections that do not fit, and those sites retry with growing
+ * delays.
  */
 export const LISTEN_BACKLOG = 4_096;
 
 const path = z.string().check(z.minLength(1));
-/** 0 takes a free one. */
+/** With 0, the system picks a free port. */
 const port = z.int().check(z.gte(0), z.lte(65_535));
 const positiveDuration = duration.check(z.refine((text) => durationMs(text) > 0, "must be longer than 0"));
 
-/** Where to send commit statuses. */
+/** Says where the hub sends commit statuses. */
 const status = z.strictObject({
   kind: z.enum(GIT_HOSTS),
   api: webAddress,
   project: textPattern("must be the path of a project as in shops/fleet", /^[\w.-]+(?:\/[\w.-]+)+$/),
   tokenFile: path,
   caFile: z.optional(path),
-  /** Address of the hub's web page, for links. */
+  /** Statuses link to this address of the hub's web UI. */
   page: z.optional(webAddress),
 });
 
@@ -40,13 +41,13 @@ const hostName = textPattern(
   /^[a-z0-9.-]+$/,
 );
 
-/** A database on a server, for hubs on several machines. */
+/** Configures a database server, which hubs on several machines can share. */
 const store = z
   .strictObject({
     postgres: textPattern("must be an address as in postgres://user@host/database", /^postgres(?:ql)?:\/\/\S+$/),
     passwordFile: z.optional(path),
     caFile: z.optional(path),
-    /** People back it up without `skerry-hub backup`. */
+    /** Is true if people back the database up without `skerry-hub backup`. */
     externalBackups: z.optional(z.boolean()),
   })
   .check(
@@ -56,15 +57,15 @@ const store = z
     ),
   );
 
-/** An MQTT broker or cluster outside of the hub, to which the sites connect. */
+/** Configures an external MQTT broker or cluster to which the sites connect. */
 const broker = z
   .strictObject({
     url: textPattern("must be an address as in mqtts://broker.example.com:8883", /^mqtts?:\/\/[^\s/]+$/),
-    /** The hub's own account there. */
+    /** This is the hub's own account at the broker. */
     user: z.optional(z.string().check(z.minLength(1))),
     passwordFile: z.optional(path),
     caFile: z.optional(path),
-    /** With this secret the broker asks the hub who a site is. */
+    /** The broker sends this secret when it asks the hub who a site is. */
     tokenFile: z.optional(path),
   })
   .check(
@@ -77,9 +78,9 @@ const broker = z
 const keys = z.strictObject({
   fleet: dnsLabel,
   dataDir: path,
-  /** Left out: SQLite in `dataDir`. */
+  /** By default, the hub uses SQLite in `dataDir`. */
   store: z.optional(store),
-  /** SHA-256 of the pinned root document. */
+  /** The digest is the SHA-256 of the pinned root document. */
   root: z.strictObject({ digest: userSha256 }),
   repository: z.strictObject({ git: webAddress, ...credentialKeys, status: z.optional(status) }).check(
     z.superRefine((access, context) => {
@@ -87,32 +88,37 @@ const keys = z.strictObject({
       if (why !== null) context.addIssue({ code: "custom", message: why });
     }),
   ),
-  /** How often the fleet repository is polled. */
+  /** Says how often the hub polls the fleet repository. */
   poll: z._default(positiveDuration, "30s"),
-  /** An OpenSSH ed25519 key without a passphrase, which the root lists in the role `assign`. */
+  /**
+   * Names an OpenSSH ed25519 key without a passphrase, which the root lists in the role `assign`.
+   */
   assignKey: path,
-  /** The port without TLS of the broker in the hub. */
+  /** Configures the embedded broker's port without TLS. */
   mqtt: z.optional(
     z.strictObject({
       host: z._default(z.string(), "127.0.0.1"),
       port,
-      /** Agents of 0.1.0 send no proof, and cannot connect where it is required. */
+      /** Agents of version 0.1.0 send no proof, so they cannot connect if a proof is required. */
       proof: z.optional(z.literal("required")),
     }),
   ),
   broker: z.optional(broker),
-  /** For the open internet. Sites must prove who they are, and people need a token. */
+  /**
+   * Configures the ports for the open internet, where sites must prove who they are and people need
+   * a token.
+   */
   tls: z.optional(
     z
       .strictObject({
-        /** Host names by which sites and people reach the hub. */
+        /** Sites and people reach the hub under these host names. */
         names: z.tuple([hostName], hostName),
-        /** Both left out: the hub creates a certificate, which the root can pin. */
+        /** If both files are left out, the hub creates a certificate, which the root can pin. */
         certFile: z.optional(path),
         keyFile: z.optional(path),
-        /** Web page, API, and MQTT over WebSocket. */
+        /** This port serves the web UI, the API, and MQTT over WebSocket. */
         https: z.strictObject({ host: z._default(z.string(), "0.0.0.0"), port }),
-        /** MQTT on a port of its own. */
+        /** This port serves only MQTT. */
         mqtts: z.optional(z.strictObject({ host: z._default(z.string(), "0.0.0.0"), port })),
       })
       .check(
@@ -125,21 +131,24 @@ const keys = z.strictObject({
   http: z.prefault(
     z.strictObject({
       host: z._default(z.string(), "127.0.0.1"),
-      /** Left out: page and API are only at `tls.https`. */
+      /** Without a port, the web UI and the API are available only at `tls.https`. */
       port: z.optional(port),
       tokenFile: z.optional(path),
-      /** The secret with which the Git server signs its webhooks. */
+      /** The Git server signs its webhooks with the secret in this file. */
       hookSecretFile: z.optional(path),
-      /** Further host names of this hub. Others are refused, which stops DNS rebinding. */
+      /**
+       * Lists further host names of this hub. Other names are refused, which prevents DNS
+       * rebinding.
+       */
       names: z.optional(z.array(hostName)),
     }),
     {},
   ),
   alerts: z.optional(alertsConfig),
   login: z.optional(loginConfig),
-  /** Another hub can take over when the leading one has not renewed its lease for this long. */
+  /** Another hub can take over when the leader has not renewed its lease for this long. */
   lease: z._default(positiveDuration, "15s"),
-  /** How long a site may start an assignment without hearing from the hub again. */
+  /** Says how long a site may start an assignment without hearing from the hub again. */
   assignmentsExpire: z._default(positiveDuration, "30d"),
   log: z._default(z.enum(LOG_LEVELS), "info"),
 });
@@ -163,7 +172,7 @@ interface Listener {
   port: number;
 }
 
-/** The ports without TLS, by their keys. */
+/** Returns the ports without TLS, by their configuration keys. */
 export function plainPorts({ mqtt, http }: HubConfig): { mqtt?: Listener; http?: Listener } {
   return { ...(mqtt && { mqtt }), ...(http.port !== undefined && { http: { host: http.host, port: http.port } }) };
 }
@@ -182,7 +191,7 @@ export function readConfig(file: string): HubConfig {
   return JSON.parse(JSON.stringify(readConfigFile(file, config)), absolute) as HubConfig;
 }
 
-/** Whether this key has the path of a file, as `http.tokenFile`. */
+/** Returns true if this configuration key holds the path of a file, as `http.tokenFile` does. */
 export function namesFile(key: string): boolean {
   return key === "assignKey" || key.endsWith("File");
 }
@@ -200,7 +209,10 @@ export function readAssignKey(file: string): PrivateKey {
   return key;
 }
 
-/** A token or secret. Throws `config` for an unreadable file, or fewer than 16 characters. */
+/**
+ * Reads a token or secret. Throws `config` if the file is unreadable or has fewer than 16
+ * characters.
+ */
 export function readToken(file: string): string {
   const text = readTextFile(file, "the token or secret cannot be read", "write a long random text into the file");
   const token = text.trim();

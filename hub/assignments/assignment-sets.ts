@@ -6,29 +6,29 @@ import type { SiteAssignment } from "../store/store.ts";
 import { type SetContent, withDesired } from "./set-items.ts";
 
 export interface AssignmentInput {
-  /** The stored sets, by site. */
+  /** Holds the stored sets, by site. */
   current: ReadonlyMap<string, Pick<SiteAssignment, "set" | "assigned">>;
-  /** One for each bundle. */
+  /** There is one step for each bundle. */
   steps: readonly Pick<Step, "desired" | "facts">[];
-  /** More sites whose sets may be outdated. Left out: the whole fleet. */
+  /** Names further sites whose sets may be outdated. By default, the whole fleet is checked. */
   alsoCheck?: Iterable<string>;
   fleet: ReadonlyMap<string, FleetMember>;
   fleetName: string;
   term: number;
   rootNumber: number;
   now: number;
-  /** How long a set is valid. It is renewed after half of that. */
+  /** Says how long a set is valid. A set is renewed after half of this time. */
   lifetimeMs: number;
 }
 
-/** A set before it is signed. */
+/** Holds an assignment set before it is signed. */
 export interface ChangedSet {
   site: string;
   set: AssignmentSet;
   assigned: Readonly<Record<string, Assigned>>;
 }
 
-/** The sets that must be replaced, because their items changed or they are outdated. */
+/** Returns the sets that must be replaced, because their items changed or they are outdated. */
 export function changedSets(input: AssignmentInput): ChangedSet[] {
   const { steps, alsoCheck, fleet } = input;
   const sites = new Set(alsoCheck ?? fleet.keys());
@@ -69,8 +69,8 @@ function isOutdated(set: AssignmentSet, boot: string | null, input: AssignmentIn
 }
 
 /**
- * A site whose clock may be wrong cannot check `expires`. The nonce of its boot proves that the set
- * is new.
+ * A site whose clock may be wrong cannot check `expires`. Its boot nonce proves instead that the
+ * set is new.
  */
 function bootToEcho({ site }: FleetMember): string | null {
   return site.report?.body.synced === true ? null : site.boot;

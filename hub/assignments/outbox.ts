@@ -16,17 +16,17 @@ export interface OutboxOptions {
 }
 
 /**
- * So many sites may have a set on the way. What waits here is taken back when somebody pauses the
- * run: the site then gets a newer set instead.
+ * At most this many sets are published at the same time. A set that still waits in the outbox is
+ * replaced when somebody pauses the run, so the site gets only the newer set.
  */
 const ON_THE_WAY = 35;
-/** They are marked as published in one transaction. */
+/** This many sets are marked as published in one transaction. */
 const BATCH_SIZE = 500;
 const RETRY: Backoff = { firstMs: 1_000, maxMs: 60_000, jitter: "full" };
 
 /**
- * Publishes stored assignment sets, only the newest of each site. It retries without end, with
- * exponential backoff and full jitter. After a restart a set may be published twice.
+ * Publishes the newest stored assignment set of each site. The outbox retries forever, with
+ * exponential backoff and full jitter. After a restart, a set may be published twice.
  */
 export class Outbox {
   private readonly options: OutboxOptions;
@@ -46,7 +46,7 @@ export class Outbox {
     if (this.cancelRetry === null) this.start();
   }
 
-  /** Publishes nothing until the result is called. */
+  /** Publishes nothing until the returned function is called. */
   hold(): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
     const { released } = this;
@@ -70,7 +70,7 @@ export class Outbox {
   }
 
   private async publishWaiting(): Promise<void> {
-    // Sites that are added meanwhile are in the iterator, too.
+    // The iterator also yields the sites that are added while it runs.
     const sites = this.waiting.keys();
     let published: SiteAssignment[] = [];
     let failure: { error: unknown } | null = null;
@@ -91,7 +91,7 @@ export class Outbox {
         }
         const newer = this.waiting.get(site);
         this.waiting.delete(site);
-        // At the end, where the iterator finds it again.
+        // The newer set goes to the end of the map, where the iterator finds it again.
         if (newer !== undefined && newer !== set) this.waiting.set(site, newer);
         published.push(set);
         if (published.length >= BATCH_SIZE) report();

@@ -15,17 +15,20 @@ import { failureOf, isSent, type SiteState, siteState } from "../rollout/sites/e
 import { preparation, retryName } from "../rollout/sites/readiness.ts";
 
 /**
- * Compares the desired version of a site with what was last sent to it, and writes the items in the
- * form that its agent understands.
+ * This file compares a site's desired version with what the hub last sent to the site, and writes
+ * the assignment items in a form that the site's agent understands.
  */
 
-/** The items of a site's set, and by bundle which run and set introduced the one that runs. */
+/**
+ * Holds the items of a site's set, and for each bundle the run and the set that introduced the
+ * version to run.
+ */
 export interface SetContent {
   items: readonly Assignment[];
   assigned: Readonly<Record<string, Assigned>>;
 }
 
-/** `set`: the term and number of the new set. Returns `before` itself if nothing changes. */
+/** `set` is the term and number of the new set. Returns `before` itself if nothing changes. */
 export function withDesired(
   before: SetContent,
   desired: Desired,
@@ -85,11 +88,13 @@ const CHANGING = ["record", "ended", "reportEvery", "emergency", "notAfter"] as 
 
 function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"] {
   if (reason === "pinned" || reason === "going-back") return "return";
-  // An update that the site began without a report counts for the run that wants it.
+  // An update that the site started without reporting it counts for the run that wants the update.
   return reason === "admitted" || (reason === "finishing" && run === owner?.run.id) ? undefined : "repeat";
 }
 
-/** False where the site must acknowledge the revision again before its reports count for it. */
+/**
+ * Returns false if the site must acknowledge the revision again before its reports count for it.
+ */
 function isIntroduced(desired: Desired, revision: Revision, before: Assignment, site: SiteState): boolean {
   const { target, record, retry = 0 } = revision;
   if (desired.reason === "admitted") return isSent(revision, undefined, site);
@@ -148,7 +153,8 @@ function toPrepare(
   const wanted = preparation(run, progress, owner.blockers.length > 0);
   const name = progress.askedAgain === undefined ? run.id : retryName(progress.askedAgain);
   if (wanted !== "ask") return wanted === "keep" && before?.digest === run.target.digest ? before : undefined;
-  // Agents before 0.5.0 repeat a dry run at once only after a set without the request.
+  // Agents before 0.5.0 repeat a dry run immediately only if they first get a set without the
+  // request.
   const hasOldAnswer = member.site.report?.body.prepared?.some(({ bundle }) => bundle === facts.bundle) === true;
   const isRetry = name !== run.id && before?.run !== name;
   if (isRetry && hasOldAnswer && !isAtLeast(member.site.agent ?? "", "0.5.0")) return undefined;
@@ -166,7 +172,8 @@ function toPrepare(
 function itemFor(run: string, target: Target, record: number, { id }: FleetMember, facts: BundleFacts): Assignment {
   const { bundle, version, digest, pair, given: values } = target;
   const live = facts.runs.get(run)?.run;
-  // A summary does not tell the wave of a site. Sites decide nothing by it.
+  // The summary of an archived run does not say which wave a site is in. That is harmless, because
+  // no decision of a site depends on the wave.
   const waves = live?.plan.waves ?? facts.hub.archive.get(run)?.waves ?? [];
   const wave = waves.at(live?.sites.get(id)?.wave ?? -1)?.name ?? "rest";
   return { bundle, version, digest, pair, record, mode: "run", run, wave, values };
@@ -175,7 +182,7 @@ function itemFor(run: string, target: Target, record: number, { id }: FleetMembe
 const MIN_REPORT_SECONDS = 10;
 const MAX_REPORTS_PER_SECOND = 100;
 
-/** Sites report often until the gate of their wave has passed, or until they are back. */
+/** Sites report often until their wave's gate has passed, or until they have rolled back. */
 function reportInterval(run: Run, site: string): string | undefined {
   if (!isUnderWay(run)) return undefined;
   const { reportEvery } = run.spec.site;
@@ -183,12 +190,12 @@ function reportInterval(run: Run, site: string): string | undefined {
   if (run.revert !== undefined) return progress?.returnTo == null ? undefined : reportEvery;
   const wave = progress?.wave === openWave(run) ? run.plan.waves[progress.wave] : undefined;
   if (wave === undefined || soakOf(run, wave) === 0) return wave && reportEvery;
-  // Only a report ends a soak, so a short soak gets its reports sooner.
+  // Only a report can end a soak, so sites report more often during a short soak.
   const seconds = Math.max(wave.soakSeconds, MIN_REPORT_SECONDS, Math.ceil(wave.sites.length / MAX_REPORTS_PER_SECOND));
   return seconds * 1000 < durationMs(reportEvery) ? `${seconds}s` : reportEvery;
 }
 
-/** What the site is asked to prepare, by bundle; undefined if nothing. */
+/** Returns by bundle what the site is asked to prepare, or undefined if there is nothing. */
 export function preparationsOf({ items, term, number }: AssignmentSet): FleetMember["prepares"] {
   const preparations = items.filter(({ mode }) => mode === "prepare");
   if (preparations.length === 0) return undefined;

@@ -16,7 +16,7 @@ import { type RolloutChange, refusedChange } from "./rollout-changes.ts";
 
 export interface AppliedChanges {
   hub: HubFacts;
-  /** What the hub must remember of the files. */
+  /** The hub must remember these facts about the files. */
   rollouts: readonly SeenRollout[];
   notices: readonly Notice[];
 }
@@ -54,7 +54,7 @@ export function applyChanges(
   return applied;
 }
 
-/** The runs that change, with the new one last. `result` is a refusal where no run starts. */
+/** Returns the runs that change, with the new run last. If no run starts, `result` is a refusal. */
 function start(
   change: Extract<RolloutChange, { kind: "start" }>,
   hub: HubFacts,
@@ -94,7 +94,7 @@ function startNotices(run: Run): Notice[] {
   return [notice(startedAt, "run", describeStart(run), { who: startedBy }), ...warnings];
 }
 
-/** `pos-2 planned: pos 1.1.0 for 3 sites in 2 waves; committed by ada`. */
+/** Returns a text such as `pos-2 planned: pos 1.1.0 for 3 sites in 2 waves; committed by ada`. */
 function describeStart({ id, target, plan, sites, startedBy, reason, ran = [] }: Run): string {
   const { waves, left } = plan;
   const excluded = left.length === 0 ? "" : `, ${left.length} left out`;

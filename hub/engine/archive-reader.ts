@@ -5,22 +5,27 @@ import type { Store } from "../store/store.ts";
 import type { RunSnapshot } from "../views/snapshot.ts";
 import { withSummary } from "./earlier-releases.ts";
 
-/** A page ends with the run that reaches one of these. */
+/** A page ends with the run that reaches one of these limits. */
 const PAGE = { runs: 100, sites: 30_000 };
-/** An open web page asks for the same runs after each change of the fleet. */
+/**
+ * Pages are cached because an open web UI asks for the same runs after each change of the fleet.
+ */
 const CACHED_PAGES = 2;
 
 /** Reads archived runs from the store, with their sites. */
 export class ArchiveReader {
   readonly #store: Pick<Store, "run">;
-  /** The one that was used last comes last. */
+  /** The most recently used run comes last. */
   readonly #cache = new Map<string, RunSnapshot>();
 
   constructor(store: Pick<Store, "run">) {
     this.#store = store;
   }
 
-  /** The newest of these runs. Both lists have the oldest first. */
+  /**
+   * Reads one page with the newest of these runs. The argument and the result are sorted oldest
+   * first.
+   */
   async page(runs: readonly ArchivedRun[]): Promise<RunSnapshot[]> {
     const page: RunSnapshot[] = [];
     for (const archived of runs.toReversed()) {

@@ -11,29 +11,29 @@ import type { AcceptedRecord } from "../repository/repository-state.ts";
 import type { Run } from "../rollout/run.ts";
 import type { RolloutChange } from "./rollout-changes.ts";
 
-/** What a person asked the hub to do. */
+/** Describes what a person asked the hub to do. */
 export interface AuditedCommand {
   action: string;
-  /** As in `run pos-3` or `site s-4`. */
+  /** The target is written like `run pos-3` or `site s-4`. */
   target: string;
   who: string;
   reason: string;
   origin?: Origin | undefined;
-  /** What was done, where no run shows it. */
+  /** Says what was done, for commands whose effect no run shows. */
   result?: string;
 }
 
 interface AuditedDecision {
   command?: AuditedCommand | undefined;
   changes: readonly RolloutChange[];
-  /** Runs that changed. */
+  /** These are the runs that the decision changed. */
   decided: readonly Run[];
-  /** Runs as they were before. */
+  /** These are the runs as they were before the decision. */
   known: ReadonlyMap<string, Run>;
   now: number;
 }
 
-/** What people changed: by a command, and by commits that started runs. */
+/** Returns the audit entries for a person's command, and for the Git commits that started runs. */
 export function auditEntries({ command, changes, decided, known, now }: AuditedDecision): AuditEntry[] {
   const at = formatTimestamp(now);
   const started = decided.filter(({ id }) => !known.has(id));
@@ -61,7 +61,7 @@ export function auditEntries({ command, changes, decided, known, now }: AuditedD
   ];
 }
 
-/** None for the first root of a hub, which changes nothing. */
+/** Returns no entry for a hub's first root, because that root changes nothing. */
 export function rootAuditEntries(before: AcceptedRoot | undefined, after: AcceptedRoot, now: number): AuditEntry[] {
   if (before === undefined) return [];
   const signedBy = [before, after].flatMap(({ root }) =>
@@ -71,7 +71,7 @@ export function rootAuditEntries(before: AcceptedRoot | undefined, after: Accept
   return [rootEntry(before.root.document, after.root.document, signing)];
 }
 
-/** None for a record that was only verified again. */
+/** Returns no entry for a site record that was only verified again. */
 export function recordAuditEntries(
   before: AcceptedRecord | undefined,
   after: AcceptedRecord,
@@ -80,13 +80,13 @@ export function recordAuditEntries(
 ): AuditEntry[] {
   const root = roots.find((each) => each.root.document.number === after.root)?.root;
   if (root === undefined || before?.record.number === after.record.number) return [];
-  // The record is accepted already: this only asks who signed it.
+  // The record is already accepted. This call only finds out who signed it.
   const signers = { ...roleSigners(root, "site"), threshold: 0 };
   const signedBy = requireThreshold(after.document, SITE_NAMESPACE, signers, "site record");
   return [recordEntry(before?.record, after.record, { at: formatTimestamp(now), signedBy })];
 }
 
-/** Who asked for which logs. */
+/** Records who asked for which logs. */
 export function logAuditEntry({ site, query, who, origin }: LogCommand, now: number): AuditEntry {
   const after = Object.fromEntries(
     Object.entries(query).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
@@ -103,7 +103,7 @@ export function logAuditEntry({ site, query, who, origin }: LogCommand, now: num
   };
 }
 
-/** Who asked a site for which repair. What the site did is in its events. */
+/** Records who asked a site for which repair. The site's events say what the site then did. */
 export function repairAuditEntry({ site, request, who, reason, origin }: RepairCommand, now: number): AuditEntry {
   const after = {
     ...(request.bundles !== undefined && { bundles: request.bundles }),
@@ -129,7 +129,7 @@ function isTarget({ id, phase }: Run, { action, target }: AuditedCommand, known:
   return target === "fleet" && phase.kind !== known.get(id)?.phase.kind;
 }
 
-/** Of one run its phase and version; of several their phases by name. */
+/** Returns the phase and version of a single run, or the phases of several runs by id. */
 function statesOf(runs: readonly Run[]): AuditEntry["before"] {
   const [first, ...others] = runs;
   if (first === undefined) return null;

@@ -15,17 +15,22 @@ import type { EngineState } from "./engine-state.ts";
 import { restartRollout } from "./rollout-changes.ts";
 
 export interface PlannedCommand {
-  /** Null where the command was carried out before, and is repeated because its answer was lost. */
+  /**
+   * This is null if the command was already carried out, and is only repeated because its answer
+   * was lost.
+   */
   input: DecisionInput | null;
-  /** To be stored with the decision. */
+  /** These rows are stored together with the decision. */
   more?: Batch;
-  /** The resulting run, once the decision is stored. Throws the reason if none started. */
+  /**
+   * Returns the resulting run once the decision is stored. If no run started, it throws the reason.
+   */
   result(): Run;
 }
 
 /**
- * What a command of a person does, by the state as it is now. Throws `not-found` for an unknown
- * run, and `usage` with the reason where the run does not allow the verb.
+ * Plans what a person's command does in the current state. Throws `not-found` for an unknown run,
+ * and `usage` with the reason if the run does not allow the verb.
  */
 export function planCommand(command: RunCommand, state: EngineState, now: number): PlannedCommand {
   const archived = state.archive.get(command.run);
@@ -39,9 +44,7 @@ export function planCommand(command: RunCommand, state: EngineState, now: number
   return planVerb(verb === "revert" ? lastWithItsVersion(run, state) : run, { ...command, verb }, state, now);
 }
 
-/**
- * A revert is about the version, so an edit of the file that came just before does not hinder it.
- */
+/** A revert is about the version, so it must still work if the file was edited just before. */
 function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run {
   const isSame = ({ rollout, target }: Run) => rollout === run.rollout && versionKey(target) === versionKey(run.target);
   return [...runs.values()].findLast(isSame) ?? run;
@@ -50,9 +53,10 @@ function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run 
 function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: EngineState, now: number): PlannedCommand {
   const { verb, who, reason, wave, site } = command;
   const result = () => state.runs.get(run.id) ?? run;
-  // A restored hub may have the same request from before its backup, so the term is part of it.
+  // The term is part of the request, because a restored hub may know the same request from its
+  // backup.
   const request = { who, what: JSON.stringify([verb, reason, wave, site, state.meta.term]), at: now };
-  // A pause that is asked for again after its end must hold again.
+  // A pause that is requested again after it has ended must take effect again.
   if (verb !== "pause" && isRepeated(run.requests, request)) return { input: null, result };
   const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);
   const refusal = refusalReason(run, command, facts.runs.get(run.id)?.blockers ?? []);
@@ -104,9 +108,9 @@ function auditedCommand({ verb, run, site, who, reason, origin }: RunCommand): A
 }
 
 /**
- * After a restore, the first run that a person lets go on ends the pause for all new runs. Throws
- * `unreachable` before the whole fleet repository was read: rollouts that were stopped since the
- * copy was made would start from it.
+ * After a restore, the first run that a person resumes also ends the pause for all new runs. Throws
+ * `unreachable` until the hub has read the whole fleet repository, because rollouts that were
+ * stopped since the backup would otherwise start from the backup's state.
  */
 export function endRestore({
   meta,

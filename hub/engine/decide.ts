@@ -23,17 +23,17 @@ export interface FleetState extends HubFacts {
   lifetimeMs: number;
   members: ReadonlyMap<string, FleetMember>;
   assignments: ReadonlyMap<string, SiteAssignment>;
-  /** The sites for which a hub waits after its start; null once they are back. */
+  /** Describes the sites that a hub waits for after its start. It is null once they are back. */
   returning: ReconnectStatus | null;
 }
 
-/** What happened since the last decision, other than reports and time. */
+/** Holds what happened since the last decision, apart from reports and the passing of time. */
 export interface DecisionInput {
   command?: AuditedCommand;
   changes?: readonly RolloutChange[];
-  /** Runs in which a command has added or removed a fact. They replace the stored ones. */
+  /** A command has added or removed a fact in these runs. They replace the stored runs. */
   runs?: readonly Run[];
-  /** About the command. */
+  /** These notices describe the command. */
   notices?: readonly Notice[];
 }
 
@@ -44,38 +44,39 @@ export interface SinceLastDecision {
 }
 
 export interface DecisionCache {
-  /** By bundle. */
+  /** The keys are bundle names. */
   steps: ReadonlyMap<string, Omit<Step, "desired">>;
   term: number;
   rootNumber: number;
   allSetsCheckedAt: number;
-  /** When time alone may change something next. */
+  /** This is the next time at which something may change without any input. */
   nextCheckAt: number;
 }
 
-/** To be stored in one transaction, and published after it. */
+/** A decision must be stored in one transaction, and published only afterwards. */
 export interface Decision {
   runs: readonly Run[];
-  /** Runs that leave the memory. */
+  /** These runs are removed from memory. */
   archive: readonly ArchivedRun[];
   sets: readonly ChangedSet[];
   rollouts: readonly SeenRollout[];
   notices: readonly Notice[];
   audit: readonly AuditEntry[];
-  /** Of all runs, also of those that have not changed. */
+  /** Holds the states of all runs, including those that have not changed. */
   states: readonly RunState[];
-  /** For the next decision, once this one is stored. */
+  /** The next decision may use this cache once this decision is stored. */
   cache: DecisionCache;
 }
 
-/** A hub at rest decides this often. */
+/** Even an idle hub makes a decision this often. */
 export const MAX_IDLE_MS = 60_000;
 /** Sets are renewed after half of their lifetime, so a check after each 1% is enough. */
 const SET_CHECKS_PER_LIFETIME = 100;
 
 /**
- * One pass over the fleet: changed files become facts, each bundle takes a step, and the desired
- * versions become assignment sets. Without `since` everything is evaluated, with the same result.
+ * Makes one pass over the fleet. Changed files become facts, each bundle takes a step, and the
+ * desired versions become assignment sets. Without `since`, everything is evaluated, and the result
+ * is the same.
  */
 export function decide(stored: FleetState, input: DecisionInput, now: number, since?: SinceLastDecision): Decision {
   const { command, changes = [] } = input;
@@ -99,7 +100,7 @@ export function decide(stored: FleetState, input: DecisionInput, now: number, si
   const news = runs.flatMap((run) => newsOf(stored.runs.get(run.id) ?? hub.runs.get(run.id) ?? run, run, input, now));
   return {
     runs,
-    // A run is archived as it is stored, so this decision must not have changed it.
+    // A run is archived in its stored form, so this decision must not have changed the run.
     archive: runsToArchive([...stored.runs.values()], counts).filter(({ id }) => !runs.some((run) => run.id === id)),
     sets,
     rollouts,
@@ -123,7 +124,10 @@ function nextChecks({ runs, counts, facts }: Step, now: number): number[] {
   });
 }
 
-/** Sites whose set may be out of date though they should run the same; null: all sites. */
+/**
+ * Returns the sites whose set may be outdated although their desired version is unchanged. Null
+ * stands for all sites.
+ */
 function sitesToCheck(stored: FleetState, now: number, since: SinceLastDecision | undefined): Iterable<string> | null {
   if (since === undefined) return null;
   const { term, rootNumber, allSetsCheckedAt } = since.cache;
@@ -131,7 +135,7 @@ function sitesToCheck(stored: FleetState, now: number, since: SinceLastDecision 
   return isDue || term !== stored.term || rootNumber !== stored.rootNumber ? null : since.changed;
 }
 
-/** A command for a run has a notice of its own when it resumes the run. */
+/** A command that resumes a single run has its own notice, so no second notice is added here. */
 function newsOf(before: Run, after: Run, { command }: DecisionInput, now: number): Notice[] {
   const all = noticesOf(before, after).map((each) =>
     notice(now, "run", (each.site === null ? "" : `${each.site}: `) + each.words, each),
@@ -145,7 +149,9 @@ function newsOf(before: Run, after: Run, { command }: DecisionInput, now: number
   return [notice(now, "run", words, { who: by?.who }), ...all];
 }
 
-/** No run tells people that a new machine gets the version of its site. */
+/**
+ * Reports that a new machine gets its site's version again, because no run has a notice for that.
+ */
 function newsOfSet({ site, set }: ChangedSet, fleet: FleetState["members"], now: number): Notice[] {
   const member = fleet.get(site);
   return set.items.flatMap(({ bundle, version, digest, record, mode, ended }) => {

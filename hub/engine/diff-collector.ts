@@ -30,7 +30,7 @@ export class DiffCollector {
     this.deps = deps;
   }
 
-  /** Asks for the diffs that are missing. True while answers are expected. */
+  /** Asks for the missing diffs. Returns true while answers are outstanding. */
   requestDiffs(): boolean {
     const { state, publisher, clock } = this.deps;
     const { diffs, previewGroups } = state;
@@ -49,7 +49,8 @@ export class DiffCollector {
     });
     for (const { run, site, diff } of next) {
       this.requestCount += 1;
-      // The time makes it unique over restarts: an answer to the hub before must not match.
+      // The time keeps the id unique across restarts, so an answer to an earlier process never
+      // matches.
       const id = `diff-${clock.now().toString(36)}-${this.requestCount}`;
       this.requests.set(id, { run, site, diff, at: now });
       publisher.ask({ site, id, timeoutMs: ANSWER_TIMEOUT_MS, what: "diff", diff });
@@ -57,7 +58,10 @@ export class DiffCollector {
     return this.requests.size > 0;
   }
 
-  /** The diffs that were requested and match what was reported; and notices of the others. */
+  /**
+   * Returns the requested diffs that match the reported hashes, and notices about those that do
+   * not.
+   */
   verifyAnswers(answers: readonly { site: string; body: Answer }[]): Pick<Batch, "diffs" | "notices"> {
     const diffs: StoredDiff[] = [];
     const refused: RefusedMessage[] = [];
@@ -70,7 +74,7 @@ export class DiffCollector {
         this.requests.delete(body.id);
       } catch (error) {
         if (!isRefusal(error)) throw error;
-        // As if it had not answered, so that the next site is asked.
+        // The request is treated as timed out, so that the hub asks the next site.
         this.requests.set(body.id, { ...request, at: this.deps.clock.monotonic() - ANSWER_TIMEOUT_MS });
         refused.push({ client: site, code: error.code, words: formatError(error) });
       }
@@ -78,7 +82,7 @@ export class DiffCollector {
     return { diffs, notices: this.deps.refusals.messageRefusals(refused) };
   }
 
-  /** Runs whose stored diffs are no longer needed. */
+  /** Returns the runs whose stored diffs are not needed any more. */
   obsoleteRuns(runs: readonly Run[]): string[] {
     return runs.filter((run) => isFinal(run) && this.deps.state.diffs.has(run.id)).map(({ id }) => id);
   }

@@ -1,6 +1,6 @@
 /**
- * Hubs before 0.5.0 stored the effects of events. This file turns what they stored into the facts
- * that decisions read today, so that no decision asks which release has stored a run.
+ * Hubs before 0.5.0 stored the effects of events. This file converts their data into the facts that
+ * decisions read, so that no decision depends on which release stored a run.
  */
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
@@ -58,8 +58,8 @@ const DROPPED = new Set([
 ]);
 
 /**
- * The state in today's form, and the rows that the hub must store in one transaction to make that
- * last. `converted` is null where nothing is of an earlier release.
+ * Returns the state in the current format, and the rows that the hub must store in one transaction
+ * to make the conversion permanent. `converted` is null if nothing comes from an earlier release.
  */
 export function convertState(stored: StoredState): { state: StoredState; converted: Batch | null } {
   const all = [...stored.archive, ...stored.runs.map(({ run }) => run)];
@@ -88,7 +88,10 @@ export function convertState(stored: StoredState): { state: StoredState; convert
   };
 }
 
-/** The rows of an archived run are read only for people, and keep the form that they had. */
+/**
+ * The rows of an archived run keep their old format in the store. They are converted only when a
+ * person reads them.
+ */
 export function withSummary(stored: StoredRun, archived: ArchivedRun): StoredRun {
   const { waves: _waves, selector: _selector, ...summary } = archived;
   return "stage" in stored.run
@@ -96,7 +99,7 @@ export function withSummary(stored: StoredRun, archived: ArchivedRun): StoredRun
     : { run: { ...(stored.run as StoredRun["run"]), ...summary }, sites: convertSites(stored) };
 }
 
-/** `next` is the run after it in its rollout, and `earlier` are those before it. */
+/** `next` is the following run of the same rollout, and `earlier` are the preceding runs. */
 function convertRun(
   old: OldRun,
   next: OldRun | undefined,
@@ -104,7 +107,7 @@ function convertRun(
   meta: Meta,
 ): Omit<Run, "sites"> {
   const { phase: shown, target } = old;
-  // A restored hub had paused also the runs that had ended.
+  // A restored hub of an earlier release also paused the runs that had ended.
   const phase = shown.kind === "paused" ? (shown.resume.to ?? shown) : shown;
   const revert = revertOf(old, phase, next, meta);
   const pause = shown.kind === "paused" ? pauseOf(shown.because, meta) : null;
@@ -137,7 +140,7 @@ function stageOf({ milestones, begunAt }: OldRun, phase: OldPhase): Stage {
     return phase.resume.before ? { kind: phase.resume.before } : { kind: "rolling", wave: phase.resume.wave };
   if (phase.kind === "planned" || phase.kind === "preparing") return { kind: phase.kind };
   if (phase.kind === "rolling") return { kind: "rolling", wave: phase.wave };
-  // It no longer matters how far a run had come that has ended.
+  // For a run that has ended, it does not matter how far it had come.
   return begunAt === undefined && !("because" in phase) ? { kind: "planned" } : { kind: "rolling", wave: 0 };
 }
 
@@ -148,7 +151,10 @@ function phaseOf(phase: OldPhase): Phase {
   return phase.kind === "superseded" ? { kind: phase.kind, by: phase.by, at: phase.at } : phase;
 }
 
-/** Null for the reasons that are computed today: the fleet, the file, and a rollout in `after`. */
+/**
+ * Returns null for pauses that are computed instead of stored, which are those caused by the fleet,
+ * the file or a rollout in `after`.
+ */
 function pauseOf(because: PauseReason, { paused }: Meta): Pause | null {
   if (because.kind !== "person") return because.kind === "file" ? null : { kind: "gate", because };
   if (because.who === "hub") return { kind: "restore", because };
@@ -168,7 +174,8 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
     const because = { kind: "file", words: `the file went back to ${next.target.version}` } as const;
     return { because, covers: "rollout", jobs: [], ...common, ...finished };
   }
-  // A return that a newer run superseded had a rollback for the version of the run before it.
+  // If a newer run superseded a return, its rollback was for the version of the run before the
+  // return.
   const rollback =
     phase.kind === "superseded" ? (back ? undefined : phase.rollback) : "jobs" in phase ? phase : undefined;
   if (rollback === undefined && takesBack === undefined && milestones?.reverted === undefined) return undefined;
@@ -207,7 +214,8 @@ function convertAssignment(
   const entries = Object.entries<OldAssigned>(assignment.assigned).map(([bundle, old]): [string, Assigned] => {
     const { alone: _alone, back: _back, keptFrom: _keptFrom, isReturn, repeatsReport, ...assigned } = old;
     const item = assignment.set.items.find((each) => each.bundle === bundle && each.mode === "run");
-    // Hubs before 0.4.0 did not mark a return, but only a return has another version than its run.
+    // Hubs before 0.4.0 did not mark returns, but only a return assigns another version than its
+    // run has.
     const isOther = versionKey(runs.get(old.run)?.target ?? old) !== versionKey(old);
     const target = isOther ? targets.get(versionKey(old)) : undefined;
     const kind = isReturn || isOther ? "return" : repeatsReport ? "repeat" : undefined;
@@ -219,7 +227,7 @@ function convertAssignment(
   return { ...assignment, assigned: Object.fromEntries(entries) };
 }
 
-/** Pins, and redeploys that a site has not done yet, were marks on its assignment. */
+/** Earlier releases stored pins and unfinished redeploys as marks on the site's assignment. */
 function askedOf({ assigned }: SiteAssignment, targets: ReadonlyMap<string, Target>, meta: Meta): Pick<Site, "asked"> {
   const entries = Object.entries<OldAssigned>(assigned).flatMap(([bundle, old]): [string, Asked][] => {
     const { run, record, at, keptFrom: from, alone } = old;

@@ -27,44 +27,46 @@ import { convertState } from "./earlier-releases.ts";
 import type { TimedState } from "./rewind.ts";
 import { publishedTargets } from "./rollout-changes.ts";
 
-/** The live state of the store in memory. It changes only after the same change was stored. */
+/**
+ * Holds the store's live state in memory. The state changes only after the same change was stored.
+ */
 export class EngineState {
   meta: Meta;
   roots: readonly AcceptedRoot[];
-  /** This and the next four are read from the fleet repository after each start. */
+  /** This field and the next four are read from the fleet repository after each start. */
   earlierRoots: RepositoryState["earlierRoots"] = [];
   head: AcceptedHead | null = null;
   bundles: RepositoryState["bundles"] = new Map();
-  /** Null: not read since this start. */
+  /** This is null until the files have been read after the hub's start. */
   rolloutFiles: RepositoryState["rollouts"] = null;
-  /** Commits of `main` up to which the rollout files were processed, the newest first. */
+  /** Lists the commits of `main` whose rollout files have been processed, newest first. */
   mainCommits: RepositoryState["mainCommits"] = [];
-  /** Sites that went away since the last commit. A crash loses them. */
+  /** Lists the sites that disconnected since the last transaction. A crash loses these entries. */
   unstoredConnections: NonNullable<Batch["connections"]> = [];
   readonly runs = new Map<string, Run>();
   readonly archive = new Map<string, ArchivedRun>();
   readonly assignments = new Map<string, SiteAssignment>();
   readonly rollouts = new Map<string, SeenRollout>();
-  /** Why each run is where it is, as of its last step. */
+  /** Holds the status of each run as of its last step. */
   private readonly runStatuses = new Map<string, Omit<RunState, "run">>();
   private published: ReadonlyMap<string, Target> = new Map();
-  /** What an earlier release has stored, in today's form. It is stored before anything else. */
+  /** Holds the converted data of an earlier release, which must be stored before anything else. */
   converted: Batch | null;
   readonly sentStatuses = new Map<string, CommitStatus>();
-  /** Sites grouped by what a prepared revision would change there. */
+  /** Groups the sites by what a prepared revision would change there. */
   readonly previewGroups = new SiteGroups();
-  /** Hashes of the stored diffs, by run. */
+  /** Holds the hashes of the stored diffs, by run. */
   readonly diffs = new Map<string, Set<string>>();
-  /** Sites with a record. */
+  /** Only sites with a site record are members. */
   readonly members = new Map<string, FleetMember>();
   readonly passwords: UsedPasswords = new UsedPasswords((id) => this.sites.get(id));
   private readonly sites = new Map<string, Site>();
   private readonly records = new Map<string, AcceptedRecord>();
   private readonly keys = new Map<string, readonly PublicKey[]>();
-  /** Sites by the line of their report key. */
+  /** Maps the text of each report key to the id of its site. */
   private readonly sitesByKey = new Map<string, string>();
   private decisionCache: DecisionCache | null = null;
-  /** Sites whose member changed since the last decision. */
+  /** Lists the sites whose entry in `members` has changed since the last decision. */
   private changedSites = new Set<string>();
 
   constructor(stored: StoredState, roots: readonly AcceptedRoot[], records: ReadonlyMap<string, AcceptedRecord>) {
@@ -79,12 +81,12 @@ export class EngineState {
     this.setRecords(records);
   }
 
-  /** Number of the newest root; 0 before the first. */
+  /** Returns the number of the newest root, or 0 before the hub has read a root. */
   get root(): number {
     return this.roots.at(-1)?.root.document.number ?? 0;
   }
 
-  /** Also those before the pinned one, which only sites use. */
+  /** The list includes the roots before the pinned root, which only sites use. */
   get rootsForSites(): readonly AcceptedRoot[] {
     return [...this.earlierRoots, ...this.roots];
   }
@@ -97,12 +99,15 @@ export class EngineState {
     return this.records.get(id);
   }
 
-  /** Its machine may be stolen, so its key opens nothing. */
+  /** The machine of a retired site may have been stolen, so its key gives access to nothing. */
   isRetired(id: string): boolean {
     return this.records.get(id)?.record.retired === true;
   }
 
-  /** The record that names this report key; undefined where the newest root does not accept it. */
+  /**
+   * Returns the site record with this report key, or undefined if the newest root does not accept
+   * it.
+   */
   recordOfKey(reportKey: string): AcceptedRecord | undefined {
     const accepted = this.records.get(this.sitesByKey.get(reportKey) ?? "");
     return accepted?.rejected === null && accepted.record.reportKeys.includes(reportKey) ? accepted : undefined;
@@ -118,7 +123,9 @@ export class EngineState {
     };
   }
 
-  /** Parsed when the site is heard first: a hub that starts has thousands of them. */
+  /**
+   * A site's keys are parsed at its first message, because parsing thousands would slow the start.
+   */
   keysOf(id: string): readonly PublicKey[] | undefined {
     const known = this.keys.get(id);
     if (known !== undefined) return known;
@@ -127,7 +134,10 @@ export class EngineState {
     return keys;
   }
 
-  /** Without the runs that no decision has seen since the start: their status is not known yet. */
+  /**
+   * The snapshot omits runs that no decision has seen since the start, because their status is not
+   * known yet.
+   */
   snapshot(fleet: string, now: number): Snapshot {
     const runs = [...this.runs.values()].flatMap((run) => {
       const state = this.runStatuses.get(run.id);
@@ -189,7 +199,7 @@ export class EngineState {
     return { meta, runs: [...runs.values()], sites: [...sites.values()], assignments: [...assignments.values()] };
   }
 
-  /** The rows of these runs that differ from what is stored. */
+  /** Returns the rows of these runs that differ from what is stored. */
   runRows(runs: readonly Run[]): StoredRun[] {
     return runs.map((run) => changesToStore(run, this.runs.get(run.id)));
   }
@@ -202,15 +212,15 @@ export class EngineState {
     this.diffs.set(run, (this.diffs.get(run) ?? new Set()).add(hash));
   }
 
-  /** `meta` is what the decision will be stored with. */
+  /** The caller can pass the metadata that will be stored with the decision. */
   hubFacts({ term, restored, paused } = this.meta): HubFacts {
     const { runs, archive, rollouts: files, published } = this;
     return { term, restored, fleetPauses: paused?.by ?? [], files, published, runs, archive };
   }
 
   /**
-   * What the next decision builds on. It is handed out once: if that decision fails or is not
-   * stored, the one after it evaluates everything.
+   * Returns the cache and the changes that the next decision builds on. They are returned only
+   * once, so if that decision fails or is not stored, the following decision evaluates everything.
    */
   takeChanges(): SinceLastDecision | undefined {
     const { decisionCache: cache, changedSites } = this;
@@ -220,8 +230,8 @@ export class EngineState {
   }
 
   /**
-   * Takes those statuses of a decision that are true also if it cannot be stored. Else a hub that
-   * starts with a full disk would show no runs.
+   * Keeps those statuses of a decision that are true even if the decision cannot be stored.
+   * Otherwise a hub that starts with a full disk would show no runs.
    */
   setStatusesOfStoredRuns({ states }: Pick<Decision, "states">): void {
     for (const { run, ...state } of states) {
@@ -244,7 +254,8 @@ export class EngineState {
     this.earlierRoots = earlierRoots;
     this.head = head;
     this.bundles = bundles;
-    // With other versions, the next decision evaluates all sites again.
+    // The map is replaced only if the versions differ, because the next decision then evaluates all
+    // sites again.
     const published = publishedTargets(bundles);
     const isSame =
       published.size === this.published.size && [...published.keys()].every((key) => this.published.has(key));
@@ -261,7 +272,7 @@ export class EngineState {
     }
   }
 
-  /** Presence is not stored by itself, only with the next message of the site. */
+  /** A change of presence is not stored on its own, but with the site's next message. */
   setPresence(site: Site): void {
     this.sites.set(site.id, site);
     this.refreshMember(site.id);
@@ -294,14 +305,16 @@ export class EngineState {
   }
 }
 
-/** By bundle; undefined where the record sets none, as for most sites. */
+/** Returns the names by bundle, or undefined if the record sets no variables, as at most sites. */
 function variableNames(values: AcceptedRecord["record"]["values"]): FleetMember["sets"] | undefined {
   const ofBundles = Object.entries(values).filter(([bundle]) => bundle !== DETAILS_KEY && bundle !== SECRETS_KEY);
   const names = ofBundles.map(([bundle, variables]) => [bundle, Object.keys(variables)] as const);
   return names.length === 0 ? undefined : Object.fromEntries(names);
 }
 
-/** Parsed once for each record, because each message of a site makes its member again. */
+/**
+ * The floors are parsed once for each record, because each message from a site rebuilds its member.
+ */
 const RECORD_FLOORS = new WeakMap<AcceptedRecord, Pick<FleetMember, "recordFloors">>();
 
 function recordFloorsOf(accepted: AcceptedRecord): Pick<FleetMember, "recordFloors"> {

@@ -40,18 +40,20 @@ import { rolloutChanges } from "./rollout-changes.ts";
 import { planSiteCommand } from "./site-commands.ts";
 import { WakeTimer } from "./wake-timer.ts";
 
-/** After a turn that changed something, or failed, the next decision follows this soon. */
+/** After a task that changed something or failed, the next decision follows within this time. */
 const FOLLOW_UP_MS = 1_000;
-/** `skerry` waits 30 s for an answer. A command that it reports as failed must not run later. */
+/**
+ * `skerry` waits 30 s for an answer. A command that `skerry` reports as failed must not run later.
+ */
 const COMMAND_WAIT_MS = 20_000;
 const SYNC_TIMEOUT_MS = 60_000;
 const MAX_CONNECTION_CHANGES = 1_000;
 
 /**
- * The hub's one writer. Messages, commands, changes of the fleet repository and timers become
- * turns, which run one after the other. A turn stores what came in, decides by what is stored,
- * stores the decision, and only then logs, shows, acknowledges and publishes. If it cannot store,
- * nothing changes.
+ * The engine is the hub's only writer. Messages, commands, changes of the fleet repository and
+ * timers become tasks in a queue, which run one after the other. A task stores its input, decides
+ * based on the stored state, and stores the decision. Only then does it log, show, acknowledge and
+ * publish anything. If it cannot store, nothing changes.
  */
 export class Engine implements HubPort, BusEvents {
   private readonly options: EngineOptions;
@@ -59,7 +61,7 @@ export class Engine implements HubPort, BusEvents {
   private readonly signer: Signer;
   private readonly inbox: Inbox;
   private readonly repositoryPoller: RepositoryPoller;
-  /** Read, and not yet stored. */
+  /** Holds what was read from the fleet repository but is not stored yet. */
   private repositoryState: RepositoryState | null = null;
   private readonly refusals: RefusalLog;
   private readonly errors: ErrorLog;
@@ -71,7 +73,9 @@ export class Engine implements HubPort, BusEvents {
   private readonly subscribers = new Set<() => void>();
   private readonly turns = new SerialQueue();
   private isDecisionQueued = false;
-  /** No stored time is later. Before the first turn, that is not known. */
+  /**
+   * No stored time is later than this. It starts at infinity, so the first task checks all times.
+   */
   private lastTime = Number.POSITIVE_INFINITY;
   private stopped = false;
 
@@ -95,14 +99,15 @@ export class Engine implements HubPort, BusEvents {
   }
 
   start(bus: Bus): void {
-    // The stored sets wait, because a freeze may have begun while the hub was down.
+    // The stored sets are held back at first, because a freeze may have begun while the hub was
+    // down.
     const resume = this.publisher.start(bus);
     this.turnInBackground(() => this.followTime().finally(resume));
     this.onTimer();
     this.repositoryPoller.start();
   }
 
-  /** Resolves after the last turn. Waiting messages are refused, so sites send them again. */
+  /** Resolves after the last task. Waiting messages are refused, so that sites send them again. */
   async stop(): Promise<void> {
     this.stopped = true;
     this.errors.end();
@@ -160,7 +165,9 @@ export class Engine implements HubPort, BusEvents {
     return this.publisher.questions.repair(this.siteAsShown(command.site), command.request);
   };
 
-  /** The stored presence may be from before the start of this hub. */
+  /**
+   * The stored presence may date from before this hub started, so the computed condition is used.
+   */
   private siteAsShown(id: string): Site {
     const snapshot = this.read();
     const member = snapshot.members.find((each) => each.id === id);
@@ -202,7 +209,7 @@ export class Engine implements HubPort, BusEvents {
       this.checkLimits(command);
       const { batch, words } = planSiteCommand(command, this.state, this.options.clock.now());
       await this.commit("hold", batch);
-      // A stored request is in effect, also if the decision after it must be repeated.
+      // A stored request is in effect even if the following decision fails and must be repeated.
       await this.decide({}).catch((error) => this.errors.add(error));
       if (command.verb === "sync") {
         const id = `sync-${this.options.clock.now().toString(36)}`;
@@ -221,7 +228,10 @@ export class Engine implements HubPort, BusEvents {
     });
   }
 
-  /** Meanwhile no site begins anything, and the command decides by all that sites have sent. */
+  /**
+   * Runs a command. No assignment is published meanwhile, and the command sees everything that
+   * sites have sent so far.
+   */
   private command<T>(work: () => Promise<T>): Promise<T> {
     const { clock } = this.options;
     const latest = clock.monotonic() + COMMAND_WAIT_MS;
@@ -237,7 +247,9 @@ export class Engine implements HubPort, BusEvents {
     return this.turns.run(turn).finally(resume);
   }
 
-  /** In the turn of the command, because a pause may have come while it waited. */
+  /**
+   * This check runs inside the command's task, because a pause may have begun while it was queued.
+   */
   private checkLimits({ verb, isLimited }: RunCommand | SiteCommand): void {
     const refusal = isLimited === true ? whyNotDuringPause(verb, this.state.meta) : null;
     if (refusal !== null) throw forbidden(refusal);
@@ -247,10 +259,10 @@ export class Engine implements HubPort, BusEvents {
     return this.turns.run(() => this.commit("status", { statuses: [status] }));
   }
 
-  /** Stores what sites sent, acknowledges it, and has the next turn decide by it. */
+  /** Stores what sites have sent, acknowledges it, and queues a decision. */
   private async receive(): Promise<void> {
     const { messages, accept, reject } = this.inbox.take();
-    // A command has taken them.
+    // A command has already processed the messages.
     if (messages.length === 0) return accept();
     try {
       if (this.stopped) throw new AppError("unreachable", "the hub is stopping");
@@ -283,7 +295,10 @@ export class Engine implements HubPort, BusEvents {
     for (const words of clones) this.options.log.warn({}, words);
   }
 
-  /** In one commit with the pause: a hub killed between two commits would continue the runs. */
+  /**
+   * Stores the batch in the same transaction as the pause. A hub that is killed between two
+   * transactions would otherwise continue the runs.
+   */
   private async pauseAsRestored(cause: string, term: number, batch: Batch = {}): Promise<void> {
     const words = `${cause}; runs are paused, term ${term}`;
     const notices = [...(batch.notices ?? []), notice(this.options.clock.now(), "refused", words)];
@@ -301,7 +316,9 @@ export class Engine implements HubPort, BusEvents {
     });
   }
 
-  /** Decides by the stored state and `input`, stores the decision with `more`, and publishes it. */
+  /**
+   * Makes a decision from the stored state and `input`, stores it with `more`, and publishes it.
+   */
   private async decide(input: DecisionInput, more: Batch = {}): Promise<void> {
     const { state } = this;
     const { fleet: fleetName, lifetimeMs, clock, log } = this.options;
@@ -337,7 +354,9 @@ export class Engine implements HubPort, BusEvents {
     }
   }
 
-  /** Comes before each decision, so that none hands out a version after the start of a freeze. */
+  /**
+   * This runs before each decision, so that no decision assigns a version after a freeze has begun.
+   */
   private async followTime(): Promise<void> {
     try {
       await this.followClock();
@@ -349,13 +368,16 @@ export class Engine implements HubPort, BusEvents {
     if (change !== null) await this.decide(change.input, change.more).finally(this.publisher.holdAssignments());
   }
 
-  /** Where the clock went back, the stored times follow it, unless it is certainly wrong. */
+  /**
+   * If the clock went back, the stored times are moved back too, unless the clock is certainly
+   * wrong.
+   */
   private async followClock(): Promise<void> {
     const { state } = this;
     const now = this.options.clock.now();
     if (now < BUILT_AT) return;
     if (now < this.lastTime) {
-      // The next decision must not build on the waits that the last one computed.
+      // The next decision must not reuse the deadlines that the last decision computed.
       state.takeChanges();
       const moved = rewind(state.timedState(), now);
       if (moved !== null) {
@@ -380,7 +402,10 @@ export class Engine implements HubPort, BusEvents {
     if (this.diffCollector.requestDiffs()) this.wakeTimer.wakeWithin(FOLLOW_UP_MS);
   }
 
-  /** A new hub lets its sites in while its mirror fills. Versions and rollouts wait for that. */
+  /**
+   * A new hub accepts its sites while its mirror is still filling. Versions and rollouts wait until
+   * the mirror is complete.
+   */
   private async onRead(read: RepositoryState): Promise<void> {
     if (this.state.roots.length > 0) return;
     const store = () => this.storeDocuments(read, [], { bundles: new Map(), rollouts: null });
@@ -393,7 +418,10 @@ export class Engine implements HubPort, BusEvents {
     return this.turns.run(() => this.storeRepository(notices)).catch((error) => this.errors.add(error));
   }
 
-  /** Stores new documents, and applies changed rollout files. The next poll repeats a failure. */
+  /**
+   * Stores new documents and applies changed rollout files. If that fails, the next poll tries
+   * again.
+   */
   private async storeRepository(notices: Notice[]): Promise<void> {
     const { repositoryState: read, state } = this;
     if (read === null) return this.commit("follow", { notices });
@@ -407,7 +435,9 @@ export class Engine implements HubPort, BusEvents {
     this.notifySubscribers();
   }
 
-  /** Roots and site records. `withheld` replaces what must not be in effect yet. */
+  /**
+   * Stores roots and site records. `withheld` overrides the parts that must not take effect yet.
+   */
   private async storeDocuments(
     read: RepositoryState,
     notices: Notice[],
@@ -415,7 +445,7 @@ export class Engine implements HubPort, BusEvents {
   ): Promise<void> {
     const { state, refusals } = this;
     const now = this.options.clock.now();
-    // What a new hub finds in the repository is no change.
+    // What a new hub finds in the repository is not a change, so it gets no audit entries.
     const isFirst = state.roots.length === 0;
     if (isFirst && state.meta.restored === null && isRebuilt(read, this.signer.key.public))
       await this.pauseAsRestored(REBUILT, state.meta.term + 1);
@@ -443,7 +473,10 @@ export class Engine implements HubPort, BusEvents {
     this.publisher.documentsChanged();
   }
 
-  /** One transaction; none where nothing changed. `onStored` runs before subscribers hear of it. */
+  /**
+   * Stores the batch in one transaction, unless it is empty. `onStored` runs before subscribers are
+   * notified.
+   */
   private async commit(effect: string, batch: Batch, onStored = (): void => {}): Promise<void> {
     const parts: unknown[] = Object.values(batch);
     if (parts.every((part) => Array.isArray(part) && part.length === 0)) return onStored();
@@ -471,10 +504,10 @@ interface EngineOptions {
   writer: Pick<Writer, "commit">;
   state: EngineState;
   repository: PolledRepository;
-  /** The part of a snapshot that is true of this moment, and is never stored. */
+  /** Returns the part of a snapshot that describes only this moment and is never stored. */
   observe?(): Pick<Snapshot, "connected" | "problems">;
   assignKey: PrivateKey;
-  /** How long an assignment set is valid. */
+  /** Says how long an assignment set is valid. */
   lifetimeMs: number;
   pollMs: number;
   clock: Clock;

@@ -1,7 +1,7 @@
 import { AppError, formatError } from "../../shared/errors.ts";
 import type { Log } from "../../shared/ports.ts";
 
-/** A turn that failed is repeated with the next one, so the same error is logged once. */
+/** The engine retries failed work again and again, so a repeated error is logged only once. */
 export class ErrorLog {
   private readonly log: Log;
   private last = "";
@@ -19,12 +19,12 @@ export class ErrorLog {
     this.log.error(isExpected ? {} : { stack: error.stack }, words);
   }
 
-  /** The next error is logged, also if it is the same again. */
+  /** Ensures that the next error is logged, even if it is the same as the last one. */
   clear(): void {
     this.last = "";
   }
 
-  /** Errors of a hub that stops are not logged. */
+  /** Ends the logging, because errors are expected while the hub stops. */
   end(): void {
     this.hasEnded = true;
   }

@@ -17,31 +17,34 @@ import { describeDates, freezesAt, pausesAt, withFreeze } from "./freezes.ts";
 type State = Pick<EngineState, "runs" | "rollouts" | "rolloutFiles" | "meta" | "members" | "hubFacts">;
 
 export interface PlannedFleetCommand {
-  /** Null where the command was carried out before, and is repeated because its answer was lost. */
+  /**
+   * This is null if the command was already carried out, and is only repeated because its answer
+   * was lost.
+   */
   change: { input: DecisionInput; more: Batch } | null;
-  /** Call it once the decision is stored. */
+  /** Call this once the decision is stored. */
   result(): FleetCommandResult;
 }
 
-/** The facts of the fleet after a command. */
+/** Holds the facts of the fleet after a command. */
 interface Change {
   meta: Meta;
   runs?: readonly Run[];
-  /** Of a freeze, for the event log and the audit log. */
+  /** Describes the change of a freeze, for the event log and the audit log. */
   what?: string;
   cancelled?: readonly Freeze[];
 }
 
 /**
- * `pause` adds a pause or a freeze of the fleet. `resume` ends the pauses without dates, or else
- * the pause after a restore, or else the freezes that have begun; it throws `usage` where there is
- * none of these. A run that something else blocks keeps waiting.
+ * `pause` adds a pause or a freeze of the fleet. `resume` ends the first of these that exists: the
+ * pauses without dates, the pause after a restore, or the freezes that have begun. It throws
+ * `usage` if there is none. A run that is blocked for another reason keeps waiting.
  */
 export function planFleetCommand(command: FleetCommand, state: State, now: number): PlannedFleetCommand {
   const { verb, who, reason, origin, freeze } = command;
   const before = new Map(state.runs);
   const request = { who, what: JSON.stringify([verb, reason, freeze, state.meta.term]), at: now };
-  // A pause that is asked for again after its end must hold again.
+  // A pause that is requested again after it has ended must take effect again.
   const isRepeat = verb === "resume" && isRepeated(state.meta.requests, request);
   const changed = isRepeat
     ? null
@@ -71,7 +74,7 @@ function changedRuns(before: ReadonlyMap<string, Run>, after: ReadonlyMap<string
   return result;
 }
 
-/** Begins and ends the freezes whose time has come; null where nothing changes. */
+/** Begins and ends the freezes whose time has come. Returns null if nothing changes. */
 export function followFreezes({ meta }: State, now: number): PlannedFleetCommand["change"] {
   const { paused, freezes = [] } = meta;
   if (freezes.length === 0) return null;
@@ -89,7 +92,7 @@ export function followFreezes({ meta }: State, now: number): PlannedFleetCommand
   };
 }
 
-/** Null where the fleet has this pause or freeze already. */
+/** Returns null if the fleet already has this pause or freeze. */
 function afterPause(command: FleetCommand, meta: Meta, now: number): Change | null {
   const { who, reason, from, until } = command;
   const { paused: { by } = { by: [] }, freezes: planned = [] } = meta;

@@ -1,6 +1,6 @@
 /**
- * A freeze is a pause of the fleet with dates. The hub stores the dates, and makes them a pause
- * before its first decision in that time. So decisions know only pauses.
+ * A freeze is a pause of the fleet with dates. The hub stores the dates, and turns them into a
+ * pause before its first decision in that period. Decisions therefore deal only with pauses.
  */
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -10,20 +10,23 @@ import type { FleetCommand } from "../people/commands.ts";
 import type { Meta } from "../store/store.ts";
 
 /**
- * The pauses of the fleet at this time, the freezes first. A freeze that has ended stays stored, so
- * it holds again when a clock that was ahead is corrected. One that has begun ends only at its end.
+ * Returns the pauses of the fleet at this time, freezes first. A freeze that has ended stays
+ * stored, so it takes effect again when a clock that was ahead is corrected. A freeze that has
+ * begun lasts until its end, even if the clock goes back.
  */
 export function pausesAt(now: number, { paused, freezes = [] }: Meta): PauseEntry[] {
   const holds = (freeze: Freeze) => (freeze.from <= now || isInEffect(freeze, paused)) && !hasEnded(freeze, now);
   return [...freezes.filter(holds).map(entryOf), ...(paused?.by ?? []).filter(({ isFreeze }) => isFreeze !== true)];
 }
 
-/** When the next freeze begins or ends; infinite where none does. */
+/** Returns when a freeze next begins or ends, or infinity if none does. */
 export function nextFreezeChange(now: number, { freezes = [] }: Meta): number {
   return Math.min(...freezes.flatMap(({ from, until }) => [from, until ?? from]).filter((time) => time > now));
 }
 
-/** The stored freezes with that of the command. Throws `usage` for dates that never hold. */
+/**
+ * Adds the command's freeze to the stored freezes. Throws `usage` for dates that can never apply.
+ */
 export function withFreeze(
   command: FleetCommand,
   { freezes = [] }: Meta,
@@ -42,12 +45,15 @@ export function withFreeze(
   }
   if (hasEnded(freeze, from))
     throw new AppError("usage", "the freeze must begin before it ends", { fix: "correct its dates" });
-  // The same command comes again if its answer was lost.
+  // An identical freeze is replaced, because a command is repeated if its answer was lost.
   const others = freezes.filter((other) => !hasEnded(other, now) && !isSameEntry(entryOf(other), entryOf(freeze)));
   return { freeze, all: [...others, freeze].toSorted((a, b) => a.from - b.from) };
 }
 
-/** The freezes that begin at this time, or else include it. Throws `usage` where there is none. */
+/**
+ * Returns the freezes that begin at this time, or else those that include it. Throws `usage` if
+ * there are none.
+ */
 export function freezesAt(time: number, { freezes = [] }: Meta, now: number): Freeze[] {
   const found = freezes.filter((freeze) => freeze.from <= time && !hasEnded(freeze, Math.max(time, now)));
   const beginning = found.filter(({ from }) => from === time);
@@ -57,7 +63,7 @@ export function freezesAt(time: number, { freezes = [] }: Meta, now: number): Fr
   });
 }
 
-/** `from 2026-12-20T00:00:00Z until 2027-01-04T00:00:00Z`. */
+/** Returns a text such as `from 2026-12-20T00:00:00Z until 2027-01-04T00:00:00Z`. */
 export function describeDates({ from, until }: Freeze): string {
   return `from ${formatTimestamp(from)}${until === null ? "" : ` until ${formatTimestamp(until)}`}`;
 }

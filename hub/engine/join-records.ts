@@ -5,16 +5,16 @@ import type { Batch } from "../store/store.ts";
 
 interface JoinChange {
   batch: string;
-  /** How many machines may use the join files; null where they were revoked. */
+  /** Says how many machines may use the join files, or is null if the files were revoked. */
   limit: number | null;
-  /** ms. */
+  /** The join files are valid until this time, in ms. */
   until: number;
   who: string;
   origin: Origin | undefined;
   at: number;
 }
 
-/** The event, and the row of the audit log. */
+/** Returns the event and the audit entry for a created or revoked join batch. */
 export function joinRecords({ batch, limit, who, origin, at, ...valid }: JoinChange): Pick<Batch, "notices" | "audit"> {
   const until = formatTimestamp(valid.until);
   const machines = `${limit} ${limit === 1 ? "machine" : "machines"}`;

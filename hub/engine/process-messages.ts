@@ -17,26 +17,33 @@ const NO_ASSIGNMENT = [1, 0] as const;
 export interface ProcessedMessages {
   sites: readonly Site[];
   events: NonNullable<Batch["events"]>;
-  /** Sites that connected or went away. */
+  /** Lists the sites that connected or disconnected. */
   connections: NonNullable<Batch["connections"]>;
-  /** The same, where nothing else is to be stored: they wait for the next commit. */
+  /**
+   * If there is nothing else to store, the connection changes wait here for the next transaction.
+   */
   unstoredConnections: ProcessedMessages["connections"];
-  /** By site. */
+  /** The keys are site ids. */
   acks: ReadonlyMap<string, Ack>;
   trustVersions: readonly SiteTrustVersions[];
   answers: readonly { site: string; body: Answer }[];
-  /** Sites with an assignment that is not stored here. Their hello, which proves it, was lost. */
+  /**
+   * These sites report an assignment that this hub has not stored. The hello that would prove the
+   * assignment was lost.
+   */
   withoutHello: readonly string[];
-  /** Sites of which only the presence changed: that is not stored. */
+  /** At these sites only the presence changed, which is not stored on its own. */
   presences: readonly Site[];
   refused: readonly RefusedMessage[];
-  /** For people, about each site that turned out to be two machines. */
+  /** Holds a message for people about each site that turned out to be two machines. */
   clones: readonly string[];
-  /** A site proved that the store is an older copy. The new term fences the hub that ran before. */
+  /**
+   * Is set if a site proved that the store is an older copy. The new term fences the previous hub.
+   */
   restored: { words: string; term: number } | null;
 }
 
-/** Which roots, record and head a site has. */
+/** Says which root, site record and head a site has. */
 interface SiteTrustVersions {
   site: string;
   versions: TrustVersions;
@@ -49,7 +56,10 @@ export interface RefusedMessage {
   words: string;
 }
 
-/** What a batch of messages changes, in the order they came. A refused message changes nothing. */
+/**
+ * Computes what a batch of messages changes, in their order of arrival. A refused message changes
+ * nothing.
+ */
 export function processMessages(
   messages: readonly ReceivedMessage[],
   state: EngineState,
@@ -89,12 +99,12 @@ class MessageProcessor {
 
   process(message: VerifiedMessage): void {
     const { site } = message;
-    // Only an outside broker still passes on its messages.
+    // Only an external broker still passes on the messages of a retired site.
     if (this.state.isRetired(site)) return;
     const before = this.site(site);
     let after = applyMessage(before, message, this.now);
-    // A site that connects also sends a hello, which is stored anyway. Each hello counts, because a
-    // hub that was stopped has not noticed that the site went away.
+    // A site that connects also sends a hello, which is stored anyway. Every hello counts as a
+    // connection change, because a hub that was stopped did not see the site disconnect.
     const hasChanged = after.presence !== before.presence && !(message.kind === "presence" && message.body.online);
     if (message.kind === "hello" || hasChanged) {
       after = this.addConnectionChange(after);
@@ -108,7 +118,7 @@ class MessageProcessor {
         this.detectRestore(message.body, before);
         this.withoutHello.delete(site);
         this.acks.set(site, { boot: message.body.boot, full: message.body.report > (before.report?.body.number ?? 0) });
-        // A hello does not name the head that the site has; its last report did.
+        // A hello does not say which head the site has, so the head comes from the last report.
         this.addTrustVersions(site, { ...message.body, head: before.report?.body.head ?? 0 }, true);
         break;
       }
@@ -130,7 +140,7 @@ class MessageProcessor {
     }
     this.presences.delete(site);
     this.sites.set(site, after);
-    // With each message, because the question for a hello can get lost.
+    // This is checked for every message, because the hub's request for a hello can get lost.
     const { body } = after.report ?? {};
     if (message.kind !== "hello" && body !== undefined && hasUnknownAssignment(body, site, this.state))
       this.withoutHello.add(site);
@@ -174,7 +184,10 @@ class MessageProcessor {
     return site;
   }
 
-  /** Events above the limit are acknowledged, too: else the site would send them all day. */
+  /**
+   * Events above the daily limit are dropped but acknowledged, or the site would resend them all
+   * day.
+   */
   private addEvents(sender: Site, events: readonly SiteEvent[]): Site {
     const { site, allowed } = countRows(sender, "events", events.length, this.now);
     for (const event of events.slice(0, allowed)) this.events.push({ site: site.id, at: this.now, event });
@@ -197,7 +210,10 @@ class MessageProcessor {
     return site;
   }
 
-  /** A claim without a proof is refused, and has no effect on other sites. */
+  /**
+   * If a site says that the hub has lost state but cannot prove it, that is refused and does not
+   * affect other sites.
+   */
   private detectRestore(hello: Hello, site: Site): void {
     const { state } = this;
     const root = state.roots.at(-1)?.root;
@@ -213,7 +229,7 @@ class MessageProcessor {
   }
 }
 
-/** Whether the site names an assignment of this term, or a later one, that is not stored here. */
+/** Returns true if the site names an assignment of this or a later term that is not stored here. */
 function hasUnknownAssignment({ assignment }: Pick<Hello, "assignment">, site: string, state: EngineState): boolean {
   const [term, number] = assignment ?? NO_ASSIGNMENT;
   if (number === 0 || term < state.meta.term) return false;
@@ -222,12 +238,12 @@ function hasUnknownAssignment({ assignment }: Pick<Hello, "assignment">, site: s
 }
 
 /**
- * What a hub with this store told the site, and is not stored here; null where nothing is missing.
- * Throws a refusal where the site does not prove it.
+ * Describes what the hub once told the site but is missing from this store, or returns null if
+ * nothing is missing. Throws a refusal if the site cannot prove it.
  */
 function findLostState(hello: Hello, site: Site, state: EngineState, root: TrustedRoot): string | null {
   const [term, number] = hello.assignment ?? NO_ASSIGNMENT;
-  // An older term is fenced already.
+  // An older term is already fenced.
   if (term < state.meta.term) return null;
   if (hasUnknownAssignment(hello, site.id, state)) {
     requireAssignmentProof(hello, site.id, root);

@@ -15,7 +15,9 @@ import type { SiteAssignment } from "../store/store.ts";
 import type { EngineState } from "./engine-state.ts";
 import type { ProcessedMessages } from "./process-messages.ts";
 
-/** Older agents refuse the announcement of the hub's version, and do not know `down/news`. */
+/**
+ * Older agents refuse the announcement of the hub's version, and do not know the topic `down/news`.
+ */
 const FIRST_AGENT_WITH_NEWS = "0.3.0";
 
 export interface PublisherOptions {
@@ -25,18 +27,21 @@ export interface PublisherOptions {
   random: Random;
   journal: Journal;
   log: Log;
-  /** These assignments are on the bus now. */
+  /** Is called once these assignments are on the bus. */
   onPublished(assignments: readonly SiteAssignment[]): void;
 }
 
-/** All that the hub sends to sites, once it is stored. Before `start` nothing is sent. */
+/**
+ * Sends everything that goes from the hub to the sites, after it has been stored. Nothing is sent
+ * before `start`.
+ */
 export class Publisher {
   private readonly options: PublisherOptions;
   readonly questions: SiteQuestions;
   private channels: { bus: Bus; outbox: Outbox; relay: TrustRelay; acks: AckSender } | null = null;
-  /** The versions of which sites were told. */
+  /** The sites have been told about these versions. */
   private toldBundles: RepositoryState["bundles"] = new Map();
-  /** Sites with a set that is not published before their first message. */
+  /** These sites have a set that is held back until their first message. */
   private readonly unheard = new Set<string>();
 
   constructor(options: PublisherOptions) {
@@ -44,14 +49,14 @@ export class Publisher {
     this.questions = new SiteQuestions({ clock: options.clock, ask: (question) => this.ask(question) });
   }
 
-  /** No site gets an assignment until the result is called. */
+  /** No site gets an assignment until the returned function is called. */
   start(bus: Bus): () => void {
     const { state, signer } = this.options;
     const options = { ...this.options, fleet: signer.fleet, bus };
     const relay = new TrustRelay({ ...options, trustDocuments: (site) => state.trustDocuments(site) });
     this.channels = { bus, outbox: new Outbox(options), relay, acks: new AckSender(options) };
     const resume = this.holdAssignments();
-    // The embedded broker has lost its retained messages with the last process.
+    // All sets are sent again, because the embedded broker loses retained messages at a restart.
     this.sendAssignments(state.assignments.values());
     return resume;
   }
@@ -64,8 +69,8 @@ export class Publisher {
   }
 
   /**
-   * A site gets its first set after its first message, which may prove that this hub has lost its
-   * database. A retained set would reach the site before that.
+   * A site gets its first set only after its first message, which may prove that this hub has lost
+   * its database. A retained set would reach the site before the hub knew that.
    */
   sendAssignments(assignments: Iterable<SiteAssignment>): void {
     const heard: SiteAssignment[] = [];
@@ -77,12 +82,12 @@ export class Publisher {
     this.channels?.outbox.enqueue(heard);
   }
 
-  /** No site gets a new one until the result is called. */
+  /** No site gets a new assignment until the returned function is called. */
   holdAssignments(): () => void {
     return this.channels?.outbox.hold() ?? (() => {});
   }
 
-  /** Acknowledges what sites sent, and brings them the documents that they lack. */
+  /** Acknowledges what sites have sent, and sends them the documents that they lack. */
   answer({
     acks,
     trustVersions,
@@ -96,7 +101,7 @@ export class Publisher {
     this.channels.acks.send(acks);
     const firstHeard = [...acks.keys()].filter((site) => !withoutHello.includes(site) && this.unheard.delete(site));
     this.sendAssignments(firstHeard.flatMap((site) => state.assignments.get(site) ?? []));
-    // The next report of the site repeats this if it fails.
+    // If this fails, the site's next report triggers the request again.
     for (const site of withoutHello)
       bus.publish(topicOf(signer.fleet, site, "down/hello"), new Uint8Array(), { retain: false }).catch(() => {});
     for (const { site, versions, isNewConnection } of trustVersions) {

@@ -5,15 +5,16 @@ import type { RepositoryState } from "../repository/repository-state.ts";
 export const REBUILT = "this hub has a new database, and its fleet had another assign key before";
 
 /**
- * For a hub with an empty database: whether the fleet repository shows that another hub has served
- * its sites. With the same assign key, sites prove that. With a new key they cannot: their proofs
- * have the old signature, and they accept each assignment that has the new one.
+ * Tells a hub with an empty database whether the fleet repository shows that another hub has served
+ * its sites. If the assign key is unchanged, the sites themselves prove that. With a new key they
+ * cannot, because their proofs carry the old signature and they accept any assignment signed with
+ * the new key.
  */
 export function isRebuilt(
   { earlierRoots, roots, records, rollouts }: Pick<RepositoryState, "earlierRoots" | "roots" | "records" | "rollouts">,
   own: PublicKey,
 ): boolean {
-  // Without rollout files, the site records could not be read.
+  // If `rollouts` is null, the site records could not be read, so their absence proves nothing.
   if (records.size === 0 && rollouts !== null) return false;
   const keysByRoot = [...earlierRoots, ...roots]
     .filter(({ root }) => root.document.roles.assign !== undefined)

@@ -8,10 +8,13 @@ import type { RefusedMessage } from "./process-messages.ts";
 
 const INTERVAL_MS = 60_000;
 const HOUR_MS = 3_600_000;
-/** For all senders: a stranger can be refused in the name of each site. */
+/**
+ * This limit covers all senders together, because a stranger can cause refusals in the name of
+ * every site.
+ */
 const NOTICES_PER_HOUR = 120;
 
-/** Logs refusals and returns them as notices, without repeating the same one all the time. */
+/** Logs refusals and returns them as notices, with limits on how often a refusal is repeated. */
 export class RefusalLog {
   private readonly options: { clock: Clock; log: Log; sites: Pick<EngineState, "record" | "isRetired"> };
   private readonly limiter = new RateLimit(1, INTERVAL_MS);
@@ -22,7 +25,9 @@ export class RefusalLog {
     this.options = options;
   }
 
-  /** Refused content of the fleet repository that was not reported before. */
+  /**
+   * Returns notices for the refused content of the fleet repository that was not reported before.
+   */
   newFileRefusals(refusals: ReadonlyMap<string, AppError>): Notice[] {
     const { clock, log } = this.options;
     return [...refusals].flatMap(([what, error]) => {
@@ -32,18 +37,23 @@ export class RefusalLog {
     });
   }
 
-  /** Call it once the notices are stored. */
+  /** Call this once the notices are stored. */
   markReported(refusals: ReadonlyMap<string, AppError>): void {
     this.reportedFiles = new Map([...refusals].map(([what, error]) => [what, formatError(error)]));
   }
 
-  /** What the broker refused. Its words may begin with the code of an error. */
+  /**
+   * Reports something that the broker refused. The broker's message may begin with an error code.
+   */
   violation(client: string, words: string): Notice[] {
     const code = ERROR_CODES.find((known) => words.startsWith(`${known}: `)) ?? "sender";
     return this.messageRefusals([{ client, code, words }]);
   }
 
-  /** One a minute for each site and code. Unknown clients share a limit: they can invent names. */
+  /**
+   * Reports one refusal a minute for each site and code. Unknown clients share one limit, because
+   * they can invent names.
+   */
   messageRefusals(refused: readonly RefusedMessage[]): Notice[] {
     const { clock, log, sites } = this.options;
     return refused.flatMap(({ client, code, words }) => {

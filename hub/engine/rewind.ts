@@ -1,7 +1,8 @@
 /**
- * Decisions compare stored times with each other and with the clock. After the clock went back,
- * some of them are in the future: newer things would look older, and waits would last until the
- * clock is there again. So these times are moved into the past, in their order.
+ * Decisions compare stored times with each other and with the clock. After the clock has gone back,
+ * some stored times are in the future. Newer things would then look older, and waits would last
+ * until the clock had caught up. This file therefore moves such times into the past, and keeps
+ * their order.
  */
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Site } from "../fleet/site.ts";
@@ -19,7 +20,7 @@ export interface TimedState {
 type Timed = { since?: number; at?: number; finishedAt?: number };
 type Move = (time: number) => number;
 
-/** The parts that change; null where no time is after `now`. */
+/** Returns the parts of the state that change, or null if no time is after `now`. */
 export function rewind(state: TimedState, now: number): TimedState | null {
   const times = new Set<number>();
   const collect: Move = (time) => {
@@ -35,7 +36,7 @@ export function rewind(state: TimedState, now: number): TimedState | null {
   return moveAll(state, (time) => moved.get(time) ?? time, now);
 }
 
-/** Future times keep their distances where there is room, so that an old report stays old. */
+/** Future times keep their distances as far as possible, so that an old report stays old. */
 function pastTimes(ascending: readonly number[], now: number): Map<number, number> {
   const ahead = (ascending.at(-1) ?? now) - now;
   const moved = new Map<number, number>();
@@ -51,7 +52,7 @@ function pastTimes(ascending: readonly number[], now: number): Map<number, numbe
 
 function moveAll({ meta, runs, sites, assignments }: TimedState, move: Move, now: number): TimedState {
   return {
-    // The dates of a freeze are those that a person gave, so they stay.
+    // The dates of a freeze are not moved, because a person chose them.
     meta: update(meta, "paused", (paused) => moveKeys(paused, ["at"], move)),
     runs: changed(runs, (run) => moveRun(run, move, now)),
     sites: changed(sites, (site) => moveSite(site, move)),
@@ -92,7 +93,7 @@ function moveKeys<T extends Partial<Record<K, number | null>>, K extends keyof T
   return keys.reduce((moved, key) => update(moved, key, (time) => move(time) as T[K]), object);
 }
 
-/** Returns the object itself where the value is missing or stays the same. */
+/** Returns the object itself if the value is missing or stays the same. */
 function update<T, K extends keyof T>(object: T, key: K, change: (value: NonNullable<T[K]>) => T[K]): T {
   const value = object[key];
   const next = value === undefined || value === null ? value : change(value);

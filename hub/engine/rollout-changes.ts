@@ -12,20 +12,23 @@ import type { Run } from "../rollout/run.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import type { Person } from "../store/store.ts";
 
-/** What a rollout file that changed means for its runs. `seen` is what to remember of the file. */
+/**
+ * Says what a changed rollout file means for its runs. `seen` is what the hub must remember about
+ * the file.
+ */
 export type RolloutChange =
   | {
       kind: "start";
       seen: SeenRollout;
       target: Target;
-      /** `reason` is given by a person who starts a file that did not change. */
+      /** `reason` is set if a person starts a run from an unchanged file. */
       order: Pick<Run, "spec" | "startedBy" | "author" | "committedAt" | "reason">;
-      /** The file named a lower version before, whether or not that has started a run. */
+      /** Is true if the file named a lower version before, whether or not that started a run. */
       wentUp: boolean;
-      /** File and line of a JSON pointer. */
+      /** Returns the file and line of a JSON pointer. */
       where(pointer: string): string;
     }
-  /** The file was broken or deleted, and is again what its last run does. */
+  /** The file was broken or deleted, and matches its last run again. */
   | { kind: "restored"; seen: SeenRollout }
   /** The file is deleted or refused, so its runs pause. `code` is null for a deletion. */
   | { kind: "stopped"; seen: SeenRollout; words: string; code: AppError["code"] | null };
@@ -33,14 +36,14 @@ export type RolloutChange =
 export interface ProcessedRollouts {
   seen: ReadonlyMap<string, SeenRollout>;
   runs: Iterable<Run>;
-  /** People with a token: a commit of theirs counts as started by them. */
+  /** These people have a token. A run from a commit of theirs counts as started by them. */
   people: readonly Person[];
 }
 
 /**
- * The changes since the files were last processed. The same content starts nothing twice. A refused
- * file is tried again whenever the fleet repository changes, because the version that it names may
- * exist by then.
+ * Returns the changes since the files were last processed. The same content never starts two runs.
+ * A refused file is tried again whenever the fleet repository changes, because the version that it
+ * names may exist by then.
  */
 export function rolloutChanges(
   { rollouts, bundles, mainCommits }: RepositoryState,
@@ -62,8 +65,8 @@ export function rolloutChanges(
 }
 
 /**
- * Starts the version of the rollout's file again because a person asks for it. Throws `usage` where
- * the file is refused, and what is wrong with the version.
+ * Starts the version in the rollout's file again at a person's request. Throws `usage` if the file
+ * is refused, and the version's own error if the version cannot be used.
  */
 export function restartRollout(
   name: string,
@@ -89,7 +92,7 @@ export function restartRollout(
 
 interface RestartState {
   rollouts: ReadonlyMap<string, SeenRollout>;
-  /** Null: not read since this hub started. */
+  /** This is null until the files have been read after the hub's start. */
   rolloutFiles: RepositoryState["rollouts"];
   bundles: RepositoryState["bundles"];
 }
@@ -133,7 +136,7 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
     const startedBy = authorName(file.author, people);
     const committedAt = file.author?.at;
     const isNew = last?.target.bundle !== target.bundle || compareVersionOrder(target.pair, last.target.pair) > 0;
-    // An author without a token may be a pipeline.
+    // An author without a token may be a pipeline, so the author of the version is recorded too.
     const author = isNew && !people.some((person) => person.name === startedBy) ? sourceAuthor(target, context) : null;
     const order = {
       spec,
@@ -150,7 +153,7 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
   }
 }
 
-/** Null where the commit that the version was built from is not among the known ones of `main`. */
+/** Returns null if the commit that the version was built from is not a known commit of `main`. */
 function sourceAuthor({ bundle, version }: Target, { bundles, mainCommits, people }: FileContext): string | null {
   const published = bundles.get(bundle)?.get(version);
   if (published?.kind !== "accepted") return null;
@@ -158,14 +161,15 @@ function sourceAuthor({ bundle, version }: Target, { bundles, mainCommits, peopl
 }
 
 /**
- * A person with a token, found by address or name; else the author as in Git, which is unproven.
+ * Returns the name of the person with a token who matches the author's address or name. Otherwise
+ * it returns the author as written in Git, which is unproven.
  */
 function authorName(author: { name: string; email: string } | null, people: readonly Person[]): string | null {
   if (author === null) return null;
   const address = author.email.trim().toLowerCase();
   const label = author.name.trim().toLowerCase().replaceAll(/\s+/g, "-");
   const person = people.find(({ name, emails }) => emails.includes(address) || name === label);
-  // A long name must not push out the address, by which an approval is refused.
+  // A long name must not cut off the address, which is needed to refuse the author's own approval.
   return person?.name ?? `${author.name} <${author.email}>`.slice(-100);
 }
 
@@ -220,7 +224,7 @@ function resolveTarget(spec: Rollout, bundles: RepositoryState["bundles"], where
   return { ...targetOf(bundle, version, published), given: spec.values, values: hashValues(spec.values) };
 }
 
-/** All versions in the fleet repository, without values, by short digest. */
+/** Maps short digests to all versions in the fleet repository. The targets have no values. */
 export function publishedTargets(bundles: RepositoryState["bundles"]): Map<string, Target> {
   const targets = [...bundles].flatMap(([bundle, versions]) =>
     [...versions].flatMap(([version, each]) => (each.kind === "accepted" ? [targetOf(bundle, version, each)] : [])),
@@ -228,7 +232,7 @@ export function publishedTargets(bundles: RepositoryState["bundles"]): Map<strin
   return new Map(targets.map((target) => [shortenDigest(target.digest), target]));
 }
 
-/** Without values. */
+/** The returned target has no values. */
 function targetOf(bundle: string, version: string, published: Extract<BundleVersion, { kind: "accepted" }>): Target {
   const { digest, pair, floor, noReturn, scope, requires, removes, publication } = published;
   const limits = {

@@ -18,8 +18,9 @@ interface Changed {
 }
 
 /**
- * The facts of a site after a command. They are stored before the next decision, which then goes by
- * them. Throws `not-found`, and `usage` with the reason why the command cannot be done now.
+ * Computes a site's facts after a command. They are stored before the next decision, which then
+ * uses them. Throws `not-found` for an unknown site, and `usage` with the reason if the command is
+ * not possible at the moment.
  */
 export function planSiteCommand(
   command: SiteCommand,
@@ -29,7 +30,7 @@ export function planSiteCommand(
   const { site: id, verb, who, reason, origin, bundles } = command;
   const member = state.members.get(id);
   if (member === undefined) throw new AppError("not-found", `there is no site ${id}`);
-  // With a newer record or after a newer run, the same words ask for something else.
+  // After a newer site record or a newer run, an identical command asks for something different.
   const runs = Object.values(member.assigned).map(
     ({ run }) => [...state.runs.values()].findLast((each) => each.rollout === rolloutOf(run))?.id,
   );

@@ -27,13 +27,16 @@ import type { Batch, StoredState, Writer } from "../store/store.ts";
 import type { EngineState } from "./engine-state.ts";
 import { joinRecords } from "./join-records.ts";
 
-/** A machine without a join file is forgotten so long after its last request. */
+/** A machine without a join file is forgotten this long after its last request. */
 const GUEST_KEPT_MS = 3_600_000;
-/** Of one report key: the statement of a machine changes with its version and its hostname. */
+/**
+ * This many statements are kept for one report key. A machine's statement changes with its version
+ * and its hostname.
+ */
 const MAX_STATEMENTS = 4;
-/** How often the time of the last request is stored. */
+/** The time of a machine's last request is stored at most this often. */
 const LAST_SEEN_STORED_MS = 86_400_000;
-/** How often the events show that machines are refused, for each reason and batch. */
+/** An event about refused machines is written at most this often for each reason and batch. */
 const MISUSE_REPORTED_MS = 3_600_000;
 const ENDED_BATCH_KEPT_MS = 90 * 86_400_000;
 
@@ -49,23 +52,23 @@ export interface SiteJoinsOptions {
 interface Machine {
   entry: StoredJoinRequest;
   statement: JoinStatement;
-  /** `lastSeen` in the store. */
+  /** This is the value of `lastSeen` in the store. */
   lastSeenStored: number;
 }
 
 /**
- * Machines that ask to join the fleet. They wait until the fleet repository has a signed site
- * record with their keys. A repeated request is answered without a write.
+ * Tracks the machines that ask to join the fleet. They wait until the fleet repository has a signed
+ * site record with their keys. A repeated request is answered without a write.
  */
 export class SiteJoins implements JoinPort {
   private readonly options: Omit<SiteJoinsOptions, "stored">;
   private readonly batches = new Map<string, JoinBatch>();
-  /** By hash. */
+  /** The keys are the hashes of the tokens. */
   private readonly tokens = new Map<string, { batch: string; token: JoinToken }>();
-  /** By the id of the request. */
+  /** The keys are the ids of the requests. */
   private readonly machines = new Map<string, Machine>();
   private readonly misuses = new RateLimit(1, MISUSE_REPORTED_MS);
-  /** One change after the other, so that each sees the one before. */
+  /** Changes run one after the other, so that each change sees the previous one. */
   private readonly changes = new SerialQueue();
 
   constructor({ stored, ...options }: SiteJoinsOptions) {
@@ -182,14 +185,14 @@ export class SiteJoins implements JoinPort {
     };
     const obsoleteJoinRequests = [...expired, ...replaced].map((machine) => machine.entry.id);
     const change = { joinRequests: [entry], obsoleteJoinRequests };
-    // Without a join file, a stranger could fill the disk with requests. The machine asks again
-    // after a restart of the hub.
+    // A request without a join file is kept only in memory, or a stranger could fill the disk. The
+    // machine asks again after a restart of the hub.
     if (file === null) this.apply(change);
     else await this.commit(change);
     return { state: "waiting" };
   }
 
-  /** Somebody may have a copy of a join file. */
+  /** Reports a refused machine, because somebody may have a copy of a join file. */
   private async reportMisuse({ name }: JoinBatch, { code, detail }: JoinRefusal, machine: string): Promise<void> {
     const { clock, log } = this.options;
     if (!this.misuses.allows(clock.monotonic(), `${name} ${code}`)) return;
@@ -223,7 +226,7 @@ export class SiteJoins implements JoinPort {
     });
   }
 
-  /** The machine gets the same answer if this fails. */
+  /** A failure is only logged, because it must not change the machine's answer. */
   private async commitEvent(kind: "run" | "refused", words: string, batch: Batch = {}): Promise<void> {
     try {
       await this.commit({ ...batch, notices: [notice(this.options.clock.now(), kind, words)] });
@@ -246,7 +249,8 @@ export class SiteJoins implements JoinPort {
   private joining(): JoiningMachine[] {
     const now = this.options.clock.now();
     const machines = [...this.machines.values()];
-    // A machine that was replaced has no record any more. It needs a new join file to wait again.
+    // A machine that was replaced has no site record any more, but it needs a new join file to wait
+    // again.
     const useOf = ({ entry, statement }: Machine) => `${entry.file?.token ?? entry.id} ${statement.reportKey}`;
     const joined = new Set(machines.filter(({ entry }) => entry.joined).map(useOf));
     return machines.map((machine) => {

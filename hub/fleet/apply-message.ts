@@ -7,7 +7,7 @@ import { rememberCommits } from "./commits.ts";
 import { withTrueHealth } from "./older-health.ts";
 import type { Refusal, Site } from "./site.ts";
 
-/** A report names at most as many. */
+/** A report names at most this many refusals. */
 const MAX_REFUSALS = 16;
 const EXPLAINED_BY_CODE: ReadonlySet<EventKind> = new Set(["failed", "reverting", "prepared"]);
 
@@ -23,9 +23,9 @@ export function newSite(id: string): Site {
 }
 
 /**
- * The site after one of its messages. Repeated and late messages change only when it was last
- * heard. Presence comes from the broker: it is ignored if it belongs to an earlier start of the
- * site. A new report proves that the site is connected.
+ * Returns the site's state after one of its messages. A repeated or late message only changes when
+ * the site was last heard. Presence messages come from the broker, and an "offline" for an earlier
+ * start of the agent is ignored. A new report proves that the site is connected.
  */
 export function applyMessage(site: Site, message: SiteMessage, at: number): Site {
   switch (message.kind) {
@@ -56,7 +56,10 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
   }
 }
 
-/** Facts are sent only when they change. An agent that was taken back to 0.3.0 has none. */
+/**
+ * Keeps the last known facts, because a site sends its facts only when they change. An agent that
+ * was rolled back to 0.3.0 has no facts, so the old ones are dropped.
+ */
 function withKnownFacts(report: Report, { report: last, agent }: Site): Report {
   if (report.facts !== undefined || last?.body.facts === undefined) return report;
   const sendsFacts = report.boot === last.body.boot || isAtLeast(agent ?? "", "0.4.0");
@@ -72,7 +75,9 @@ function withRefusals(site: Site, refusals: readonly Refusal[]): Site {
   return { ...next, refusals: [...newest.values()].slice(-MAX_REFUSALS) };
 }
 
-/** For a version that was refused, failed, or is not ready. */
+/**
+ * Extracts the explanation from an event about a version that was refused, failed or is not ready.
+ */
 function refusalOf({ kind, bundle, digest, code, words }: SiteEvent): Refusal[] {
   if (bundle === undefined || digest === undefined || words === undefined) return [];
   const isExplanation = kind === "refused" || (EXPLAINED_BY_CODE.has(kind) && code !== undefined);
@@ -81,7 +86,7 @@ function refusalOf({ kind, bundle, digest, code, words }: SiteEvent): Refusal[] 
 
 function isStillReported({ bundle, digest }: Refusal, report: Report): boolean {
   const { refused = [], prepared = [], blocked = [], items } = report;
-  // A refusal can pause the run. The site then says only that its assignment has ended.
+  // A refusal can pause the run. The site then reports only that its assignment has ended.
   if (blocked.some((each) => each.reason === "ended" && each.bundle === bundle && (each.digest ?? digest) === digest))
     return true;
   const isSame = (entry: { bundle: string; digest: string }) => entry.bundle === bundle && entry.digest === digest;
@@ -89,7 +94,7 @@ function isStillReported({ bundle, digest }: Refusal, report: Report): boolean {
   return isFailed || refused.some(isSame) || prepared.some((entry) => isSame(entry) && entry.code !== undefined);
 }
 
-/** Report numbers continue to rise after a restart of the site. */
+/** Report numbers keep rising across restarts of the agent, so the number alone decides. */
 function isNewer(report: Report, { report: last }: Site): boolean {
   return last === null || report.number > last.body.number;
 }

@@ -5,13 +5,16 @@ import { MAX_BLOCKED_ENTRIES, type Report } from "../../shared/messages/report.t
 import { isAtLeast } from "../../shared/semver.ts";
 import type { Assigned, Site } from "./site.ts";
 
-/** Why a site does not start what it is assigned, for agents of all releases. */
+/**
+ * This file finds out why a site does not start its assigned version, for agents of every release.
+ */
 
 export interface Obstacle extends BlockedVersion {
   /**
-   * `waits`: time or another bundle ends it, and that may take days. `refuses`: only a person or
-   * another assignment ends it. `passes`: it should end within the deadline, or is a hold or a
-   * download, which the report also names in fields of their own.
+   * `waits` means that time or another bundle removes the obstacle, which may take days. `refuses`
+   * means that only a person or another assignment removes it. `passes` means that the obstacle
+   * should go away within the deadline, or that it is a hold or a download, which have their own
+   * fields in the report.
    */
   kind: "waits" | "refuses" | "passes";
 }
@@ -40,7 +43,10 @@ const KINDS: Readonly<Record<BlockReason, Obstacle["kind"]>> = {
   record: "passes",
 };
 
-/** Null where the site has not acknowledged this assignment, has started it, or names no reason. */
+/**
+ * Returns null if the site has not acknowledged this assignment, has already started it, or gives
+ * no reason.
+ */
 export function obstacleOf(
   { report }: Site,
   bundle: string,
@@ -50,13 +56,14 @@ export function obstacleOf(
   const entry = blocked?.find((each) => each.bundle === bundle);
   if (entry === undefined || assignment === undefined || compareVersionOrder(assignment, introduced) < 0) return null;
   if (entry.digest !== undefined && entry.digest !== shortenDigest(digest)) return null;
-  // A claim without a code ends with the update of the other bundle.
+  // A `claimed` entry without a code ends when the other bundle is updated.
   return { ...entry, kind: entry.reason === "claimed" && entry.code === undefined ? "waits" : KINDS[entry.reason] };
 }
 
 /**
- * Agents before 0.4.0, and newer ones until the hub has announced itself, send the reason only as
- * text. This is the one place that reads it. `last`: the report before this one.
+ * Fills in `blocked` for agents that send the reason only as text. Agents before 0.4.0 always do
+ * so, and newer agents do until the hub has announced its version. Only this file parses that text.
+ * `last` is the site's previous report.
  */
 export function withBlockCodes(report: Report, last?: Report): Report {
   if (report.blocked !== undefined) return report;
@@ -67,15 +74,15 @@ export function withBlockCodes(report: Report, last?: Report): Report {
   return blocked.length === 0 ? report : { ...report, blocked };
 }
 
-/** For a site that an older hub has stored. */
+/** Fills in `blocked` for a site that an older hub has stored. */
 export function withStoredBlockCodes(site: Site): Site {
   const { report } = site;
   return report === null ? site : { ...site, report: { ...report, body: withBlockCodes(report.body) } };
 }
 
 /**
- * A bundle that does not run yet has no item, so agents before 0.4.0 say only in an event that it
- * waits. The reason counts until the bundle has an item.
+ * A bundle that does not run yet has no item in the report, so agents before 0.4.0 say only in an
+ * event that the bundle waits. The hub keeps that reason until the bundle has an item.
  */
 export function withBlocksOfEvents(site: Site, events: readonly SiteEvent[]): Site {
   const { report, agent } = site;
@@ -91,7 +98,10 @@ export function withBlocksOfEvents(site: Site, events: readonly SiteEvent[]): Si
   return { ...site, report: { ...report, body: { ...report.body, blocked } } };
 }
 
-/** The kind of the reason in an event; null for other events. Agents send it there as text. */
+/**
+ * Returns the kind of obstacle that an event names, or null for other events. In events, agents
+ * send the reason as text.
+ */
 export function obstacleKindOf({ kind, bundle, words }: SiteEvent): Obstacle["kind"] | null {
   const entry = kind === "refused" && bundle !== undefined ? parseBlocked(bundle, words) : null;
   return entry === null ? null : KINDS[entry.reason];

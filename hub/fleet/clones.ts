@@ -1,19 +1,26 @@
 import type { Site } from "./site.ts";
 
 /**
- * Each start of an agent has a new boot nonce, and a start that has ended never says hello again.
- * So nonces that come back belong to two machines with the keys of one site: a disk was copied.
+ * Each start of an agent has a new boot nonce, and an agent that has stopped never sends a hello
+ * with its old nonce again. If old nonces reappear, two machines therefore have the keys of one
+ * site, which happens when a disk is copied.
  */
 
 const KEPT_BOOTS = 8;
-/** A broker may repeat the hellos before and after a restart, which gives two returns. */
+/**
+ * A broker may repeat the hellos from before and after a restart, so two reappearing nonces do not
+ * prove a clone.
+ */
 const RETURNS_OF_A_CLONE = 3;
-/** Each connection ends that of the other machine, which then connects again. */
+/**
+ * Clones may connect only this often, because each connection disconnects the other machine, which
+ * then reconnects.
+ */
 const CONNECT_EVERY_MS = 600_000;
 
 /**
- * The site after a hello. It stays cloned until a person releases it: if one machine falls silent,
- * the hub cannot tell whether that is the copy.
+ * Returns the site's state after a hello. A site stays marked as cloned until a person releases it,
+ * because the hub cannot tell whether a machine that falls silent is the copy or the original.
  */
 export function recordBoot(site: Site, boot: string, now: number): Site {
   const { boots: before = [], cloned } = site;
@@ -24,13 +31,16 @@ export function recordBoot(site: Site, boot: string, now: number): Site {
   return { ...site, boots: [], cloned: { since: now, connectedAt: now } };
 }
 
-/** The cause and the cure; null where the site is one machine. */
+/** Explains the problem and its fix, or returns null if the site is not cloned. */
 export function cloneProblem({ id, cloned }: Site): string | null {
   if (cloned === undefined) return null;
   return `two machines connect as this site, because a disk was copied; switch the copy off, then run \`skerry site release ${id}\``;
 }
 
-/** Whether a new connection of the site is refused now. The clock may have gone back. */
+/**
+ * Returns true if the hub should refuse a new connection from a cloned site for now. The comparison
+ * is absolute because the clock may have gone back.
+ */
 export function mustWaitToConnect({ cloned }: Site, now: number): boolean {
   return cloned !== undefined && Math.abs(now - cloned.connectedAt) < CONNECT_EVERY_MS;
 }

@@ -3,18 +3,26 @@ import { isSettled, type Report, type ReportItem } from "../../shared/messages/r
 import { ownValue } from "../../shared/own-value.ts";
 import type { Commit, Site } from "./site.ts";
 
-/** What a site has committed. A report names only the last two commits, so the hub keeps a list. */
+/**
+ * This file tracks the versions that a site has committed. A report names only the last two, so the
+ * hub keeps a longer list.
+ */
 
 const MAX_COMMITS = 8;
-/** A site can report any name, so the number of bundles needs a limit, too. */
+/** A site can report any bundle name, so the number of bundles needs a limit too. */
 const MAX_BUNDLES = 128;
 
-/** The same for a version with its values in a report, in an assignment and in a run. */
+/**
+ * Identifies a version with its values. A report, an assignment and a run all give the same key.
+ */
 export function versionKey({ digest, values }: { digest: string; values: string }): string {
   return `${shortenDigest(digest)} ${values}`;
 }
 
-/** Oldest first. Empty where the site has committed nothing, or the hub has not seen it. */
+/**
+ * Returns the site's commits, oldest first. The list is empty if the site has committed nothing, or
+ * if the hub has not seen any commit.
+ */
 export function commitsOf(site: Site, bundle: string): readonly Commit[] {
   const item = site.report?.body.items.find((each) => each.bundle === bundle);
   const stored = ownValue(site.commits, bundle) ?? [];
@@ -22,8 +30,9 @@ export function commitsOf(site: Site, bundle: string): readonly Commit[] {
 }
 
 /**
- * Whether `commits` ends with what the site has committed now. A report of an update does not name
- * that, so it is unknown if the reports before were lost.
+ * Returns true if `commits` ends with the version that the site has currently committed. A report
+ * during an update does not name that version, so the hub cannot know it if earlier reports were
+ * lost.
  */
 export function isUpToDate(commits: readonly Commit[], item: ReportItem): boolean {
   if (runsCommit(item)) return true;
@@ -33,7 +42,8 @@ export function isUpToDate(commits: readonly Commit[], item: ReportItem): boolea
 }
 
 /**
- * Call it before `next` replaces the last report. It keeps the commits that `next` no longer has.
+ * Saves the commits that the report `next` does not name any more. Call this before `next` replaces
+ * the site's last report.
  */
 export function rememberCommits(site: Site, next: Report): Site {
   const replaced = (site.report?.body.items ?? []).filter((item) => {
@@ -41,7 +51,7 @@ export function rememberCommits(site: Site, next: Report): Site {
     return runsCommit(item) && !(after !== undefined && runsCommit(after) && isSameCommit(item, after));
   });
   if (replaced.length === 0) return site;
-  // A machine that has lost its disk reports none of its bundles, and still needs their commits.
+  // A machine that has lost its disk reports no bundles, but the hub still needs their commits.
   const bundles = new Set([...replaced.map(({ bundle }) => bundle), ...Object.keys(site.commits ?? {})]);
   const kept = [...bundles].slice(0, MAX_BUNDLES).map((bundle) => [bundle, commitsOf(site, bundle)]);
   return { ...site, commits: Object.fromEntries(kept) };
@@ -55,7 +65,10 @@ function withCommit(commits: readonly Commit[], item: ReportItem): readonly Comm
   return [...missed, { digest, values, record }].reduce(append, commits);
 }
 
-/** A new record never pushes out an older version: an older record of some version goes first. */
+/**
+ * If the list is full, a commit whose version appears again later is dropped first. New site
+ * records therefore never push an older version out of the list.
+ */
 function append(commits: readonly Commit[], commit: Commit): readonly Commit[] {
   const all = [...commits, commit];
   if (all.length <= MAX_COMMITS) return all;
@@ -65,7 +78,7 @@ function append(commits: readonly Commit[], commit: Commit): readonly Commit[] {
   return all.toSpliced(Math.max(0, repeated), 1);
 }
 
-/** In a rollback of its own, a site runs what it had committed. */
+/** A site that rolls back on its own runs the version that it had committed. */
 function runsCommit(item: ReportItem): boolean {
   return isSettled(item) || item.state === "reverting";
 }

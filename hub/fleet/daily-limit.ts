@@ -1,18 +1,21 @@
 import type { Site } from "./site.ts";
 
-/** Of events, and of changes of the connection. Twice the full outbox of an agent. */
+/**
+ * The limit applies separately to events and to connection changes. It is twice the size of an
+ * agent's full outbox.
+ */
 export const DAILY_LIMIT = 2_000;
 const DAY_MS = 86_400_000;
 
 export interface Counted {
   site: Site;
-  /** So many of the rows may be stored. */
+  /** Says how many of the rows may be stored. */
   allowed: number;
 }
 
 /**
- * Counts new rows for the history of a site. All sites share the hub's disk, and one that sends
- * without end would fill it.
+ * Counts new rows of a site's history against the daily limit. All sites share the hub's disk, and
+ * a site that sends endlessly would fill it.
  */
 export function countRows(site: Site, of: "events" | "connections", rows: number, now: number): Counted {
   const day = Math.floor(now / DAY_MS);

@@ -4,8 +4,9 @@ import { isAtLeast } from "../../shared/semver.ts";
 import type { Site } from "./site.ts";
 
 /**
- * Agents before 0.4.0 count all objects as healthy in two cases where they are not. This gives
- * their report the counts that a newer agent sends. `site`: before this report.
+ * Agents before 0.4.0 count all objects as healthy in two cases where they are not. This function
+ * corrects their report to the counts that a newer agent would send. `site` is the state before
+ * this report.
  */
 export function withTrueHealth(report: Report, site: Site): Report {
   if (isAtLeast(site.agent ?? "", "0.4.0")) return report;
@@ -17,7 +18,7 @@ export function withTrueHealth(report: Report, site: Site): Report {
     }
     const { objects, healthyFor } = item;
     if (objects === undefined || objects.drifted === 0 || !isSettled(item)) return item;
-    // The time of health does not begin while an object cannot be put back.
+    // `healthyFor` stays at 0 while the agent cannot undo the drift of an object.
     if (healthyFor > 0 || runningProblem({ ...item, blocked: report.blocked?.find(isOfBundle) }) === null) return item;
     const healthy = Math.min(objects.healthy, Math.max(0, objects.total - objects.drifted));
     return { ...item, objects: { ...objects, healthy } };
@@ -25,7 +26,10 @@ export function withTrueHealth(report: Report, site: Site): Report {
   return items.every((item, index) => item === report.items[index]) ? report : { ...report, items };
 }
 
-/** One revision always has the same objects, so "0 of 0" means that the agent cannot read it. */
+/**
+ * A revision always has the same objects, so a change to "0 of 0" means that the agent cannot read
+ * the revision.
+ */
 function hasLostContent({ objects, digest, values, record }: ReportItem, before: ReportItem | undefined): boolean {
   if (objects?.total !== 0 || before === undefined) return false;
   if (before.digest !== digest || before.values !== values || before.record !== record) return false;

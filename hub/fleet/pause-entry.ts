@@ -1,6 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 
-/** One pause of the whole fleet, or a freeze that is in effect. */
+/** Describes one pause of the whole fleet, or a freeze that is in effect. */
 export interface PauseEntry {
   who: string;
   reason: string;
@@ -9,13 +9,13 @@ export interface PauseEntry {
 
 /** People paused all rollouts. New runs are paused too, until a person resumes the fleet. */
 export interface FleetPause {
-  /** When the first person paused the fleet. */
+  /** Says when the first person paused the fleet. */
   at: number;
-  /** Who paused the fleet. Freezes that have begun come first. */
+  /** Lists who paused the fleet. Freezes that have begun come first. */
   by: readonly PauseEntry[];
 }
 
-/** A pause of the fleet between two times on the hub's clock, in ms since 1970. */
+/** A freeze pauses the fleet between two times on the hub's clock, given in ms since 1970. */
 export interface Freeze {
   who: string;
   reason: string;
@@ -24,7 +24,10 @@ export interface Freeze {
   until: number | null;
 }
 
-/** A freeze as a pause of the fleet. Paused runs show its reason, so that names the end. */
+/**
+ * Turns a freeze into a pause of the fleet. Paused runs show the reason, so the reason says when
+ * the freeze ends.
+ */
 export function entryOf({ who, reason, until }: Freeze): PauseEntry {
   const end = until === null ? "" : ` until ${formatTimestamp(until)}`;
   return { who, reason: `freeze${end}: ${reason}`, isFreeze: true };

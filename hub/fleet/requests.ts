@@ -1,16 +1,18 @@
 /**
- * People send a request again when its answer was lost. The second one must not end another pause,
- * or try a version once more. So the hub keeps the last request of each person.
+ * People repeat a request when its answer was lost. The repetition must not end another pause or
+ * retry a version once more, so the hub keeps each person's last request.
  */
 
 export interface PastRequest {
   who: string;
-  /** The verb, the reason, and all else that makes a request another one. */
+  /**
+   * Contains the verb, the reason and everything else that distinguishes one request from another.
+   */
   what: string;
   at: number;
 }
 
-/** After this time, the same words can answer what somebody else has done meanwhile. */
+/** After this time, an identical request may be a response to what somebody else has done since. */
 const REPEAT_MS = 3_600_000;
 const MAX_PEOPLE = 10;
 

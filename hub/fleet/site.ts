@@ -4,72 +4,78 @@ import type { PlanSite, Target } from "../common/waves/plan.ts";
 import type { PastRequest } from "./requests.ts";
 
 /**
- * What a site has reported in signed messages, and whether people hold it. Times are in ms of the
- * hub's clock.
+ * Holds what a site has reported in signed messages, and whether people hold the site. Times are in
+ * ms on the hub's clock.
  */
 export interface Site {
   id: string;
   boot: string | null;
   agent: string | null;
-  /** Time of the last signed message; 0 before the first. */
+  /** Says when the last signed message arrived, or is 0 before the first message. */
   heardAt: number;
   presence: "online" | "offline" | "unknown";
-  /** The newest report, and when it was stored. */
+  /** Holds the newest report and the time at which it was stored. */
   report: { body: Report; at: number } | null;
   /**
-   * By bundle, oldest first: what it committed before the newest report. Read it with `commitsOf`.
+   * Lists by bundle what the site committed before its newest report, oldest first. Use `commitsOf`
+   * to read the complete list.
    */
   commits?: Readonly<Record<string, readonly Commit[]>>;
-  /** Highest stored event number. */
+  /** This is the highest event number that is stored. */
   event: number;
-  /** Explanations from events, for versions that the newest report names as refused or failed. */
+  /**
+   * Keeps the explanations from events for versions that the newest report lists as refused or
+   * failed.
+   */
   refusals?: readonly Refusal[];
-  /** Rows that it added to its history on this day (UTC, counted from 1970). */
+  /** Counts the rows that the site added to its history on `day`, a UTC day counted from 1970. */
   today?: { day: number; events: number; connections: number };
-  /** The last password of each of its last starts, the newest last. */
+  /** Holds the last password from each recent start of the agent, newest last. */
   passwords?: readonly UsedPassword[];
-  /** The boot nonces of its last hellos, each time it was another one. The newest last. */
+  /** Lists the boot nonces of recent hellos, newest last. A nonce is added each time it changes. */
   boots?: readonly string[];
-  /** Two machines connect as this site. It is held until a person releases it. */
+  /** Is set if two machines connect as this site. The site is held until a person releases it. */
   cloned?: { since: number; connectedAt: number };
-  /** People hold it from the hub: it is assigned nothing new until they release it. */
+  /** Is set if people hold the site from the hub. It gets no new version until they release it. */
   hold?: { who: string; reason: string; at: number };
-  /** By bundle, what people have asked for this site alone. */
+  /** Holds, by bundle, what people have requested for this site alone. */
   asked?: Readonly<Record<string, Asked>>;
   requests?: readonly PastRequest[];
-  /** By bundle, the number of the record in which the values for it have last changed. */
+  /** Gives for each bundle the number of the site record in which its values last changed. */
   valuesSince?: Readonly<Record<string, number>>;
 }
 
 export interface Asked {
   pin?: Pin;
-  /** `site retry` or `site redeploy`, for the version (as `versionKey`) that this run assigned. */
+  /**
+   * Records a `site retry` or `site redeploy` of the version (a `versionKey`) that `run` assigned.
+   */
   again?: { run: string; version: string; record: number; retry?: number };
 }
 
-/** `site revert` has sent the site back to this target and record. */
+/** Records that `site revert` has rolled the site back to this target and site record. */
 export interface Pin {
-  /** The last run of the site's rollout at that time. */
+  /** This was the last run of the site's rollout when the pin was set. */
   run: string;
-  /** The version that the site left, as `versionKey`. */
+  /** This is the `versionKey` of the version that the site left. */
   from: string;
   target: Target;
   record: number;
   at: number;
-  /** The term of the hub. After a restore, a pin of an earlier term waits for a person. */
+  /** This was the hub's term. After a restore, a pin from an earlier term waits for a person. */
   term: number;
 }
 
-/** A version that was healthy at a site for long enough. */
+/** A site commits a version once the version has been healthy for long enough. */
 export interface Commit {
-  /** Shortened. */
+  /** This is the short form of the digest. */
   digest: string;
   values: string;
-  /** Left out where the hub knows the commit only as `previous` of a later report. */
+  /** This is left out if the hub knows the commit only from `previous` in a later report. */
   record?: number;
 }
 
-/** A password of MQTT that the hub has accepted. */
+/** Identifies an MQTT password that the hub has accepted. */
 export interface UsedPassword {
   boot: string;
   number: number;
@@ -77,62 +83,66 @@ export interface UsedPassword {
 
 export interface Refusal {
   bundle: string;
-  /** Shortened. */
+  /** This is the short form of the digest. */
   digest: string;
   words: string;
 }
 
-/** By id. */
+/** The keys are site ids. */
 export type Fleet = ReadonlyMap<string, FleetMember>;
 
-/** A site with a signed record, what it reported, and what is assigned to it. */
+/** Combines a site's signed record with what the site reported and what is assigned to it. */
 export interface FleetMember extends PlanSite {
   description?: SiteDescription;
-  /** Number of its record. */
+  /** This is the number of the site record. */
   record: number;
   /**
-   * By bundle: once the site runs a record from this number on, it may not return to a lower one.
+   * Gives a record number for each bundle. Once the site runs that record or a later one, it may
+   * not roll back to an earlier record.
    */
   recordFloors?: Readonly<Record<string, number>>;
-  /** By its record. It keeps what it runs. */
+  /** Is set if the site record retires the site. A retired site keeps what it runs. */
   retired?: true;
   site: Site;
-  /** By bundle. */
+  /** The keys are bundle names. */
   assigned: Readonly<Record<string, Assigned>>;
-  /** By bundle: what it has to prepare. */
+  /** Says for each bundle what the site has to prepare. */
   prepares?: Readonly<Record<string, Prepares>>;
 }
 
 export interface Prepares {
-  /** The name under which the site was asked. Each retry has a name of its own. */
+  /** The site was asked under this run name. Each retry has a name of its own. */
   run: string;
   digest: string;
   record: number;
-  /** The site's newest assignment set. */
+  /** Identifies the site's newest assignment set. */
   set: readonly [term: number, number: number];
 }
 
-/** What the hub has last sent to a site for one bundle. */
+/** Describes what the hub last sent to a site for one bundle. */
 export interface Assigned {
   run: string;
   digest: string;
-  /** Hash of the hub's values. */
+  /** This is the hash of the hub's values. */
   values: string;
-  /** Number of the site record with which it is rendered. */
+  /** The version is rendered with the site record of this number. */
   record: number;
-  /** The assignment set that introduced it. */
+  /** Identifies the assignment set that introduced this assignment. */
   introduced: readonly [term: number, number: number];
-  /** When that set was stored, ms. */
+  /** Says when the introducing set was stored, in ms. */
   at: number;
   /**
-   * `return` sends the site back to an earlier version, and `repeat` only names what the site has.
-   * Left out: the run gives the site its target.
+   * `return` rolls the site back to an earlier version, and `repeat` only names what the site
+   * already has. Without a kind, the run gives the site its target.
    */
   kind?: "return" | "repeat";
-  /** Identifies the request of a person to try the version again. */
+  /** Identifies a person's request to try the version again. */
   retry?: number;
-  /** Kept where no run has this version, so that the hub knows it without the fleet repository. */
+  /**
+   * The target is kept here if no run has this version, so that the hub knows it without the fleet
+   * repository.
+   */
   target?: Target;
-  /** The assignment set since which the site may not start it any more. */
+  /** From this assignment set on, the site may not start the version. */
   ended?: readonly [term: number, number: number];
 }

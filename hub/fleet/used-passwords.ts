@@ -3,19 +3,19 @@ import type { Site, UsedPassword } from "./site.ts";
 const MAX_STARTS = 8;
 
 /**
- * Each password of a site is valid once. Numbers are compared only within one start of the agent:
- * the next start may have another clock, or another machine.
+ * Each of a site's passwords is valid only once. Password numbers are compared only within one
+ * start of the agent, because the next start may have another clock or run on another machine.
  */
 export class UsedPasswords {
   private readonly storedSite: (site: string) => Site | undefined;
-  /** Of the sites that have connected since the start of this hub. */
+  /** Holds the passwords of the sites that have connected since this hub started. */
   private readonly used = new Map<string, readonly UsedPassword[]>();
 
   constructor(storedSite: (site: string) => Site | undefined) {
     this.storedSite = storedSite;
   }
 
-  /** A new password must have a higher number. */
+  /** A new password must have a higher number than this method returns. */
   lastNumber(site: string, boot: string): number {
     return this.usedBy(site).find((used) => used.boot === boot)?.number ?? 0;
   }
@@ -25,7 +25,7 @@ export class UsedPasswords {
     this.used.set(site, [...others, { boot, number }].slice(-MAX_STARTS));
   }
 
-  /** The site with its last passwords, to be stored. */
+  /** Returns the site with its last passwords, so that the caller can store them. */
   recordIn(site: Site): Site {
     const passwords = this.used.get(site.id);
     return passwords === undefined ? site : { ...site, passwords };

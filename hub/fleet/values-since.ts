@@ -8,8 +8,8 @@ import type { Site } from "./site.ts";
 type Values = Pick<SiteRecord, "values" | "number">;
 
 /**
- * Notes since which record each bundle has its present values, because the hub keeps only the
- * newest record. Null where the hub knows nothing new.
+ * Records in which site record the values of each bundle last changed, because the hub keeps only
+ * the newest record. Returns null if there is nothing new to record.
  */
 export function withChangedValues(site: Site, before: Values, after: Values): Site | null {
   const [old, next] = [valuesByBundle(before), valuesByBundle(after)];
@@ -20,7 +20,9 @@ export function withChangedValues(site: Site, before: Values, after: Values): Si
   return news.length === 0 ? null : { ...site, valuesSince: { ...site.valuesSince, ...Object.fromEntries(news) } };
 }
 
-/** A secret value is compared by its entry, because sealing it again changes its ciphertext. */
+/**
+ * A secret value is compared by its entry, because sealing the value again changes its ciphertext.
+ */
 function valuesByBundle(record: Values): Map<string, string> {
   const { [DETAILS_KEY]: _details, [SECRETS_KEY]: _secrets, ...plain } = record.values;
   const texts = new Map(Object.entries(plain).map(([bundle, values]) => [bundle, stringifySorted(values)]));

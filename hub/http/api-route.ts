@@ -6,11 +6,11 @@ import { AppError } from "../../shared/errors.ts";
 import { seenBy } from "./auth/auth.ts";
 import type { SeenFleet } from "./fleet-access.ts";
 
-/** A route that only reads. The router, the API document and its tests use the same entry. */
+/** Describes a read-only route. The router, the OpenAPI document and its tests share this entry. */
 export interface ReadRoute<Query extends z.ZodMiniObject = z.ZodMiniObject, Answer = unknown> {
-  /** For programs that are made from the document. */
+  /** Clients that are generated from the OpenAPI document use this name. */
   name: string;
-  /** With its parameters in braces: `/api/v1/sites/{id}`. */
+  /** Parameters are written in braces, as in `/api/v1/sites/{id}`. */
   path: `/api/v1/${string}`;
   summary: string;
   query: Query;
@@ -18,9 +18,9 @@ export interface ReadRoute<Query extends z.ZodMiniObject = z.ZodMiniObject, Answ
 }
 
 export interface ReadRequest<Query> {
-  /** The fleet as the caller may see it. */
+  /** This is the fleet as the caller may see it. */
   seen: SeenFleet;
-  /** Of the path. */
+  /** These parameters come from the path. */
   parameters: Record<string, string>;
   query: Query;
 }
@@ -41,7 +41,7 @@ export function addReadRoute<Query extends z.ZodMiniObject, Answer extends objec
   });
 }
 
-/** Throws `schema` with all faults at once. */
+/** Throws one `schema` error that lists all faults. */
 function parseQuery<Query extends z.ZodMiniObject>(given: Record<string, string>, schema: Query): z.output<Query> {
   const result = schema.safeParse(given, { reportInput: true });
   if (result.success) return result.data;
@@ -52,7 +52,7 @@ function parseQuery<Query extends z.ZodMiniObject>(given: Record<string, string>
   });
 }
 
-/** In a query, up to `max`. */
+/** Returns the schema of a query parameter that is a whole number from 1 to `max`. */
 export function positiveNumber(max: number) {
   const digits = textPattern("must be a whole number above 0", /^[1-9]\d{0,14}$/);
   return z.pipe(z.pipe(digits, z.transform(Number)), z.int().check(z.lte(max)));

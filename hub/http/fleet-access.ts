@@ -4,24 +4,30 @@ import { limitedHub, limitedJoins } from "../views/limited/limited-hub.ts";
 import type { ApiOptions } from "./options.ts";
 import type { FleetStream } from "./stream/fleet-stream.ts";
 
-/** The fleet as a caller may see and change it. */
+/** This is the fleet as one caller may see and change it. */
 export interface SeenFleet extends Pick<ApiOptions, "hub" | "joins" | "connections"> {
   stream: FleetStream;
-  /** Folder of the mirror; null for people with limits, because it has all bundles and sites. */
+  /**
+   * This is the mirror's folder. It is null for people with a limited role, because the mirror has
+   * all bundles and sites.
+   */
   mirror: string | null;
-  /** The same to read one bundle. Its overlays are for all sites, so the role must be, too. */
+  /**
+   * Returns the mirror's folder for reading one bundle, or null. The caller's role must cover all
+   * sites, because the bundle contains the overlays of all sites.
+   */
   mirrorFor(bundle: string): string | null;
 }
 
 type Whole = Pick<ApiOptions, "hub" | "joins" | "connections" | "mirror">;
 
-/** More limits than this are not kept. */
+/** Unused views are dropped once more than this many limited views are cached. */
 const MAX_VIEWS = 100;
 
-/** People with the same limits share a view of the fleet, and its stream. */
+/** People with the same limits share a view of the fleet and its stream. */
 export class FleetAccess {
   readonly whole: SeenFleet;
-  /** The streams that are open, on all ports. */
+  /** Holds the open streams of all ports. */
   readonly streams = new Set<{ sender: string }>();
   private readonly openStream: (seen: Omit<Whole, "mirror">) => FleetStream;
   private readonly limited = new Map<string, SeenFleet>();
@@ -36,7 +42,7 @@ export class FleetAccess {
     if (!grants.some(isLimited)) return this.whole;
     const key = stringifySorted(grants);
     const seen = this.limited.get(key) ?? this.limit(grants);
-    // The last used is the last one to be dropped.
+    // The view moves to the end of the map, so the least recently used view is dropped first.
     this.limited.delete(key);
     this.limited.set(key, seen);
     for (const [old, { stream }] of this.limited) {

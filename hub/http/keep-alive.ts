@@ -1,12 +1,16 @@
 import type { Server } from "node:http";
 
-/** Longer than proxies keep an idle connection: 60 s at AWS and nginx, 600 s at Google Cloud. */
+/**
+ * This is longer than proxies keep an idle connection: 60 s at AWS and nginx, and 600 s at Google
+ * Cloud.
+ */
 const PROXY_IDLE_MS = 620_000;
 const PROXY_HEADERS = ["x-forwarded-for", "forwarded", "via"];
 
 /**
- * A proxy answers 502 if the hub closes an idle connection just when the proxy uses it again. So
- * the proxy must close first. Other connections end after Node's 5 s, because each site opens one.
+ * A proxy answers 502 if the hub closes an idle connection just when the proxy reuses it, so the
+ * proxy must close first. Other connections end after Node's default of 5 s, because every site
+ * opens one.
  */
 export function keepProxyConnections(server: Server): void {
   server.prependListener("request", ({ headers, socket }, response) => {

@@ -5,7 +5,7 @@ import { eventView, fleetView, rolloutView, runView, siteView } from "../common/
 import { problem } from "../common/contract/verb.ts";
 import type { ApiRoute } from "./route-table.ts";
 
-/** Schemas that several answers have, by their names in the document. */
+/** Several answers share these schemas. The keys are their names in the document. */
 const SHARED = {
   Fleet: fleetView,
   Site: siteView,
@@ -17,7 +17,7 @@ const SHARED = {
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;
 
-/** OpenAPI 3.1, made from the schemas that check the requests and answers. */
+/** Generates an OpenAPI 3.1 document from the schemas that validate the requests and answers. */
 export function openApiDocument(routes: readonly ApiRoute[]): object {
   const registry = z.registry<{ id: string }>();
   for (const [id, schema] of Object.entries(SHARED)) registry.add(schema, { id });
@@ -84,7 +84,7 @@ function queryParameters(query: z.ZodMiniObject | undefined): object[] {
   }));
 }
 
-/** Which roles may use each verb. */
+/** Says which roles may use each verb. */
 function describeRoles(verbs: NonNullable<ApiRoute["verbs"]>): string {
   return verbs
     .map((verb) => `\`${verb}\`: ${USER_ROLES.filter((role) => isPermitted([role], verb)).join(", ")}`)
@@ -95,7 +95,7 @@ function inputSchema(schema: z.ZodMiniType): JsonSchema {
   return withoutIds(z.toJSONSchema(schema, { io: "input", unrepresentable: "any" }));
 }
 
-/** Inside the document, references count from its root. */
+/** Removes the ids, so that references are resolved from the root of the whole document. */
 function withoutIds({ $schema: _schema, $id: _id, ...schema }: JsonSchema): JsonSchema {
   return schema;
 }

@@ -11,58 +11,70 @@ import type { ServerCertificate } from "../tls/server-certificate.ts";
 import type { ViewSources } from "../views/fleet-view.ts";
 import type { SiteLogin } from "./auth/site-login.ts";
 
-/** One address for the open internet: page, API, and MQTT over WebSocket at `/mqtt`. */
+/**
+ * One address on the open internet serves the web UI, the API, and MQTT over WebSocket at `/mqtt`.
+ */
 export interface SecureOptions {
   host: string;
   port: number;
-  /** Host names of the certificate. */
+  /** These are the host names of the certificate. */
   names: readonly string[];
   certificate: ServerCertificate;
   siteLogin: SiteLogin;
-  /** Calls `begin` when the hub has time for this site, or closes the connection. */
+  /** Calls `begin` when the hub has capacity for this site, or closes the connection. */
   admitHandshake(socket: Duplex, begin: () => void): void;
-  /** A site that connected at `/mqtt`. */
+  /** Is called when a site has connected at `/mqtt`. */
   onSite(stream: Duplex, remote: string): void;
 }
 
-/** Who people are, and what they did. */
+/** The API needs these to know who people are and what they did. */
 export interface PeopleOptions {
   sessions: Sessions;
-  /** Null where people sign in with tokens only. */
+  /** This is null if people sign in only with tokens. */
   provider: IdentityProvider | null;
-  /** What the members of a group may do. */
+  /** Says what the members of each group may do. */
   groups: readonly (Grant & { group: string })[];
   store: Pick<Store, "listPeople" | "audit">;
 }
 
 export interface ApiOptions extends ViewSources {
-  /** Whether the lease of this hub is valid. Left out: always. */
+  /**
+   * Returns true if this hub's lease is valid. Without the function, the hub always counts as the
+   * leader.
+   */
   isLeading?(): boolean;
   host: string;
-  /** 0 takes a free one. Undefined: only `https` listens. */
+  /** With 0, the system picks a free port. With undefined, the hub listens only at `https`. */
   port: number | undefined;
-  /** Further host names under which browsers reach this hub, in lower case and without a port. */
+  /**
+   * Lists further host names under which browsers reach this hub, in lower case and without a port.
+   */
   names?: readonly string[];
-  /** Folder of the mirror. */
+  /** This is the mirror's folder. */
   mirror: string;
-  /** A file of the mirror is sent when this resolves. */
+  /** The hub waits for this function before it sends a file of the mirror. */
   onMirrorRequest?(path: string): Promise<void>;
-  /** Adds a row to the audit log, for a change of the images in the mirror. */
+  /** Adds an entry to the audit log when somebody changes the images in the mirror. */
   audit?(entry: AuditEntry): Promise<void>;
-  /** Folder of the built web page. */
+  /** This is the folder of the built web UI. */
   assets: string;
-  /** The shared token of the configuration; without it only people with their own token may act. */
+  /**
+   * This is the shared token from the configuration. Without it, only people with their own token
+   * may act.
+   */
   token?: Credential;
-  /** Signs the webhooks of the Git server; without it there are none. */
+  /**
+   * The Git server signs its webhooks with this secret. Without it, the hub accepts no webhooks.
+   */
   hookSecret?: Credential;
-  /** The answer to Prometheus; without it there is no `/metrics`. */
+  /** Returns the answer to a Prometheus scrape. Without this function, there is no `/metrics`. */
   metrics?: () => Promise<string>;
-  /** Without it, no broker may ask. */
+  /** Without this, the hub answers no questions from an external broker. */
   brokerQuestions?: BrokerQuestions;
   https?: SecureOptions;
-  /** Without it, people cannot sign in with a browser. */
+  /** Without this, people cannot sign in with a browser. */
   people?: PeopleOptions;
-  /** Set where looking needs a login also on the port without TLS. */
+  /** If this is set, reading requires a login even on the port without TLS. */
   siteLogin?: SiteLogin;
   clock: Clock;
   log: Log;

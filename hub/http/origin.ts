@@ -4,12 +4,12 @@ import type { Origin } from "../common/audit/entry.ts";
 
 const MAX_LENGTH = 200;
 
-/** Of a proxy, if there is one in front of the hub. */
+/** Behind a proxy, this returns the proxy's address. */
 export function callerAddress(context: Context): string {
   return (getConnInfo(context).remote.address ?? "").replace(/^::ffff:/, "");
 }
 
-/** For the audit log: how the caller proved who they are, and from where the request comes. */
+/** Tells the audit log how the caller authenticated and where the request came from. */
 export function originOf(context: Context): Origin {
   const caller = context.get("caller");
   const claimed = context.req.header("x-forwarded-for") ?? context.req.header("forwarded");

@@ -3,12 +3,14 @@ import type { Server } from "node:tls";
 import { SITE_ALPN } from "../../shared/messages/protocol.ts";
 import type { SecureOptions } from "./options.ts";
 
-/** Node's limit for a handshake, which begins only after the first bytes here. */
+/**
+ * This equals Node's timeout for a handshake, which here only starts after the first bytes arrive.
+ */
 const SILENCE_MS = 120_000;
 
 /**
- * Lets sites wait for their turn before the TLS handshake: one that gives up has then cost the hub
- * nothing. People, proxies and older agents do not name `SITE_ALPN`, and never wait here.
+ * Queues sites before the TLS handshake, so that a site that gives up has cost the hub nothing.
+ * People, proxies and older agents do not send `SITE_ALPN`, and never wait here.
  */
 export function paceHandshakes(server: Server, admitHandshake: SecureOptions["admitHandshake"]): void {
   const handshakes = server.listeners("connection");
@@ -17,7 +19,7 @@ export function paceHandshakes(server: Server, admitHandshake: SecureOptions["ad
     const end = () => void socket.destroy();
     socket.on("error", end).on("end", end).setTimeout(SILENCE_MS, end);
     socket.once("readable", () => {
-      // While it is out of the socket, the end of the connection is noticed.
+      // The hello is read out of the socket, so that Node notices if the connection ends meanwhile.
       const hello: Buffer | null = socket.read();
       if (hello === null) return end();
       const begin = () => {
@@ -25,7 +27,8 @@ export function paceHandshakes(server: Server, admitHandshake: SecureOptions["ad
         for (const handshake of handshakes) handshake.call(server, socket);
       };
       if (!hello.includes(SITE_ALPN)) return begin();
-      // A site may have given up in the queue of the system. The next turn reads that.
+      // A site may have given up while it was in the kernel's queue. The next iteration of the
+      // event loop reads that end of the connection.
       setImmediate(() => setImmediate(() => admitHandshake(socket, begin)));
     });
   });

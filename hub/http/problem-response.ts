@@ -15,7 +15,7 @@ const STATUS = {
   unavailable: [503, "Service Unavailable"],
 } as const satisfies Record<ProblemCode, readonly [number, string]>;
 
-/** An RFC 9457 problem. */
+/** Builds an error response according to RFC 9457. */
 export function problemResponse(code: ProblemCode, detail: string, more: Pick<Problem, "fix" | "run"> = {}): Response {
   const [status, title] = STATUS[code];
   const response = toResponse({ type: "about:blank", title, status, code, detail, ...more });
@@ -36,7 +36,9 @@ const JOIN_STATUS = {
   "too-many": [429, "Too Many Requests"],
 } as const satisfies Record<JoinRefusal["code"], readonly [number, string]>;
 
-/** Released clients do not know these codes, and never call the routes that answer with them. */
+/**
+ * Released clients do not know these codes, but they never call the routes that answer with them.
+ */
 export function joinRefusalResponse({ code, detail, fix }: JoinRefusal): Response {
   const [status, title] = JOIN_STATUS[code];
   return toResponse({ type: "about:blank", title, status, code, detail, fix });
@@ -49,13 +51,13 @@ function toResponse(
   return new Response(JSON.stringify(body), { status: body.status, headers });
 }
 
-/** Unexpected errors become `internal` without details: those are in the log. */
+/** Unexpected errors become `internal`, and their details appear only in the log. */
 export function problemFromError(error: unknown): Response {
   const code = error instanceof AppError ? PROBLEM_BY_CODE[error.code] : undefined;
   if (!(error instanceof AppError) || code === undefined) {
     return problemResponse("internal", "internal error of the hub", { fix: "see the hub's log" });
   }
-  // Clients print a code and the fix themselves.
+  // The detail omits the code and the fix, because clients print those themselves.
   const { message, where, fix } = error;
   return problemResponse(
     code,

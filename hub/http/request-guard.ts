@@ -2,7 +2,7 @@ import { timingSafeEqual } from "node:crypto";
 import type { HonoRequest } from "hono";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 
-/** Host names that a request may use: those of this machine, and `more`. */
+/** Returns the host names that a request may use, which are the loopback names and `more`. */
 export function allowedHosts(more: readonly string[]): ReadonlySet<string> {
   return new Set(["127.0.0.1", "localhost", "[::1]", ...more]);
 }
@@ -16,19 +16,22 @@ export const SECURITY_HEADERS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Stops DNS rebinding: a web page that points its own name at this address still sends that name.
- * The port may differ, because it may be forwarded.
+ * Prevents DNS rebinding. A web page that points its own name at this address still sends that name
+ * in the Host header. The port is ignored, because it may be forwarded.
  */
 export function isAllowedHost(header: string | undefined, names: ReadonlySet<string>): boolean {
   return header !== undefined && names.has(hostName(header));
 }
 
-/** The header `Host` without its port. */
+/** Returns the `Host` header without its port. */
 export function hostName(header: string): string {
   return header.toLowerCase().replace(/:\d+$/, "");
 }
 
-/** The request comes from a page of this hub. Browsers send cookies also for other pages. */
+/**
+ * Returns true if the request comes from a page of this hub. A cookie does not prove that, because
+ * browsers also send cookies with requests from other pages.
+ */
 export function isSameOrigin(request: HonoRequest): boolean {
   const site = request.header("sec-fetch-site");
   if (site !== undefined) return site === "same-origin";
@@ -45,14 +48,14 @@ export function bearerToken(authorization: string | undefined): string | undefin
   return /^Bearer +(\S+)$/i.exec(authorization ?? "")?.[1];
 }
 
-/** In constant time. Compares the hashes, because `timingSafeEqual` needs equal lengths. */
+/** Compares in constant time. It compares hashes, because `timingSafeEqual` needs equal lengths. */
 export function areEqualSecrets(a: string, b: string): boolean {
   return timingSafeEqual(Buffer.from(sha256Hex(a)), Buffer.from(sha256Hex(b)));
 }
 
 /**
- * The header that names the caller. Browsers send a password (`Basic`) also when another web page
- * makes the request, so it counts for reading only.
+ * Returns the header that identifies the caller. A `Basic` password is accepted only for reading,
+ * because browsers also send it when another web page makes the request.
  */
 export function loginOf(request: HonoRequest): string | undefined {
   const given = request.header("authorization");

@@ -26,15 +26,15 @@ import { EVENT_ROUTES } from "./routes/event-routes.ts";
 import { ROLLOUT_ROUTES } from "./routes/rollout-routes.ts";
 import { SITE_ROUTES } from "./routes/site-routes.ts";
 
-/** A route of the API, as its document describes it. */
+/** Describes a route of the API for the OpenAPI document. */
 export interface ApiRoute extends Pick<ReadRoute, "name" | "path" | "summary"> {
-  /** Left out: `get`. */
+  /** The default is `get`. */
   method?: "post" | "delete";
   query?: z.ZodMiniObject;
   body?: z.ZodMiniType;
-  /** `events`: a stream of server-sent events. */
+  /** `events` stands for a stream of server-sent events. */
   answer: z.ZodMiniType | "events";
-  /** What it does to the fleet, for which the caller needs a role. */
+  /** Lists the actions of the route for which the caller needs a role. */
   verbs?: readonly Action[];
 }
 

@@ -44,9 +44,9 @@ const MAX_STREAMS = 200;
 const MAX_STREAMS_PER_SENDER = 50;
 
 /**
- * All routes but the two probes require a Host header with a name of this hub. With
- * `siteLogin`, as on the open internet, all but these, the signed webhook and the routes for
- * machines that join also require a token. Sites open the mirror with their key.
+ * All routes except the two probes require a Host header with a name of this hub. With `siteLogin`,
+ * as on the open internet, routes also require a token, except for the probes, the signed webhook
+ * and the routes for joining machines. Sites access the mirror with their key.
  */
 export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], access: FleetAccess): Hono {
   const { hub, log, names = [], siteLogin } = options;
@@ -76,7 +76,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   app.use(identify(options, access));
   if (siteLogin !== undefined) addProtectedMetrics(app, options);
 
-  // The files of the mirror are compressed already.
+  // Only the API is compressed, because the mirror's files already are.
   app.use("/api/*", compress());
   for (const { path, type, body } of pages) {
     app.get(
@@ -99,7 +99,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   app.get("/api/v1/rollouts/:name/runs/:id/diffs/:hash", async (context) => {
     const { name, id, hash } = context.req.param();
     const seen = seenBy(context).hub;
-    // PostgreSQL refuses a text with a NUL.
+    // PostgreSQL refuses a string that contains a NUL character.
     const mayExist = !hash.includes("\0") && (await findRun(seen, name, id)) !== undefined;
     const diff = mayExist ? await seen.diff(id, hash) : null;
     if (diff !== null) return json(context, diff);
@@ -149,11 +149,11 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     problemResponse("not-found", `there is nothing at ${context.req.method} ${context.req.path}`),
   );
   app.onError((error, context) => {
-    // Node's error for a request whose sender went away, as with an upload on a bad link.
+    // Node throws this error if the sender disconnects, for example during an upload on a bad link.
     if (error.message === "aborted" && "code" in error && error.code === "ECONNRESET")
       return problemResponse("bad-request", "the connection ended before the body was complete");
     const problem = problemFromError(error);
-    // A stranger could fill the log with invalid requests.
+    // Only server errors are logged, because a stranger could fill the log with invalid requests.
     if (problem.status >= 500) log.error({ path: context.req.path, error: error.stack }, formatError(error));
     return problem;
   });
@@ -169,7 +169,7 @@ function streamFleet(context: Context, access: FleetAccess, format: StreamFormat
   if (access.streams.size >= MAX_STREAMS) return problemResponse("busy", `${MAX_STREAMS} streams are open`, { fix });
   context.header("content-type", "text/event-stream");
   context.header("cache-control", "no-store");
-  // Without a body, nothing would end the stream.
+  // A HEAD response has no body, so nothing would ever end the stream.
   if (context.req.method === "HEAD") return context.body(null);
   const listener = seenBy(context).stream.listen(format);
   access.streams.add(slot);
@@ -193,7 +193,7 @@ function senderOf(context: Context): string {
   return caller.kind === "shared" ? "the hub's shared token" : `the address ${callerAddress(context)}`;
 }
 
-/** Made with the first request, because most hubs never need it. */
+/** The document is generated at the first request, because most hubs never need it. */
 function addDocumentRoute(app: Hono): void {
   let document: object | null = null;
   app.get("/api/v1/openapi.json", (context) => {

@@ -8,19 +8,21 @@ import type { SecureOptions } from "./options.ts";
 import { paceHandshakes } from "./pace-handshakes.ts";
 
 const MQTT_PATH = "/mqtt";
-/** Above the largest packet, with its header. */
+/** This leaves space for the largest MQTT packet with its header. */
 const MESSAGE_MAX_BYTES = PACKET_MAX_BYTES + 1024;
 
-/** HTTPS, with MQTT over WebSocket (OASIS MQTT 3.1.1, section 6) at `/mqtt`. */
+/** Creates the HTTPS server, with MQTT over WebSocket (OASIS MQTT 3.1.1, section 6) at `/mqtt`. */
 export function secureServer(
   { certificate, admitHandshake, onSite }: Pick<SecureOptions, "certificate" | "admitHandshake" | "onSite">,
   listener: RequestListener,
 ): Server {
-  // With Node's list of protocols, each connection has a copy that keeps 64 KB of the Buffer pool.
+  // A callback chooses the protocol. With Node's list of protocols, each connection would have a
+  // copy of the list that retains 64 KB of the Buffer pool.
   const server = createServer({ ...certificate.current, ALPNCallback: chooseProtocol }, listener);
   certificate.keepCurrent(server);
   paceHandshakes(server, admitHandshake);
-  // Closing misses connections in their handshake. A site would go on polling a hub that stands by.
+  // Closing the server misses connections that are still in their handshake. A site would then keep
+  // polling a hub that is on standby.
   server.on("secureConnection", (socket) => {
     if (!server.listening) socket.destroy();
   });

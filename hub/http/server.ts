@@ -13,15 +13,15 @@ import { staticFiles } from "./static-files.ts";
 import { FleetStream } from "./stream/fleet-stream.ts";
 
 export interface Api {
-  /** Without `port`, the same as `httpsUrl`. */
+  /** Without `port`, this is the same as `httpsUrl`. */
   url: string;
-  /** null without `https`. */
+  /** This is null without `https`. */
   httpsUrl: string | null;
-  /** Also ends open streams. */
+  /** Stops the servers and ends all open streams. */
   stop(): Promise<void>;
 }
 
-/** Throws `config` where the built page is missing, and `busy` where the port is in use. */
+/** Throws `config` if the built web UI is missing, and `busy` if the port is in use. */
 export async function apiServer(options: ApiOptions): Promise<Api> {
   const { host, port, https, clock, log } = options;
   const pages = staticFiles(options.assets);
@@ -43,7 +43,8 @@ export async function apiServer(options: ApiOptions): Promise<Api> {
     https && secureServer(https, getRequestListener(apiRoutes({ ...options, ...https }, pages, access).fetch));
   const stop = async () => {
     access.stop();
-    // Not awaited: its WebSockets belong to the broker, which ends them later.
+    // This is not awaited, because the server's WebSockets belong to the broker, which ends them
+    // later.
     if (secure) void closed(secure);
     await closed(plain);
   };
@@ -64,7 +65,7 @@ function closed(server: Server): Promise<void> {
   });
 }
 
-/** Returns host and port. */
+/** Starts listening, and returns the address as `host:port`. */
 async function serve(server: Server, address: ListenAddress, log: Log): Promise<string> {
   const { host } = address;
   keepProxyConnections(server);

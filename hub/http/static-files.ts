@@ -2,20 +2,20 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 
-/** A file of the web page, read once at the start. */
+/** Holds a file of the web UI, which is read once at the start. */
 export interface StaticFile {
-  /** With `*` for all paths below. */
+  /** A trailing `*` matches all paths below. */
   path: string;
   type: string;
   body: string;
 }
 
-/** `hub/ui/` shows the page of the address. */
+/** All these paths get the same HTML, and the code in `hub/ui/` shows the page for the address. */
 const PAGES = ["/", "/rollouts/*", "/sites/*", "/bundles/*", "/events", "/audit"];
 
 /**
- * `folder` has the built `app.js` and `app.css`, and scripts that `app.js` loads. Throws `config`
- * where they are missing.
+ * `folder` contains the built `app.js` and `app.css`, and the scripts that `app.js` loads. Throws
+ * `config` if they are missing.
  */
 export function staticFiles(folder: string): StaticFile[] {
   const script = (name: string): StaticFile => {

@@ -7,25 +7,28 @@ import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { Batch, Writer } from "../store/store.ts";
 import { increment } from "./increment.ts";
 
-/** What the broker asks and tells the engine. */
+/** The broker uses this interface to query and notify the engine. */
 type SiteEvents = BusEvents & { isKnownSite(site: string): boolean };
 
-/** Counted since the start of the hub, at the edges of its engine. */
+/** Counts what enters and leaves the engine, since the start of the hub. */
 export class HubCounters {
   readonly messages = new Map<TopicKind, number>();
-  /** Messages that were not stored, so that sites send them again. */
+  /** Counts the messages that were not stored, which sites must send again. */
   unstored = 0;
-  /** From the arrival of a message until it is stored, and may be acknowledged. */
+  /** Measures the time from the arrival of a message until it is stored and may be acknowledged. */
   readonly ingest = new DurationHistogram();
   readonly commits = new DurationHistogram();
   failedCommits = 0;
-  /** By who refused and by code, from 0: Prometheus does not see the first rise of a new series. */
+  /**
+   * Counts refusals by who refused and by code. Each count starts at 0, because Prometheus misses
+   * the first increase of a new series.
+   */
   readonly refusals = { hub: noRefusals(), site: noRefusals() };
-  /** By code: what the hub refused last. */
+  /** Holds the hub's last refusal for each code. */
   readonly lastRefusals = new Map<ErrorCode, { at: number; words: string }>();
-  /** Wall clock, ms; null before the first. */
+  /** This is a wall-clock time in ms, or null before the first successful poll. */
   repositoryReadAt: number | null = null;
-  /** Why the last poll of the repository failed; null where it worked. */
+  /** Says why the last poll of the repository failed, or is null if it succeeded. */
   pollFailure: string | null = null;
   private readonly clock: Clock;
 
@@ -99,7 +102,7 @@ function noRefusals(): Map<ErrorCode, number> {
   return new Map(REFUSAL_CODES.map((code) => [code, 0]));
 }
 
-/** From half a millisecond to 10 s. */
+/** The buckets range from half a millisecond to 10 s. */
 const LIMITS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 
 /** Counts durations in seconds. */

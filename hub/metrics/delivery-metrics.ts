@@ -3,7 +3,7 @@ import { DELIVERY_WINDOW_MS, type Delivery, deliveryOf } from "../rollout/delive
 import { allRuns, type Snapshot } from "../views/snapshot.ts";
 import { metric } from "./fleet-metrics.ts";
 
-/** The four DORA figures of each bundle. */
+/** Returns the four DORA metrics of each bundle. */
 export function deliveryMetrics(snapshot: Pick<Snapshot, "runs" | "archive" | "now">): string {
   const byBundle = Map.groupBy(allRuns(snapshot), ({ target }) => target.bundle);
   const figures = [...byBundle].map(([bundle, ofBundle]): [string, Delivery] => [

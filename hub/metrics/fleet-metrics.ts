@@ -15,8 +15,8 @@ import { increment } from "./increment.ts";
 export const metric = metricsOf("skerry_hub");
 
 /**
- * Sites and rollouts. No label has the name of a site, and none has a text that a site can invent:
- * each new value would be a new time series.
+ * Returns the metrics of sites and rollouts. No label contains a site's name or a text that a site
+ * can invent, because each new value would create a time series.
  */
 export function fleetMetrics(snapshot: Snapshot): string {
   const counts = countSites(snapshot);
@@ -33,7 +33,7 @@ export function fleetMetrics(snapshot: Snapshot): string {
   ].join("");
 }
 
-/** `last`: the last run of each rollout. */
+/** `last` holds the last run of each rollout. */
 function rolloutMetrics(last: readonly RunSnapshot[]): string[] {
   const phases = last.map(({ run: { rollout, target, phase } }): Sample => {
     const { bundle, version } = target;
@@ -58,7 +58,10 @@ function rolloutMetrics(last: readonly RunSnapshot[]): string[] {
   ];
 }
 
-/** Null for a run that has ended. A paused run waits for the reason of its pause to go. */
+/**
+ * Returns what the run waits for, or null if it has ended. For a paused run, the result names the
+ * reason of the pause.
+ */
 function waitReason(status: RunStatus): string | null {
   switch (status.kind) {
     case "completed":
@@ -112,7 +115,7 @@ function countSites(snapshot: Snapshot) {
   };
 }
 
-/** The progress of a run is immutable, so a run at rest is counted once. */
+/** The progress of a run is immutable, so an unchanged run is counted only once. */
 const counted = new WeakMap<ProgressMap, ReadonlyMap<SiteOutcome, number>>();
 
 function countOutcomes(sites: ProgressMap): ReadonlyMap<SiteOutcome, number> {

@@ -9,18 +9,24 @@ import { processMetrics } from "./process-metrics.ts";
 
 export interface MetricsSources {
   read(): Snapshot;
-  /** Sites that are connected to this hub. */
+  /** Returns the sites that are connected to this hub. */
   connections(): ReadonlyMap<string, unknown>;
   counters: HubCounters;
-  /** In bytes, with what is not yet in its main file; null where it is on a server. */
+  /**
+   * Returns the size in bytes, including data that is not in the main file yet. The result is null
+   * for a database on a server.
+   */
   databaseSize(): Promise<number | null>;
-  /** Wall clock, ms; null before the first, undefined where others make them. */
+  /**
+   * Returns the wall-clock time of the last backup in ms. The result is null before the first
+   * backup, and undefined if backups are made externally.
+   */
   backupAt(): Promise<number | null | undefined>;
-  /** Wall clock, ms; null without TLS. */
+  /** Returns a wall-clock time in ms, or null without TLS. */
   certificateEndsAt(): number | null;
 }
 
-/** The answer to a scrape, in Prometheus' text format. */
+/** Returns the answer to a scrape, in the Prometheus text format. */
 export async function hubMetrics(sources: MetricsSources): Promise<string> {
   const { read, connections, counters, databaseSize, backupAt, certificateEndsAt } = sources;
   const endsAt = certificateEndsAt();

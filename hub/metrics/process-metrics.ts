@@ -2,7 +2,10 @@ import { readdir, readFile } from "node:fs/promises";
 import { performance } from "node:perf_hooks";
 import { metric } from "./fleet-metrics.ts";
 
-/** The process itself, named as Prometheus' own clients do, with the prefix of the hub. */
+/**
+ * Returns the metrics of the process. They have the names that Prometheus' own clients use, with
+ * the hub's prefix.
+ */
 export async function processMetrics(): Promise<string> {
   const { user, system } = process.cpuUsage();
   const gauges: [name: string, help: string, value: number | null][] = [
@@ -22,7 +25,7 @@ export async function processMetrics(): Promise<string> {
   ].join("");
 }
 
-/** Null where the system has no `/proc`, as on macOS. */
+/** Returns null if the system has no `/proc`, as on macOS. */
 async function openFiles(): Promise<number | null> {
   const names = await readdir("/proc/self/fd").catch(() => null);
   return names === null ? null : names.length;

@@ -1,16 +1,16 @@
 import type { SiteGroup } from "./site-groups.ts";
 
-/** How many diffs of a run are shown: those of the most sites. */
+/** At most this many diffs of a run are shown, starting with those that most sites share. */
 export const MAX_DIFFS = 64;
-/** More are stored, because sites may prepare again with other results. */
+/** More diffs are stored than shown, because sites may prepare again with different results. */
 const MAX_STORED_DIFFS = 2 * MAX_DIFFS;
 const MAX_PENDING = 8;
-/** After this time another site is asked. */
+/** If a site has not answered after this time, the hub asks another site. */
 export const ANSWER_TIMEOUT_MS = 30_000;
-/** After this time a site may be asked again. */
+/** After this time, the hub may ask the same site again. */
 export const RETRY_AFTER_MS = 300_000;
 
-/** Times are monotonic, in ms. */
+/** Times are in ms on the monotonic clock. */
 export interface DiffRequest {
   run: string;
   diff: string;
@@ -28,12 +28,12 @@ export interface DiffRequestsInput {
   isStored(run: string, diff: string): boolean;
   storedCount(run: string): number;
   isReachable(site: string): boolean;
-  /** Requests without a valid answer. */
+  /** These requests have no valid answer yet. */
   requests: readonly DiffRequest[];
   now: number;
 }
 
-/** Which sites to ask for the diffs that the hub does not have: one site for each diff. */
+/** Chooses one site to ask for each diff that the hub does not have. */
 export function nextDiffRequests(input: DiffRequestsInput): Omit<DiffRequest, "at">[] {
   const { runs, isStored, storedCount, isReachable, requests, now } = input;
   const isPending = ({ at }: DiffRequest) => now - at < ANSWER_TIMEOUT_MS;

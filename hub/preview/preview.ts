@@ -3,24 +3,24 @@ import type { SiteGroup } from "./site-groups.ts";
 
 const SHOWN_SITES = 5;
 
-/** The sites of a run with the same diff, or the same reason why they are not ready. */
+/** A row holds the sites of a run that have the same diff, or are not ready for the same reason. */
 export interface PreviewRow extends Pick<SiteGroup, "code" | "diff"> {
   sites: number;
-  /** The first of them by name. */
+  /** Lists the first few of the sites, sorted by name. */
   first: readonly string[];
 }
 
-/** What a run would change at its sites. */
+/** Describes what a run would change at its sites. */
 export interface Preview {
-  /** Sites that are not ready come first, then the largest rows. */
+  /** Rows of sites that are not ready come first, followed by the largest rows. */
   rows: readonly PreviewRow[];
-  /** How many more rows there are. */
+  /** Counts the rows that are left out. */
   more: number;
-  /** Sites that have prepared the version. */
+  /** Counts the sites that have prepared the version. */
   sites: number;
 }
 
-/** Null if no site of the run has prepared the version. */
+/** Returns null if no site of the run has prepared the version. */
 export function previewOf(groups: readonly SiteGroup[], isInRun: (site: string) => boolean): Preview | null {
   const rows = groups.flatMap(({ code, diff, sites }): PreviewRow[] => {
     const ofRun = [...sites].filter(isInRun).toSorted();

@@ -2,18 +2,21 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { PreparedRevision } from "../../shared/messages/report.ts";
 
-/** Sites where a prepared version would change the same, or is not ready for the same reason. */
+/**
+ * Groups the sites at which a prepared version would make the same changes, or is not ready for the
+ * same reason.
+ */
 export interface SiteGroup {
-  /** Why they are not ready; null if they are. */
+  /** Says why the sites are not ready, or is null if they are ready. */
   code: ErrorCode | null;
-  /** Hash of the diff; null if there is none. */
+  /** This is the hash of the diff, or null if there is no diff. */
   diff: string | null;
   sites: ReadonlySet<string>;
 }
 
 export interface Revision {
   bundle: string;
-  /** Whole or short. */
+  /** The digest may be full or short. */
   digest: string;
   values: string;
 }
@@ -21,8 +24,8 @@ export interface Revision {
 type Groups = Map<string, SiteGroup & { sites: Set<string> }>;
 
 /**
- * Groups sites by what they prepared, from their newest reports. A report costs only what changed
- * in it.
+ * Groups sites by what they have prepared, according to their newest reports. Each report updates
+ * only the groups of its own site.
  */
 export class SiteGroups {
   private readonly bySite = new Map<string, readonly PreparedRevision[]>();
@@ -37,7 +40,7 @@ export class SiteGroups {
     else this.bySite.set(site, prepared);
   }
 
-  /** The largest first. */
+  /** The largest group comes first. */
   groupsFor(revision: Revision): SiteGroup[] {
     const groups = [...(this.byRevision.get(revisionKey(revision))?.values() ?? [])];
     return groups.toSorted((a, b) => b.sites.size - a.sites.size || (groupKey(a) < groupKey(b) ? -1 : 1));

@@ -33,7 +33,7 @@ import {
 import { isReady, preparesFirst } from "./sites/readiness.ts";
 import type { SiteProgress } from "./sites/site-progress.ts";
 
-/** Why a site does not get a version now. */
+/** Says why a site does not get a version at the moment. */
 export interface Wait {
   reason:
     | "pinned"
@@ -49,21 +49,23 @@ export interface Wait {
     | "offline"
     | "pace";
   code?: ErrorCode;
-  /** For people, where the reason and the code do not say enough. */
+  /** Explains the wait to people if the reason and the code do not say enough. */
   why?: string;
-  /** When time alone ends the wait. */
+  /** Says when the wait ends, if it only depends on time. */
   until?: number;
 }
 
 /**
- * Whether the pace of a run lets one more site begin. Each `true` uses up a place. Null while a hub
- * that has just started waits for its sites, and begins nothing new.
+ * Returns true if the run's pace lets one more site start, and uses up a slot each time it does.
+ * The function is null while a hub that has just started waits for its sites and starts nothing
+ * new.
  */
 export type TakePlace = ((run: Run) => boolean) | null;
 
 /**
- * The run that decides about a site: of those whose file selects it, the one that began last. But a
- * run that is under way keeps the sites that it has updated, and a stopped run keeps only these.
+ * Returns the run that decides what a site runs. Among the runs whose file selects the site, this
+ * is the one that began last. However, a run that is under way keeps the sites that it has updated,
+ * and a stopped run keeps only those sites.
  */
 export function ownerOf(site: SiteState, facts: BundleFacts): RunFacts | undefined {
   const { member, sent } = site;
@@ -77,7 +79,7 @@ export function ownerOf(site: SiteState, facts: BundleFacts): RunFacts | undefin
   return possible.find(({ run }) => run.id === sent?.run && isUnderWay(run)) ?? possible[0] ?? selecting[0];
 }
 
-/** What the run gives the site now, or the first reason why it gives it nothing. */
+/** Returns the revision that the run gives the site, or the first reason why it gives none. */
 export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, takePlace: TakePlace): Revision | Wait {
   const { run, windows } = owner;
   const { target, stage } = run;
@@ -110,7 +112,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   const deferred = item?.digest === shortenDigest(target.digest) ? null : signedWait(target, site, facts);
   if (deferred !== null) return deferred;
 
-  // An agent keeps only the newest record and those that it has used.
+  // An agent keeps only the newest site record and the records that it has used.
   const hasBegunIt = own !== undefined && !isAskedAgain && hasBegun(item, own);
   const taken = own === undefined && !isAskedAgain ? takenUnreported(owner, site) : null;
   const revision: Revision = {
@@ -126,22 +128,26 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   return placeInPace(run, undefined, revision, site, facts, takePlace) ?? revision;
 }
 
-/** A site may have committed a higher version of this rollout without a report that shows it. */
+/**
+ * Says whether the site may downgrade to the run's target. The site may have committed a higher
+ * version of this rollout even if no report shows that.
+ */
 export function mayGoDown({ rollout, target }: Run, { item }: SiteState, { rollouts }: History): boolean {
   const isHigher = (pair = target.pair) => compareVersionOrder(pair, target.pair) > 0;
   return isHigher(rollouts.get(rollout)?.highest) || isHigher(item?.marks?.[0]);
 }
 
 /**
- * The record with which a site took the version of a completed run, if its report came only after
- * it had lost the assignment. It keeps that record, as the other sites keep theirs.
+ * Returns the site record with which a site took the version of a completed run, if the site's
+ * report arrived only after it had lost the assignment. The site keeps that record, just as the
+ * other sites keep theirs.
  */
 function takenUnreported({ run, version }: RunFacts, { member, item }: SiteState): number | null {
   if (run.stage.kind !== "completed" || item === undefined || versionKey(item) !== version) return null;
   return ownValue(run.plan.had, member.id) === undefined ? item.record : null;
 }
 
-/** Why the run cannot have the site at all; null if it can. */
+/** Returns the reason why the run cannot include the site at all, or null if it can. */
 export function exclusion(run: Run, site: SiteState, facts: BundleFacts): Wait | null {
   const { member } = site;
   if (run.sites.get(member.id)?.outcome === "skipped") return { reason: "skipped" };
@@ -153,7 +159,7 @@ export function exclusion(run: Run, site: SiteState, facts: BundleFacts): Wait |
   return isAhead(run, site, facts) ? { reason: "ahead" } : null;
 }
 
-/** The site has a newer version from another rollout or from a USB drive, and keeps it. */
+/** Returns true if the site keeps a newer version from another rollout or from a USB drive. */
 function isAhead({ rollout, target }: Run, { item, sent }: SiteState, { hub, history }: BundleFacts): boolean {
   if (item === undefined || target.digest.startsWith(item.digest)) return false;
   const running =
@@ -164,8 +170,9 @@ function isAhead({ rollout, target }: Run, { item, sent }: SiteState, { hub, his
 }
 
 /**
- * Whether the site has committed the version itself, or the version has completed for a selection
- * that includes the site. Neither counts while it is stopped, or would bring the site new values.
+ * Returns true if the site has committed the version itself, or if a run with the version has
+ * completed for a selector that matches the site. Neither counts while the version is stopped, or
+ * if it would give the site new values.
  */
 export function hasProved(target: Target, site: SiteState, history: History): boolean {
   const { member, item } = site;
@@ -177,14 +184,17 @@ export function hasProved(target: Target, site: SiteState, history: History): bo
   );
 }
 
-/** A site that lags behind the version of a return still goes up to it, and waits for its wave. */
+/**
+ * A site that is still below the version of a return has to upgrade to it, and so waits for its
+ * wave.
+ */
 function isOnItsWayDown({ target }: Run, { item }: SiteState, history: History): boolean {
   if (item === undefined) return false;
   const running = history.lastRuns.get(versionKey(item))?.target.pair ?? item.marks?.[0];
   return running !== undefined && compareVersionOrder(running, target.pair) >= 0;
 }
 
-/** `start` asks the sites at which the version had failed to try it once more. */
+/** The `start` command asks the sites at which the version had failed to try it once more. */
 function retryByStart({ reason, target, startedAt }: Run, { item, member }: SiteState): number | undefined {
   return reason !== undefined && failureOf(item, { ...target, record: member.record }) !== null ? startedAt : undefined;
 }
@@ -193,7 +203,10 @@ function lastOf(a: number | undefined, b: number | undefined, c: number | undefi
   return a === undefined && b === undefined ? c : Math.max(a ?? 0, b ?? 0, c ?? 0);
 }
 
-/** The site would wait for these itself, and then start outside of its window and the pace. */
+/**
+ * The hub waits for signed delays and required bundles itself. Otherwise the site would wait for
+ * them, and then start outside its window and the run's pace.
+ */
 function signedWait(target: Target, { member }: SiteState, { hub, now }: BundleFacts): Wait | null {
   const until = target.delays === undefined ? null : earliestStart(target.delays, member, now);
   if (until !== null) {
@@ -204,8 +217,8 @@ function signedWait(target: Target, { member }: SiteState, { hub, now }: BundleF
 }
 
 /**
- * Null where the site has a place in the pace of the run, or can take one. A site that falls silent
- * before it has accepted its assignment gives its place up, and needs a new one when it returns.
+ * Returns null if the site has a slot in the run's pace, or can take one. A site that falls silent
+ * before it has accepted its assignment gives up its slot, and needs a new slot when it returns.
  */
 export function placeInPace(
   run: Run | undefined,
@@ -225,7 +238,7 @@ export function placeInPace(
   const { heardAt, presence } = member.site;
   if (assignedAt === null) {
     if (progress?.outcome === "offline" && heardAt <= progress.since) return { reason: "offline" };
-    // Without a connection, the site would start later than the place that it takes now.
+    // A disconnected site gets no slot, because it would start later than the slot allows for.
     const until = Math.max(heardAt, progress?.outcome === "pending" ? progress.since : 0) + offlineAfter;
     if (presence === "offline") return now < until ? { reason: "pace", until } : { reason: "offline" };
     return takePlace?.(run) === true ? null : { reason: "pace" };

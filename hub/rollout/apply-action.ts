@@ -11,20 +11,25 @@ import { withoutRestorePause } from "./start-run.ts";
 import { canRetry, type RunAction } from "./verb-rules.ts";
 
 export interface Applied {
-  /** The same object if the action has changed nothing. */
+  /** This is the same object as before if the action has changed nothing. */
   run: Run;
-  /** What happened, for the event log. Null where a new phase will say it. */
+  /**
+   * Describes the action for the event log. It is null if the event of a new phase will do that.
+   */
   news: string | null;
 }
 
-/** Adds or removes the one fact that an action stands for. `refusalReason` has allowed it. */
+/**
+ * Adds or removes the one fact that an action stands for. The caller has already checked the action
+ * with `refusalReason`.
+ */
 export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fleet: Fleet): Applied {
   const { id, phase } = run;
   const { who, reason, site = "" } = action;
   const { now } = facts;
   const because = { kind: "person", who, reason } as const;
   const blockers = facts.runs.get(id)?.blockers ?? [];
-  // `promote` and `retry` answer the pause of a gate. Without one, they do what `resume` does.
+  // `promote` and `retry` end the pause of a gate. Without such a pause, they act like `resume`.
   const pastItsGate = () =>
     hasPause(run, "gate") ? withoutPauses(run, "gate") : withoutFirstBlocker(run, blockers, facts, fleet);
   switch (action.verb) {
@@ -74,7 +79,9 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
   }
 }
 
-/** Ends the blockers of the first kind that pauses the run. Each other kind has its own end. */
+/**
+ * Ends all blockers of the first kind that pauses the run. Other kinds must be ended separately.
+ */
 function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: BundleFacts, fleet: Fleet): Run {
   const kind = blockers.find((blocker) => "because" in blocker && blocker.kind !== "stopped")?.kind;
   if (kind === undefined) return run;
@@ -96,7 +103,10 @@ function retried(
   return { ...pendingProgress(wave, now), retriedAt: member ? nextRetry(siteState(member, bundle), now) : now };
 }
 
-/** A run that ends keeps its outcomes, except of the sites that have not accepted their version. */
+/**
+ * A run that ends keeps its outcomes, but sites that have not accepted the version become pending
+ * again.
+ */
 export function withoutUnaccepted(run: Run, now: number): Run {
   if (run.abort !== undefined) return run;
   const waiting = [...run.sites].filter(

@@ -5,7 +5,8 @@ import { type Approval, openWave, type Run } from "./run.ts";
 const EMERGENCY_APPROVALS = 2;
 
 /**
- * The approvals for the wave with this index. The index after the last wave is the end of the run.
+ * Returns the approvals for opening the wave with this index. The index after the last wave stands
+ * for the end of the run.
  */
 export function approvalsFor(run: Run, wave: number): { needed: number; given: readonly Approval[] } {
   const { plan, spec, approvals = [], provenFrom = Number.POSITIVE_INFINITY } = run;
@@ -14,7 +15,9 @@ export function approvalsFor(run: Run, wave: number): { needed: number; given: r
   return { needed: wave === 0 ? neededFirst : neededLater, given: approvals.filter(({ opens }) => opens === wave) };
 }
 
-/** The approvals that the wave with this index lacks; null if it has them. */
+/**
+ * Describes the approvals that the wave with this index lacks, or returns null if it has enough.
+ */
 export function missingApproval(run: Run, wave: number): Extract<RunStatus, { kind: "approval" }> | null {
   const { needed, given } = approvalsFor(run, wave);
   if (given.length >= needed) return null;
@@ -22,7 +25,7 @@ export function missingApproval(run: Run, wave: number): Extract<RunStatus, { ki
   return { kind: "approval", wave: passed, given: given.map(({ who }) => who), needed, notBy: run.startedBy ?? null };
 }
 
-/** The same run if this person has approved the wave before. */
+/** Returns the run unchanged if this person has already approved the wave. */
 export function withApproval(run: Run, { who, aliases, reason }: Named & { reason: string }, at: number): Run {
   const person = { who, ...(aliases && { aliases }) };
   const opens = (openWave(run) ?? -1) + 1;
@@ -33,15 +36,19 @@ export function withApproval(run: Run, { who, aliases, reason }: Named & { reaso
 
 type Named = Pick<Approval, "who" | "aliases">;
 
-/** In doubt they are one: another person can approve, but an approval cannot be taken back. */
+/**
+ * In doubt, two names count as the same person. Somebody else can still approve, whereas a wrong
+ * approval cannot be taken back.
+ */
 export function isSamePerson(a: Named, b: Named): boolean {
   const names = namesOf(a);
   return namesOf(b).some((name) => name !== "" && names.includes(name));
 }
 
 /**
- * A name may be followed by how it is known: `ada (by the hub's token)`. Git names an author as in
- * `Ada <ada@example.com>`, and GitHub may hide the address: `12+ada@users.noreply.github.com`.
+ * Normalizes the forms that a name can take. The hub may add how it knows a name, as in
+ * `ada (by the hub's token)`. Git writes an author as `Ada <ada@example.com>`, and GitHub may hide
+ * the address as `12+ada@users.noreply.github.com`.
  */
 function namesOf({ who, aliases = [] }: Named): string[] {
   return [...who.replace(/ \(by .*\)$/, "").split(/[<>]/), ...aliases].map((name) =>

@@ -5,17 +5,20 @@ import type { Phase, Run } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 
-/** Of each rollout. Most sites go back to the run before the last one, if that one is stopped. */
+/**
+ * This many runs of each rollout stay in memory. If the last run is stopped, most sites roll back
+ * to the run before it.
+ */
 const LIVE_RUNS = 2;
 
 export type OutcomeCounts = Partial<Record<SiteOutcome, number>>;
 
 /**
- * The summary of a run that will never change again. Its size does not depend on the fleet: plan
- * and sites are only in the store.
+ * Summarizes a run that will never change again. The summary's size does not depend on the fleet,
+ * because the plan and the sites stay in the store.
  */
 export interface ArchivedRun extends Omit<Run, "spec" | "plan" | "sites" | "given" | "ran" | "requests"> {
-  /** `sites` of its file. Hubs before 0.5.0 did not keep it. */
+  /** This is `sites` from the rollout file. Hubs before 0.5.0 did not keep it. */
   selector?: LabelSelector;
   phase: Extract<Phase, { kind: "aborted" | "superseded" }>;
   waves: readonly (Omit<PlannedWave, "sites"> & { counts: OutcomeCounts })[];
@@ -23,17 +26,22 @@ export interface ArchivedRun extends Omit<Run, "spec" | "plan" | "sites" | "give
 
 export type AnyRun = Run | ArchivedRun;
 
-/** Summaries of the runs that need not stay in memory. `runs`: oldest first. */
+/**
+ * Returns summaries of the runs that need not stay in memory. `runs` must be sorted oldest first.
+ */
 export function runsToArchive(runs: readonly Run[], counts: ReadonlyMap<string, SiteCounts>): ArchivedRun[] {
   const old = [...Map.groupBy(runs, ({ rollout }) => rollout).values()].flatMap((all) => all.slice(0, -LIVE_RUNS));
-  // Only bundles with a run in memory are reconciled.
+  // The last run of a bundle stays, because only bundles with a run in memory are reconciled.
   const isLastOfBundle = (run: Run) => runs.findLast(({ target }) => target.bundle === run.target.bundle) === run;
   return old.flatMap((run) =>
     isLastOfBundle(run) || isSendingBack(run, runs, counts.get(run.id)) ? [] : (summarize(run) ?? []),
   );
 }
 
-/** A site may have a reverted version without a report, until a later run has reached all sites. */
+/**
+ * A reverted run stays in memory until a later run has reached all sites, because a site may have
+ * the reverted version without having reported it.
+ */
 function isSendingBack(run: Run, runs: readonly Run[], counts: SiteCounts | undefined): boolean {
   if (run.revert === undefined || counts === undefined) return run.revert !== undefined;
   const isOwed = counts.ofRoles(["back", "stays"]) > counts.count(null, ["reverted"], ["back"]);
@@ -60,10 +68,12 @@ export function countedWaves(run: AnyRun): ArchivedRun["waves"] {
   return waves;
 }
 
-/** By their start. The runs of one rollout keep their order, also if the clock went back. */
+/**
+ * Sorts runs by their start. The runs of one rollout keep their order even if the clock went back.
+ */
 export function oldestFirst(runs: readonly AnyRun[]): AnyRun[] {
   const latest = new Map<string, number>();
-  // A run whose rollback goes on is archived after newer ones.
+  // The input may be out of order: a run that is still rolling back is archived after newer runs.
   const numbered = runs.toSorted((a, b) => runNumber(a.id) - runNumber(b.id));
   const timed = numbered.map((run) => {
     const { rollout, startedAt } = run;

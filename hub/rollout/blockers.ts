@@ -7,18 +7,21 @@ import { isFinal, isUnderWay, type Pause, type Run } from "./run.ts";
 import { describeStop } from "./run-status.ts";
 import type { SeenRollout } from "./seen-rollout.ts";
 
-/** A reason why a run may not give its version to further sites. */
+/** A blocker is a reason why a run may not give its version to further sites. */
 export type Blocker = PausingBlocker | WaitingBlocker;
 
-/** The run is shown as paused. `resume` ends the first kind of these, except for `stopped`. */
+/**
+ * These blockers show the run as paused. `resume` ends the blockers of the first kind that the run
+ * has, but never `stopped`.
+ */
 export interface PausingBlocker {
   kind: Pause["kind"] | "fleet" | "freeze" | "file" | "staging" | "stopped";
-  /** It stays the same for as long as the blocker lasts. */
+  /** The id stays the same for as long as the blocker lasts. */
   id: string;
   because: PauseReason;
 }
 
-/** The run has not begun, and will do so without a person. */
+/** These blockers delay a run that has not begun. The run will begin without a person's help. */
 export interface WaitingBlocker {
   kind: "after" | "queued";
   id: string;
@@ -26,23 +29,24 @@ export interface WaitingBlocker {
 }
 
 export interface BlockerFacts {
-  /** The runs of the same bundle that are not archived. */
+  /** These are the runs of the same bundle that are not archived. */
   runs: readonly Run[];
   history: History;
-  /** The pauses of the fleet, and the freezes that are in effect. */
+  /** These are the pauses of the fleet and the freezes that are in effect. */
   fleetPauses: readonly PauseEntry[];
   files: ReadonlyMap<string, SeenRollout>;
   now: number;
 }
 
 /**
- * Every reason why the run may not give its version to further sites. It moves if there is none.
+ * Returns every reason why the run may not give its version to further sites. The run proceeds if
+ * the list is empty.
  */
 export function blockers(run: Run, facts: BlockerFacts): Blocker[] {
   return [...ownBlockers(run, facts), ...otherRollout(run, facts)];
 }
 
-/** Whether the blocker is a pause of the whole fleet, with or without dates. */
+/** Returns true if the blocker is a pause of the whole fleet or a freeze. */
 export function isOfFleet({ kind }: Blocker): boolean {
   return kind === "fleet" || kind === "freeze";
 }
@@ -64,7 +68,7 @@ function storedPauses({ pauses = [] }: Run, kind: Pause["kind"]): Blocker[] {
   return pauses.filter((pause) => pause.kind === kind).map((pause, index) => ({ ...pause, id: `${kind} ${index}` }));
 }
 
-/** An emergency passes a freeze, because it waits for its approvals anyway. */
+/** An emergency run ignores freezes, because it has to wait for its approvals anyway. */
 export function pausesOfFleet({ spec }: Pick<Run, "spec">, entries: readonly PauseEntry[]): PausingBlocker[] {
   const ofKind = (kind: "fleet" | "freeze") =>
     entries
@@ -75,7 +79,10 @@ export function pausesOfFleet({ spec }: Pick<Run, "spec">, entries: readonly Pau
   return [...ofKind("fleet"), ...(spec.lane === "emergency" ? [] : ofKind("freeze"))];
 }
 
-/** A permission ends with the pause of the fleet that it is for, which may be set again later. */
+/**
+ * A run's permission to pass a pause of the fleet ends with that pause, because the same pause may
+ * be set again later.
+ */
 export function withoutEndedPasses(run: Run, fleetPauses: readonly PauseEntry[]): Run {
   if (run.passes === undefined) return run;
   const holding = new Set(pausesOfFleet(run, fleetPauses).map(({ id }) => id));
@@ -91,7 +98,10 @@ function invalidFile({ rollout, stage }: Run, { files }: BlockerFacts): Blocker[
   return [{ kind: "file", id: `file ${file?.commit} ${file?.sha256}`, because: { kind: "file", words } }];
 }
 
-/** Before it begins, a run waits for the rollouts in `after`. Later, only their revert holds it. */
+/**
+ * Before it begins, a run waits for the rollouts in `after`. Once it has begun, it is blocked only
+ * if one of those rollouts takes the version back.
+ */
 function precedingRollouts({ spec, back, stage, target }: Run, { history, now }: BlockerFacts): Blocker[] {
   return (back ? [] : (spec.after ?? [])).flatMap(({ rollout, soak = "0" }): Blocker[] => {
     const at = completedAt(history, rollout, target);
@@ -103,7 +113,7 @@ function precedingRollouts({ spec, back, stage, target }: Run, { history, now }:
       if (forSeconds !== null && forSeconds >= soakSeconds) return [];
       return [{ kind: "after", id: `after ${rollout}`, status: { kind: "after", rollout, forSeconds, soakSeconds } }];
     }
-    // With the same values, the stop itself holds the run.
+    // If the values are the same too, `stoppedVersion` already blocks the run.
     const stop = (at === undefined ? [...history.stops.values()].flat() : []).find(
       ({ run }) =>
         run.rollout === rollout && run.target.digest === target.digest && run.target.values !== target.values,
@@ -145,7 +155,10 @@ function goesFirst(other: Run, run: Run, facts: BlockerFacts): boolean {
   return its < own || (its === own && other.id < run.id);
 }
 
-/** Sites never leave a run, so an answer holds until one of the two runs has more of them. */
+/**
+ * Caches the sites that two runs share. Sites never leave a run, so an entry is valid until one of
+ * the runs gains sites.
+ */
 const SHARED = new WeakMap<Run["plan"], Map<string, { sizes: string; shared: BlockingRun | null }>>();
 
 function sharedSites(run: Run, other: Run): BlockingRun | null {

@@ -10,47 +10,49 @@ import { hasPause, type Run } from "./run.ts";
 import type { SeenRollout } from "./seen-rollout.ts";
 import { type WindowStates, windowsAt } from "./windows.ts";
 
-/** The stored facts of the hub from which its decisions about rollouts follow. */
+/** The hub derives all its decisions about rollouts from these stored facts. */
 export interface HubFacts {
   term: number;
-  /** Why nothing starts after a restore until a person resumes. Null in normal operation. */
+  /** After a restore, this says why nothing starts until a person resumes. Otherwise it is null. */
   restored: string | null;
   fleetPauses: readonly PauseEntry[];
   files: ReadonlyMap<string, SeenRollout>;
-  /** The versions in the fleet repository, without values, by short digest. */
+  /** Maps short digests to the versions in the fleet repository. These targets have no values. */
   published: ReadonlyMap<string, Target>;
-  /** Oldest first. */
+  /** The oldest run comes first. */
   runs: ReadonlyMap<string, Run>;
   archive: ReadonlyMap<string, ArchivedRun>;
 }
 
-/** All that `desiredVersion` reads at one moment, apart from the site. */
+/** Holds everything that `desiredVersion` reads at one moment, apart from the site. */
 export interface BundleFacts {
   bundle: string;
   hub: HubFacts;
   history: History;
-  /** The runs of the bundle that are not archived, by id. */
+  /** Holds the bundle's runs that are not archived, by id. */
   runs: ReadonlyMap<string, RunFacts>;
-  /** The last run of each rollout. The rollout that began last comes first. */
+  /** Lists the last run of each rollout. The rollout that began last comes first. */
   current: readonly RunFacts[];
   now: number;
-  /** The same for all facts from which the same follows for a site that has not changed. */
+  /**
+   * While the fingerprint stays the same, these facts give the same result for an unchanged site.
+   */
   fingerprint: string;
-  /** The part of the fingerprint on which the history depends. */
+  /** The history depends only on this part of the fingerprint. */
   historyKey: string;
 }
 
 export interface RunFacts {
   run: Run;
-  /** The `versionKey` of its target. */
+  /** This is the `versionKey` of the run's target. */
   version: string;
   blockers: readonly Blocker[];
   windows: WindowStates;
 }
 
 /**
- * `runs`: those of the bundle that are not archived. `before` only saves time: the history is made
- * from all runs that there ever were, and windows are slow to compute.
+ * `runs` are the bundle's runs that are not archived. `before` is only a cache: the history is
+ * built from every run that ever existed, and windows are slow to compute.
  */
 export function bundleFacts(
   bundle: string,
@@ -98,7 +100,7 @@ function historyKeyOf({ id, begunAt, stage, revert, abort, superseded }: Run): s
   return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${abort?.at} ${superseded?.by}`;
 }
 
-/** For commands and previews, which build on no earlier pass. */
+/** Builds the facts from scratch, for commands and previews that have no earlier pass to reuse. */
 export function factsOfBundle(bundle: string, hub: HubFacts, now: number): BundleFacts {
   const runs = [...hub.runs.values()].filter(({ target }) => target.bundle === bundle);
   return bundleFacts(bundle, runs, hub, now);
@@ -109,23 +111,26 @@ export function lastRunOf({ current }: BundleFacts, rollout: string): Run | unde
 }
 
 /**
- * After a restore, what people asked for in an earlier term may have been undone since. So it moves
- * no site until a person has resumed the rollout.
+ * After a restore, a request from an earlier term may have been undone since the backup was made.
+ * Such a request therefore moves no site until a person has resumed the rollout.
  */
 export function isFromBackup(term: number, rollout: string, facts: BundleFacts): boolean {
   if (term >= facts.hub.term) return false;
   return facts.hub.restored !== null || hasPause(lastRunOf(facts, rollout) ?? {}, "restore");
 }
 
-/** The content with this digest, which may be shortened; undefined if the hub does not know it. */
+/**
+ * Finds the content with this full or short digest. Returns undefined if the hub does not know it.
+ */
 export function contentOf(digest: string, { published, runs }: HubFacts): Target | undefined {
   const short = shortenDigest(digest);
   return published.get(short) ?? [...runs.values()].find(({ target }) => target.digest.startsWith(short))?.target;
 }
 
 /**
- * A version that a site has reported, as the hub can assign it; undefined if it cannot. A version
- * that no run had, as from a USB drive, has values that the hub may know from another version.
+ * Returns the target with which the hub can assign a version that a site has reported, or undefined
+ * if there is none. If no run had the version, for example because it came from a USB drive, the
+ * hub may know its values from another version.
  */
 export function targetOf(
   reported: { digest: string; values: string },

@@ -1,19 +1,21 @@
 import type { Run } from "./run.ts";
 
 /**
- * The four figures of DORA (dora.dev) for the deployments of a bundle. A deployment is a run that
- * began to update sites.
+ * These are the four DORA metrics (dora.dev) for a bundle. A deployment is a run that began to
+ * update sites.
  */
 export interface Delivery {
-  /** Runs that completed. */
+  /** Counts the runs that completed. */
   deployments: number;
-  /** Median time from the commit to the completed run; null where none completed. */
+  /**
+   * This is the median time from the Git commit to the run's completion, or null if none completed.
+   */
   leadTimeMs: number | null;
-  /** Share of the runs that failed, of those that completed or failed; null where there is none. */
+  /** This is the share of failed runs among those that completed or failed, or null without any. */
   failureRatio: number | null;
   /**
-   * Median time from a failure until the sites were updated or back on the old version; null where
-   * none has got there.
+   * This is the median time from a failure until the sites were updated or rolled back. It is null
+   * if no failure has been resolved.
    */
   restoreTimeMs: number | null;
 }
@@ -23,12 +25,14 @@ export const DELIVERY_WINDOW_MS = 30 * 86_400_000;
 
 type FinishedRun = Pick<Run, "rollout" | "startedAt" | "begunAt" | "committedAt" | "milestones" | "phase">;
 
-/** `runs`: of one bundle, oldest first. Counts what happened after `since`. */
+/**
+ * Counts what happened after `since`. `runs` must belong to one bundle and be sorted oldest first.
+ */
 export function deliveryOf(runs: readonly FinishedRun[], since: number): Delivery {
   const begun = runs.filter((run) => run.begunAt !== undefined).map((run) => ({ run, ...milestonesOf(run) }));
   const completed = begun.filter(({ completed: at }) => at !== undefined && at >= since);
   const failed = begun.filter(({ failed: at }) => at !== undefined && at >= since);
-  // The clock of a committer may be ahead.
+  // The committer's clock may be ahead, which must not give a negative time.
   const leadTimes = completed.map(({ run, completed: at = 0 }) => Math.max(0, at - (run.committedAt ?? run.startedAt)));
   const restoreTimes = failed.flatMap((failure) => {
     const { run, failed: failedAt = 0, reverted } = failure;
@@ -45,7 +49,10 @@ export function deliveryOf(runs: readonly FinishedRun[], since: number): Deliver
   };
 }
 
-/** Runs of 0.1.0 have no milestones, but the last one of a rollout still shows how it ended. */
+/**
+ * Runs stored by 0.1.0 have no milestones, but the phase of a rollout's last run still shows how it
+ * ended.
+ */
 function milestonesOf({ milestones, phase }: FinishedRun): NonNullable<Run["milestones"]> {
   if (milestones !== undefined) return milestones;
   if (phase.kind === "completed") return { completed: phase.at };

@@ -12,22 +12,22 @@ import { rolloutOf, runNumber } from "./run-id.ts";
 import { holdOfBundle, isUpdating, requestFor, type SiteState } from "./sites/evidence.ts";
 import { isRevertedAt, usableRecord, type WayBack, wayBack } from "./way-back.ts";
 
-/** Which version and site record a site should run of one bundle, and why. */
+/** Says which version and site record a site should run for one bundle, and why. */
 export interface Desired {
   reason: "pinned" | "admitted" | "going-back" | "finishing" | "staying";
-  /** Null where the site should start nothing, and the hub cannot name what it runs. */
+  /** This is null if the site should start nothing and the hub cannot name what the site runs. */
   revision: Revision | null;
-  /** The run that decides about the site. */
+  /** This run decides what the site runs. */
   owner: RunFacts | undefined;
-  /** Why that run does not admit the site; null if it does, or if there is no such run. */
+  /** Says why the owner does not admit the site. It is null if it does, or if there is no owner. */
   waits: Wait | null;
-  /** Set where a revert covers the version that the site has. */
+  /** This is set if a revert covers the version that the site has. */
   wayBack: WayBack | null;
 }
 
 const PINNED: Wait = { reason: "pinned" };
 
-/** The first rule that matches decides. `takePlace` says whether the pace of a run has room. */
+/** The first rule that matches decides. `takePlace` says whether a run's pace has a free slot. */
 export function desiredVersion(site: SiteState, facts: BundleFacts, takePlace: TakePlace): Desired {
   const owner = ownerOf(site, facts);
   const pin = activePin(site, facts);
@@ -42,7 +42,7 @@ export function desiredVersion(site: SiteState, facts: BundleFacts, takePlace: T
     return { reason: "admitted", revision: admitted, owner, waits: null, wayBack: null };
   }
 
-  // A site that is next in line for its run need not go back first.
+  // A site that only waits for a slot in its run's pace need not roll back first.
   const way = admitted?.reason === "pace" && site.sent?.kind !== "return" ? null : wayBack(site, facts);
   if (way?.kind !== "back") return withoutMove(site, facts, { owner, waits: admitted, wayBack: way });
   const { target, record, mayGoDown, run } = way;
@@ -60,7 +60,10 @@ export function desiredVersion(site: SiteState, facts: BundleFacts, takePlace: T
   return { reason: "going-back", revision, owner, waits: admitted, wayBack: way };
 }
 
-/** A pin ends when the file names another version, or another rollout begins to bring one. */
+/**
+ * A pin ends when the rollout file names another version, or when another rollout begins to bring
+ * the site a different version.
+ */
 export function activePin({ member, asked }: SiteState, { history, runs }: BundleFacts): Pin | undefined {
   const pin = asked?.pin;
   if (pin === undefined) return undefined;
@@ -73,7 +76,7 @@ export function activePin({ member, asked }: SiteState, { history, runs }: Bundl
   return isSameFile && !isTakenOver ? pin : undefined;
 }
 
-/** Null while a hold or a restore keeps the site where it is. */
+/** Returns null while a hold or a restore keeps the site on its current version. */
 function pinnedRevision(pin: Pin, site: SiteState, facts: BundleFacts): Revision | null {
   const { member, item, bundle } = site;
   if (holdOfBundle(member.site, bundle) !== null || isFromBackup(pin.term, rolloutOf(pin.run), facts)) return null;
@@ -83,7 +86,7 @@ function pinnedRevision(pin: Pin, site: SiteState, facts: BundleFacts): Revision
   return { target, record, run, mayStart: true, mayGoDown: true, retry: request?.retry };
 }
 
-/** The rules `finishing` and `staying`: the site gets no other version. */
+/** Applies the rules `finishing` and `staying`, under which the site gets no other version. */
 function withoutMove(site: SiteState, facts: BundleFacts, why: Pick<Desired, "owner" | "waits" | "wayBack">): Desired {
   const { item, sent } = site;
   if (item === undefined) return { reason: "staying", revision: forEmptyMachine(site, facts), ...why };
@@ -91,7 +94,7 @@ function withoutMove(site: SiteState, facts: BundleFacts, why: Pick<Desired, "ow
     const mayStart = sent?.kind === "return" && sent.ended === undefined && isReportOf(item, sent);
     return { reason: "finishing", revision: named(item, item.record, mayStart, site, facts), ...why };
   }
-  // The assignment goes on naming a version that has failed, so that people see what is wanted.
+  // The assignment keeps naming a version that has failed, so that people see which one is wanted.
   const outcome = why.owner?.run.sites.get(site.member.id)?.outcome ?? "pending";
   const isWanted = sent !== undefined && sent.run === why.owner?.run.id && why.owner.run.revert === undefined;
   if (
@@ -110,7 +113,10 @@ function withoutMove(site: SiteState, facts: BundleFacts, why: Pick<Desired, "ow
   return { reason: "staying", revision: named(item, item.record, isConfirmed(site, facts), site, facts), ...why };
 }
 
-/** What keeps a newer record from a site that stays on its version; null if nothing does. */
+/**
+ * Returns the reason why a site that stays on its version cannot get a newer site record, or null
+ * if it can.
+ */
 export function whyNoRedeploy(site: SiteState, owner: RunFacts | undefined, { hub }: BundleFacts): Wait | null {
   if (holdOfBundle(site.member.site, site.bundle) !== null) return { reason: "held" };
   if (owner === undefined) return hub.fleetPauses.length > 0 || hub.restored !== null ? { reason: "blocked" } : null;
@@ -124,8 +130,9 @@ export function whyNoRedeploy(site: SiteState, owner: RunFacts | undefined, { hu
 const OWN_PAUSES: ReadonlySet<string> = new Set(["person", "gate", "file"]);
 
 /**
- * A machine that has lost its disk, or replaces another, gets the last good version of its site. It
- * gets the reverted one on which the site stayed only if another bundle there requires that.
+ * A machine that has lost its disk or replaces another machine gets its site's last known good
+ * version. If the site had stayed on a reverted version, the machine gets that version only if
+ * another bundle at the site requires it.
  */
 function forEmptyMachine(site: SiteState, facts: BundleFacts): Revision | null {
   const { member, bundle, sent } = site;
@@ -142,8 +149,9 @@ function forEmptyMachine(site: SiteState, facts: BundleFacts): Revision | null {
 }
 
 /**
- * Whether the site certainly runs what it has reported. If it was sent something else, it may have
- * begun that without a report, and naming its old version would take it back.
+ * Returns true if the site certainly runs what it has reported. If the hub sent it another version,
+ * the site may have started that version without a report, and assigning the old version would then
+ * roll it back.
  */
 function isConfirmed({ member, item, sent }: SiteState, { hub }: BundleFacts): boolean {
   const acknowledged: VersionOrder = member.site.report?.body.assignment ?? [1, 0];
@@ -152,7 +160,10 @@ function isConfirmed({ member, item, sent }: SiteState, { hub }: BundleFacts): b
   return !isOver && (sent.ended === undefined || compareVersionOrder(acknowledged, sent.ended) >= 0);
 }
 
-/** A version that the site has or had. Null where no rollout of the site has had it. */
+/**
+ * Builds the revision for a version that the site has or had. Returns null if none of the site's
+ * rollouts has had that version.
+ */
 function named(
   version: { digest: string; values: string },
   record: number,

@@ -8,32 +8,40 @@ import { withRevert } from "./revert.ts";
 import { isAutomatic, type Run } from "./run.ts";
 import { describeStop } from "./run-status.ts";
 
-/** What it means that a rollout file names another target than the last run of its rollout. */
+/**
+ * This file decides what it means when a rollout file names another target than the rollout's last
+ * run.
+ */
 
-/** Whether a file with this target goes back from the last run: down, or to earlier values. */
+/**
+ * Returns true if this target goes back from the last run, to a lower version or to earlier values.
+ */
 export function goesBack(last: Run, target: Target, history: History): boolean {
   if (last.target.bundle !== target.bundle) return false;
   if (last.target.digest !== target.digest) return compareVersionOrder(target.pair, last.target.pair) < 0;
   const version = versionKey(target);
-  // Values that only a commit has replaced are an ordinary choice, as a number of replicas is.
+  // Values that were only replaced by a Git commit are an ordinary choice, such as a number of
+  // replicas, so choosing them again is not a return.
   const wasReplaced = history.stops.get(version)?.every(({ run }) => run.revert?.because.kind === "file") === true;
   const named = [...(history.rollouts.get(last.rollout)?.versions.keys() ?? [])];
   return !wasReplaced && named.includes(version) && named.indexOf(version) < named.indexOf(versionKey(last.target));
 }
 
-/** Whether the file asks for a version that the last run did not have, and does not go back. */
+/**
+ * Returns true if the file asks for a version that the last run did not have, without going back.
+ */
 export function goesUp(last: Run | undefined, target: Target, history: History): boolean {
   if (last?.target.bundle !== target.bundle || versionKey(last.target) === versionKey(target)) return false;
   return !goesBack(last, target, history) && !repeatsStopped(last, target, history);
 }
 
-/** Other values do not make content good that was stopped, and has never completed. */
+/** Content that was stopped and has never completed stays stopped, even with other values. */
 function repeatsStopped(last: Run, target: Target, history: History): boolean {
   if (last.target.digest !== target.digest || (last.revert ?? last.abort) === undefined) return false;
   return last.target.values === target.values || completedAt(history, last.rollout, target) === undefined;
 }
 
-/** A file that goes back reverts what it replaces, whether or not it can start a run itself. */
+/** A file that goes back reverts the run that it replaces, even if the file cannot start a run. */
 export function revertedByFile(last: Run, target: Target, facts: BundleFacts, fleet: Fleet): Run {
   const { revert } = last;
   const isReverted = revert?.covers === "rollout" && !isAutomatic(revert) && revert.isAborted !== true;
@@ -42,7 +50,10 @@ export function revertedByFile(last: Run, target: Target, facts: BundleFacts, fl
   return withRevert(last, { because: { kind: "file", words }, covers: "rollout" }, facts, fleet);
 }
 
-/** Why a file that does not go up starts no run; null if it starts one. */
+/**
+ * For a file that does not go up, returns the reason why it starts no run, or null if it starts
+ * one.
+ */
 export function whyNoRun(last: Run, target: Target, history: History): string | null {
   const { rollout } = last;
   const fix = `name another version, or start it again: \`skerry rollout start ${rollout}\``;

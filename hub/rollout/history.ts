@@ -3,22 +3,31 @@ import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "./archived-run.ts";
 import { runNumber } from "./run-id.ts";
 
-/** What all runs of one bundle say about its versions. Versions are named by their `versionKey`. */
+/**
+ * Summarizes what all runs of one bundle say about its versions. Each version is identified by its
+ * `versionKey`.
+ */
 export interface History {
-  /** The stops that still hold, by version. A stop ends when its version has completed again. */
+  /** Lists the stops in effect, by version. A stop ends when its version has completed again. */
   stops: ReadonlyMap<string, readonly Stop[]>;
-  /** By digest, oldest first. A completion no longer counts once its rollout has stopped it. */
+  /**
+   * Lists the completions by digest, oldest first. A completion is dropped when its rollout stops
+   * the version.
+   */
   completions: ReadonlyMap<string, readonly Completion[]>;
-  /** By version, the newest run that had it. */
+  /** Maps each version to the newest run that had it. */
   lastRuns: ReadonlyMap<string, AnyRun>;
   rollouts: ReadonlyMap<string, RolloutHistory>;
 }
 
-/** A run was reverted or aborted, so its version reaches no further site in any rollout. */
+/**
+ * Records that a run was reverted or aborted, so that no rollout gives its version to further
+ * sites.
+ */
 export interface Stop {
   id: string;
   run: AnyRun;
-  /** The rollouts in which a person has asked for the version again. */
+  /** In these rollouts, a person has asked for the version again. */
   liftedIn: ReadonlySet<string>;
 }
 
@@ -26,18 +35,23 @@ export interface Completion {
   rollout: string;
   version: string;
   at: number;
-  /** Undefined for runs that a hub before 0.5.0 has archived. */
+  /** This is undefined for runs that a hub before 0.5.0 has archived. */
   selector: LabelSelector | undefined;
 }
 
 export interface RolloutHistory {
-  /** The rollout takes sites down from versions up to this one. */
+  /**
+   * This is the rollout's highest version. The rollout may downgrade sites from versions up to it.
+   */
   highest: VersionOrder;
-  /** When its newest run that has begun did so; 0 if none has. */
+  /** Says when a run of the rollout last began, or is 0 if none has begun. */
   begunAt: number;
-  /** The number of the run since which the file has named the same version. */
+  /** The file has named the same version since the run with this number. */
   sameVersionSince: number;
-  /** The id of its last run with each version, in the order in which the file first named them. */
+  /**
+   * Maps each version to the id of its last run, in the order in which the file first named the
+   * versions.
+   */
   versions: ReadonlyMap<string, string>;
 }
 
@@ -84,24 +98,29 @@ export function stopId({ id, revert }: Pick<AnyRun, "id" | "revert">): string {
   return `${id} ${revert === undefined ? "abort" : "revert"}`;
 }
 
-/** The end of a run that brought only site records says nothing against its version. */
+/** Ending a run that only brought newer site records says nothing against the run's version. */
 function stopsVersion({ revert, abort, repeats }: AnyRun): boolean {
   return repeats === "records" ? revert?.covers === "rollout" : revert !== undefined || abort !== undefined;
 }
 
-/** The stops that keep this version from the sites of a rollout. */
+/** Returns the stops that keep this version from the sites of a rollout. */
 export function stopsOf({ stops }: History, version: string, rollout: string): readonly Stop[] {
   return stops.get(version)?.filter(({ liftedIn }) => !liftedIn.has(rollout)) ?? [];
 }
 
-/** The times that this version has passed all waves; none while it is stopped anywhere. */
+/**
+ * Returns each time that this version passed all waves, or nothing while it is stopped anywhere.
+ */
 export function completionsOf(history: History, target: { digest: string; values: string }): readonly Completion[] {
   const version = versionKey(target);
   if (history.stops.has(version)) return [];
   return (history.completions.get(target.digest) ?? []).filter((each) => each.version === version);
 }
 
-/** When a rollout first completed with this content, with any values; undefined if it has not. */
+/**
+ * Returns when a rollout first completed with this content and any values, or undefined if it never
+ * did.
+ */
 export function completedAt(history: History, rollout: string, { digest }: { digest: string }): number | undefined {
   return history.completions.get(digest)?.find((each) => each.rollout === rollout)?.at;
 }

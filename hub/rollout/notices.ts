@@ -4,7 +4,7 @@ import { describePause, pauseDetails } from "./pause-text.ts";
 import { openWave, type Phase, type Run } from "./run.ts";
 import { describeRollback } from "./run-status.ts";
 
-/** An event of a run, for people. */
+/** Describes an event of a run for people to read. */
 export interface RunNotice {
   words: string;
   site: string | null;
@@ -18,7 +18,7 @@ const FAILED: Partial<Record<SiteOutcome, string>> = {
   timedOut: "timed out",
 };
 
-/** Each new phase, wave and failed site is named once. */
+/** Each new phase, wave and failed site gets exactly one notice. */
 export function noticesOf(before: Run, after: Run): RunNotice[] {
   const failures = after.sites.changedSince(before.sites).flatMap((index): RunNotice[] => {
     const { outcome, code, returnTo, notReady } = after.sites.at(index);
@@ -35,7 +35,7 @@ export function noticesOf(before: Run, after: Run): RunNotice[] {
   return [...failures, { words, site: null, code: null, ...(who !== null && { who }) }];
 }
 
-/** The person who brought the run into this phase. */
+/** Returns the person who brought the run into this phase. */
 function actorOf(phase: Phase): string | null {
   if (phase.kind === "aborted") return phase.who;
   return "because" in phase && phase.because.kind === "person" ? phase.because.who : null;

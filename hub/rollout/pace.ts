@@ -10,9 +10,9 @@ export interface CountedRun {
 }
 
 /**
- * How many more sites of a run may begin now. `others` are the runs of the same rollout that move
- * sites, such as an earlier rollback, and use up places too. Offline sites use no place: a region
- * without power does not stop the rollout.
+ * Returns how many more sites of a run may start. `others` are the runs of the same rollout that
+ * also move sites, such as an earlier rollback, and they use up slots too. Offline sites use no
+ * slot, so a power cut in one region does not stop the rollout.
  */
 export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: number): number {
   const { run, counts } = own;
@@ -20,7 +20,7 @@ export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: n
   if (pace === undefined) return Number.POSITIVE_INFINITY;
   const { concurrent = Number.POSITIVE_INFINITY, perMinute = Number.POSITIVE_INFINITY, ramp } = pace;
   const done = counts.count(null, [run.revert === undefined ? "succeeded" : "reverted"]);
-  // A preparation changes nothing at a site, so it does not need others that succeeded before.
+  // The ramp does not apply while sites prepare, because preparing changes nothing at a site.
   const isRamped = ramp !== undefined && run.stage.kind !== "preparing";
   const rampLimit = isRamped ? Math.max(1, Math.ceil(ramp * done)) : Number.POSITIVE_INFINITY;
   const all = [own, ...others];
@@ -29,7 +29,7 @@ export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: n
   return Math.max(0, Math.min(rampLimit - sitesOnTheirWay(own), concurrent - updating, perMinute - started));
 }
 
-/** The sites that a reverted run still brings forward take no place from those that go back. */
+/** In a reverted run, sites that are still updating take no slot from sites that roll back. */
 function sitesOnTheirWay({ run, counts }: CountedRun): number {
   return counts.count(null, [...UPDATING, "preparing"], [run.revert === undefined ? "out" : "back"]);
 }
@@ -39,7 +39,7 @@ export function recordAssignments(run: Run, count: number, now: number): Run {
   return { ...run, given: [...recentAssignments(run, now), ...Array.from({ length: count }, () => now)] };
 }
 
-/** When `perMinute` next has room for another site. */
+/** Returns when `perMinute` next allows another site to start. */
 export function nextFreeSlot(run: Run, now: number): number {
   return Math.min(Number.POSITIVE_INFINITY, ...recentAssignments(run, now).map((at) => at + MINUTE_MS));
 }

@@ -23,17 +23,23 @@ import { preparesFirst } from "./sites/readiness.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 import { UPDATING } from "./sites/site-progress.ts";
 
-/** The run with one more fact, such as the next open wave, or else the status in which it waits. */
+/**
+ * Holds either the run with one more fact, such as the next open wave, or the status in which the
+ * run waits.
+ */
 export type Transition = { run: Run } | { status: RunStatus };
 
 export interface GateContext {
   facts: BundleFacts;
   fleet: Fleet;
-  /** The sites for which a hub waits after its start. Until they are back, no gate is judged. */
+  /**
+   * Describes the sites that a hub waits for after its start. No gate is evaluated until they are
+   * back.
+   */
   reconnecting: ReconnectStatus | null;
 }
 
-/** The run once it has begun; null while it may not. This needs no report of a site. */
+/** Begins the run, or returns null if it may not begin yet. No report from a site is needed. */
 export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: GateContext): Run | null {
   const mayBegin = run.stage.kind === "planned" && run.superseded === undefined && blockers.length === 0;
   if (!mayBegin || reconnecting !== null || missingApproval(run, 0) !== null) return null;
@@ -41,7 +47,7 @@ export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: Gate
   return preparesFirst(run) ? { ...run, begunAt: now, stage: { kind: "preparing" } } : enterWave(run, 0, now);
 }
 
-/** For a run that is neither aborted nor superseded, and that has begun if it may. */
+/** The run must be neither aborted nor superseded, and the caller must have tried `begin` first. */
 export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContext): Transition {
   const { run, blockers } = seen;
   const { stage, revert } = run;
@@ -54,7 +60,7 @@ export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContex
       : followRevert(run, revert, counts, context);
   }
   if (stage.kind === "completed" && !hasPause(run, "restore")) return { status: completedStatus(seen, counts, facts) };
-  // Failures count during a pause, too. The reports that a restored hub has may be out of date.
+  // Failures count during a pause too, but not after a restore, when the reports may be outdated.
   const isJudged = stage.kind === "rolling" && reconnecting === null && !hasPause(run, "restore");
   const verdict = isJudged ? judgeWaves(run, stage.wave, counts, blockers.length > 0) : null;
   const stopped = verdict?.kind === "pause" ? afterFailures(run, verdict.because, context) : run;
@@ -76,7 +82,7 @@ function leavePreparing(run: Run, counts: SiteCounts, now: number): Transition {
   };
 }
 
-/** Failures in earlier waves stop the run too. For a blocked run, only failures matter. */
+/** Failures in earlier waves also stop the run. For a blocked run, only failures matter. */
 function judgeWaves(run: Run, current: number, counts: SiteCounts, isBlocked: boolean): GateVerdict | null {
   const offline = isBlocked ? null : tooManyOffline(run, counts);
   if (offline !== null) return { kind: "pause", because: offline };
@@ -87,18 +93,20 @@ function judgeWaves(run: Run, current: number, counts: SiteCounts, isBlocked: bo
   const wave = run.plan.waves[current];
   if (wave === undefined) return { kind: "pass" };
   const verdict = waveGate({ ...wave, index: current, soakSeconds: soakOf(run, wave) }, counts, run.spec);
-  // The last wave protects no further site, so it may be left without sites.
+  // The last wave protects no further sites, so it may pass even if it has no sites left.
   const isLast = current > 0 && current === run.plan.waves.length - 1;
   if (isLast && verdict.kind === "pause" && verdict.because.kind === "nobody") return { kind: "pass" };
   return isBlocked && !(verdict.kind === "pause" && isFailure(verdict.because)) ? null : verdict;
 }
 
 /**
- * Reverts the run if its file asks for that after failures, and else pauses it. A return pauses.
+ * Reverts the run if its file asks for that after failures, and otherwise pauses it. A return is
+ * always paused.
  */
 function afterFailures(run: Run, because: PauseReason, { facts, fleet }: GateContext): Run {
   const { then, over } = run.spec.failure;
-  // The other sites of a wave that cannot pass need not end first: the share cannot get lower.
+  // If a wave cannot pass, there is no need to wait for its other sites once the failures exceed
+  // the limit for the whole wave. Their share cannot get lower.
   const hasFailed =
     because.kind === "failures" ||
     (because.kind === "cannotPass" && exceeds(because.failed.length, over, because.counted));
@@ -111,7 +119,8 @@ function afterFailures(run: Run, because: PauseReason, { facts, fleet }: GateCon
 
 function blockedStatus(seen: RunFacts, counts: SiteCounts, facts: BundleFacts): RunStatus {
   const waiting = seen.blockers.find((blocker) => "status" in blocker);
-  // A run that waits for `after` can go on by itself, also if that rollout has stopped the version.
+  // A run that waits for a rollout in `after` can continue by itself, even if that rollout has
+  // stopped the version.
   const isSelfEnding = (kind: string) => kind === "stopped" && waiting?.kind === "after";
   const [why, ...also] = seen.blockers.flatMap((each) =>
     "because" in each && !isSelfEnding(each.kind) ? [each.because] : [],
@@ -122,7 +131,7 @@ function blockedStatus(seen: RunFacts, counts: SiteCounts, facts: BundleFacts): 
   return { kind: "paused", why, ...more, ...sitesKeeping(seen.run, counts, facts) };
 }
 
-/** The sites that stay on a reverted version, because the revert does not cover them. */
+/** Lists the sites that stay on a reverted version because the revert does not cover them. */
 function sitesKeeping({ target, rollout }: Run, counts: SiteCounts, { history }: BundleFacts) {
   const isReverted = stopsOf(history, versionKey(target), rollout).some(({ run }) => run.revert !== undefined);
   const keeping = isReverted ? counts.sample(null, ["succeeded"], ["out"]) : undefined;

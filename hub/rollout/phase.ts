@@ -4,7 +4,10 @@ import { isFailure, type Milestones, openWave, type Phase, type Run } from "./ru
 
 const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
 
-/** The run with the phase that shows this status. It is the same object if the phase stays. */
+/**
+ * Returns the run with the phase that shows this status, or the same object if the phase is
+ * unchanged.
+ */
 export function withPhase(run: Run, status: RunStatus, now: number): Run {
   const [before, phase] = [run.phase, phaseOf(run, status, now)];
   const isSame =
@@ -27,7 +30,7 @@ function phaseOf(run: Run, status: RunStatus, now: number): Phase {
   if (stage.kind === "planned" || stage.kind === "completed") return stage;
   const wave = openWave(run);
   if (wave === null) return { kind: "preparing", since: now };
-  // While a hub waits for its sites after a start, no gate is judged.
+  // No gate is evaluated while a hub waits for its sites after a start.
   const isJudged = status.kind in STEPS && !("returning" in status);
   const lastStep = phase.kind === "rolling" && phase.wave === wave ? phase.step : "opening";
   return { kind: "rolling", wave, step: isJudged ? STEPS[status.kind as keyof typeof STEPS] : lastStep, since: now };
@@ -39,12 +42,12 @@ function milestoneOf(phase: Phase): keyof Milestones | null {
   return phase.kind === "reverting" || phase.kind === "aborted" ? "failed" : null;
 }
 
-/** Start of the phase, or of its step. */
+/** Returns when the phase, or the current step of the phase, started. */
 export function phaseSince({ phase, startedAt }: Pick<Run, "phase" | "startedAt">): number {
   return "since" in phase ? phase.since : "at" in phase ? phase.at : startedAt;
 }
 
-/** Of a run that was aborted or superseded. */
+/** Returns the status of a run that was aborted or superseded. */
 export function finalStatus({ abort, superseded }: Pick<Run, "abort" | "superseded">): RunStatus {
   if (abort !== undefined) return { kind: "aborted", who: abort.who, reason: abort.reason };
   return { kind: "superseded", by: superseded?.by ?? "" };

@@ -2,8 +2,8 @@ import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Run } from "./run.ts";
 
 /**
- * Of the sites that were connected before the hub started: how many are back, and the first that
- * are not.
+ * Says how many of the sites that were connected before the hub started are back, and names the
+ * first few that are still missing.
  */
 export interface ReconnectStatus {
   reconnected: number;

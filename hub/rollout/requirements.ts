@@ -6,15 +6,15 @@ import { contentOf, type HubFacts } from "./bundle-facts.ts";
 import { isUpdating } from "./sites/evidence.ts";
 
 export interface UnmetRequirement {
-  /** For people. */
+  /** Explains the unmet requirement to people. */
   why: string;
-  /** Set where this other bundle needs the version that the site runs now. */
+  /** Names the other bundle, if that bundle needs the version that the site runs. */
   neededBy?: string;
 }
 
 /**
- * Why `requires` keeps the target from the site; null if it does not. The site checks this again,
- * also for versions that the hub does not know.
+ * Returns the reason why `requires` keeps the target from the site, or null if it does not. The
+ * site repeats this check, including for versions that the hub does not know.
  */
 export function unmetRequirementAt(member: FleetMember, target: Target, hub: HubFacts): UnmetRequirement | null {
   const { site, assigned } = member;
@@ -29,7 +29,7 @@ export function unmetRequirementAt(member: FleetMember, target: Target, hub: Hub
   if (unmet !== null) {
     return { why: `it needs ${unmet.bundle} ${unmet.atLeast} or newer, and the site has ${unmet.has ?? "none"}` };
   }
-  // An update that is under way, or that may begin at any moment, needs its bundles just as much.
+  // The requirements of updates that are under way, or that may begin at any moment, count too.
   const mayBegin = Object.entries(assigned).filter(([bundle, { ended }]) => bundle !== target.bundle && !ended);
   const coming = [...others.filter(isUpdating), ...mayBegin.map(([, each]) => each)];
   for (const versions of [committed, byBundle(coming.map(({ digest }) => contentOf(digest, hub)))]) {

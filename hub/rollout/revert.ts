@@ -10,30 +10,32 @@ import type { Revert, Run } from "./run.ts";
 import { itemOf, siteState } from "./sites/evidence.ts";
 import type { Destination } from "./way-back.ts";
 
-/** What a revert does, for people who decide about it. */
+/** Describes what a revert would do, for the people who decide about it. */
 export interface RollbackPreview {
-  /** Sites that go back. */
+  /** Counts the sites that would roll back. */
   sites: number;
-  /** Further sites that have rolled back already, for example on their own after a failure. */
+  /**
+   * Counts further sites that have already rolled back, for example on their own after a failure.
+   */
   alreadyBack?: number;
-  /** Of `sites`, those where a phase with `noReturn` has migrated the data. */
+  /** Says at how many of the `sites` a phase with `noReturn` has migrated the data. */
   migrated?: number;
-  /** Sites that took the version and cannot go back. */
+  /** Lists the sites that took the version and cannot roll back. */
   left: readonly ExcludedSite[];
-  /** Jobs that ran, and are not undone. */
+  /** Lists the Jobs that ran, because a rollback does not undo them. */
   jobs: readonly FinishedJob[];
 }
 
 type Scope = Pick<Revert, "because" | "covers">;
 
-/** A person's revert of a run that brought only newer site records takes back only these. */
+/** If a run only brought newer site records, a person's revert takes back only those records. */
 export function scopeOfPerson({ repeats }: Run, because: PauseReason): Scope {
   return { because, covers: repeats === "records" ? "changed" : "rollout" };
 }
 
 /**
- * Marks the version of the run as reverted. The last run of a rollout then shows its rollback,
- * also if it was aborted before.
+ * Marks the run's version as reverted. If the run is the last of its rollout, it then shows the
+ * rollback, even if it was aborted before.
  */
 export function withRevert(run: Run, scope: Scope, facts: BundleFacts, fleet: Fleet): Run {
   const { jobs } = preview(run, scope, facts, fleet.values());
@@ -44,14 +46,15 @@ function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: Bu
   const { abort: _, ...revived } = run;
   return {
     ...(run.superseded === undefined ? revived : run),
-    // The sites that the run has just started take no place from those that go back.
+    // Sites that the run has just started must take no slot from the sites that roll back.
     ...(run.given !== undefined && run.revert === undefined && { given: [] }),
     revert: { ...scope, jobs, at: now, term: hub.term },
   };
 }
 
 /**
- * What a person's revert of the run would do at these sites. For a return, it is what that does.
+ * Previews what a person's revert of the run would do at these sites. For a run that is a return,
+ * the preview shows what the return itself does.
  */
 export function rollbackPreview(run: Run, facts: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
   if (!run.back) return preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, members);
@@ -60,7 +63,10 @@ export function rollbackPreview(run: Run, facts: BundleFacts, members: Iterable<
   return { sites, left: run.plan.left.filter(({ site }) => ids.has(site)), jobs: run.ran ?? [] };
 }
 
-/** The preview is `desiredVersion` with one more fact, so it cannot differ from the real revert. */
+/**
+ * The preview calls `desiredVersion` with the revert added to the facts, so it cannot differ from
+ * the real revert.
+ */
 function preview(run: Run, scope: Scope, before: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
   const { bundle, hub, now } = before;
   const runs = [...before.runs.values()].map((each) =>
@@ -88,14 +94,18 @@ function preview(run: Run, scope: Scope, before: BundleFacts, members: Iterable<
   };
 }
 
-/** A site that has accepted the version and has not begun it still has to be called back. */
+/**
+ * A site that has accepted the version but not started it does not count as back, because the hub
+ * still has to withdraw the version.
+ */
 function isBack(item: ReportItem | undefined, { target, record }: Destination): boolean {
   return item?.state === "reverted" && isReportOf(item, { ...target, record });
 }
 
 /**
- * The version that most sites of the run have after its rollback, of those that are not stopped.
- * The sites that went back do not decide alone, because canaries may have been ahead of the fleet.
+ * Returns the version that most of the run's sites have after the rollback, ignoring stopped
+ * versions. All sites count, not only those that rolled back, because canaries may have been ahead
+ * of the fleet.
  */
 export function mostCommonVersion(run: Run, { history, bundle }: BundleFacts, fleet: Fleet): Revert["forNewSites"] {
   const versions = [...run.sites].flatMap(([site, { returnTo }]) => {

@@ -1,17 +1,17 @@
 import type { Target } from "../common/waves/plan.ts";
 
-/** A version with a site record, as the hub gives it to one site. */
+/** A revision is a version together with a site record, as the hub gives it to one site. */
 export interface Revision {
   target: Target;
   record: number;
-  /** The run in whose name the site gets it. */
+  /** The site gets the revision in the name of this run. */
   run: string;
-  /** False where the site may only go on with it, if it has it already. */
+  /** If this is false, the site may only continue with the revision if it already has it. */
   mayStart: boolean;
-  /** The site may start it also if it has committed a higher version. */
+  /** If this is true, the site may start the revision even after committing a higher version. */
   mayGoDown: boolean;
-  /** Identifies the last request of a person to try it again although it has failed there. */
+  /** Identifies a person's last request to retry the revision after it failed at the site. */
   retry?: number | undefined;
-  /** When the window of the site closes. */
+  /** Says when the site's window closes. */
   startBefore?: number | undefined;
 }

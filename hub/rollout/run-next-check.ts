@@ -9,14 +9,14 @@ const SECOND_MS = 1_000;
 const MINUTE_MS = 60_000;
 
 /**
- * When the run needs its next step if nothing happens before; infinity: never. Each use of `now` in
- * a step needs its moment here, or the step comes too late.
+ * Returns when the run needs its next step if nothing else happens, or infinity for never. Every
+ * use of `now` in a step needs a matching time here, or the step will come too late.
  */
 export function nextRunCheck(run: Run, counts: SiteCounts, history: History, now: number): number {
   return Math.min(counts.deadlines.next(), nextFreeSlot(run, now), endOfSoaks(run, history, now), nextWindow(run, now));
 }
 
-/** When a rollout of `after` has been completed for long enough. */
+/** Returns the next time at which a rollout in `after` has been completed for its soak time. */
 function endOfSoaks({ stage, spec, target }: Run, history: History, now: number): number {
   if (stage.kind !== "planned") return Number.POSITIVE_INFINITY;
   const ends = (spec.after ?? []).map(

@@ -5,113 +5,128 @@ import type { PastRequest } from "../fleet/requests.ts";
 import type { ProgressMap } from "./sites/progress-map.ts";
 
 /**
- * The facts about one execution of a rollout. A command or a commit only adds or removes a fact;
- * `blockers` and `desiredVersion` compute what follows from them. A run is stored as JSON, with its
- * sites in rows of their own. Times are ms of the hub's clock.
+ * Holds the facts about one execution of a rollout. A command or a Git commit only adds or removes
+ * a fact, and `blockers` and `desiredVersion` compute what follows. A run is stored as JSON, with
+ * its sites in separate rows. Times are in ms on the hub's clock.
  */
 export interface Run {
-  /** The rollout's name and a number: `pos-3`. */
+  /** The id is the rollout's name and a number, as in `pos-3`. */
   id: string;
   rollout: string;
   commit: string;
-  /** When that commit was made, by its own account; left out where it is not known. */
+  /** This is the time that `commit` itself states. It is left out if unknown. */
   committedAt?: number;
-  /** The rollout file as it was when the run was planned. */
+  /** This is the rollout file as it was when the run was planned. */
   spec: Rollout;
   target: Target;
   plan: Plan;
   startedAt: number;
   startedBy?: string;
-  /** Who wrote the version, where a pipeline may have started the run for them. */
+  /** Names who wrote the version, in case a pipeline started the run for that person. */
   author?: string;
-  /** Why a person started the run with `start`. A commit gives no reason. */
+  /** Says why a person started the run with `start`. A run that a commit started has no reason. */
   reason?: string;
-  /** Its place among rollouts that update the same sites, as a time. Left out: `startedAt`. */
+  /**
+   * This time orders the run among rollouts that update the same sites. It defaults to `startedAt`.
+   */
   place?: number;
-  /** The run is a return: the file went back to a version that has proved itself. */
+  /** Is true if the run is a return, in which the file went back to a proven version. */
   back: boolean;
-  /** In a return, the version has proved itself for all sites of this wave and the later ones. */
+  /** In a return, the version has proved itself for all sites from the wave with this index on. */
   provenFrom?: number;
-  /** In a return, the Jobs that ran at its sites and are not undone. */
+  /** In a return, this lists the Jobs that ran at the run's sites and are not undone. */
   ran?: readonly FinishedJob[];
   /**
-   * The rollout has completed with this target before. With `records`, a person started the run
-   * only to bring newer site records.
+   * Is set if the rollout has completed with this target before. `records` means that a person
+   * started the run only to bring newer site records.
    */
   repeats?: "records" | "sites";
-  /** The ids of the stops of its version that a person has lifted by asking for it again. */
+  /** Lists the ids of the stops that a person has lifted by asking for the run's version again. */
   lifts?: readonly string[];
 
-  /** When its sites began to prepare, or its first wave opened. */
+  /** Says when the run's sites began to prepare, or when its first wave opened. */
   begunAt?: number;
   stage: Stage;
   approvals?: readonly Approval[];
   pauses?: readonly Pause[];
-  /** The ids of the blockers, such as a freeze, that a person has allowed this run to pass. */
+  /**
+   * Lists the ids of the blockers, such as a freeze, that a person has allowed this run to pass.
+   */
   passes?: readonly string[];
   revert?: Revert;
   abort?: { who: string; reason: string; at: number };
-  /** In a return, the term in which a person's `revert` let the sites go on with it. */
+  /**
+   * In a return, this is the term in which a person's `revert` let the sites continue the return.
+   */
   confirmedIn?: number;
   superseded?: { by: string; at: number };
   requests?: readonly PastRequest[];
-  /** When sites took a place in the last minute. It is kept only for `perMinute` of the pace. */
+  /**
+   * Lists when sites took a slot in the last minute. It is kept only if the pace has `perMinute`.
+   */
   given?: readonly number[];
 
-  /** The sites of the plan, and those that joined later. */
+  /** Holds the sites of the plan and the sites that joined later. */
   sites: ProgressMap;
-  /** What people see of all these facts. It is stored because it says since when it is so. */
+  /** Summarizes these facts for people. The phase is stored because it records when it started. */
   phase: Phase;
   milestones?: Milestones;
 }
 
-/** How far a run has come. A pause, a revert or a newer run leaves this as it is. */
+/** Says how far a run has come. A pause, a revert or a newer run does not change the stage. */
 export type Stage =
   | { kind: "planned" }
   | { kind: "preparing" }
   | { kind: "rolling"; wave: number }
   | { kind: "completed"; at: number };
 
-/** A pause of one run, which a person, a gate or a restore has set. It holds until `resume`. */
+/** A person, a gate or a restore can pause a single run. The pause lasts until `resume`. */
 export interface Pause {
   kind: "person" | "gate" | "restore";
   because: PauseReason;
 }
 
 export interface Revert {
-  /** A person, the file that went back, or the failures of an automatic rollback. */
+  /** The cause is a person, a file that went back, or the failures behind an automatic rollback. */
   because: PauseReason;
   /**
-   * The sites that go back: all that have the version from this rollout, only those that the run
-   * has changed, or only those that it has changed in the wave with this index.
+   * Says which sites roll back. `rollout` covers all sites that have the version from this rollout,
+   * and `changed` only those that this run has changed. A number covers only the sites that the run
+   * has changed in the wave with that index.
    */
   covers: "rollout" | "changed" | number;
-  /** Jobs that ran and are not undone. */
+  /** Lists the Jobs that ran, because the rollback does not undo them. */
   jobs: readonly FinishedJob[];
   at: number;
-  /** The term of the hub. After a restore, a revert of an earlier term waits for a person. */
+  /** This was the hub's term. After a restore, a revert from an earlier term waits for a person. */
   term: number;
-  /** A person has aborted the rollback, so no further site goes back. */
+  /** Is set if a person has aborted the rollback, so that no further site rolls back. */
   isAborted?: true;
-  /** When no site was on its way back any more. Offline and held sites go back later. */
+  /** Says when no site was rolling back any more. Offline and held sites roll back later. */
   finishedAt?: number;
-  /** The version that most sites ran then, which sites get that join later. */
+  /** Sites that join later get this version, which most sites ran when the rollback finished. */
   forNewSites?: Pick<Target, "digest" | "values">;
 }
 
-/** When a run first got there, ms. Its phase does not tell, because a newer run supersedes it. */
+/**
+ * Records when a run first reached each state, in ms. The phase cannot tell that, because it
+ * changes when a newer run supersedes the run.
+ */
 export interface Milestones {
-  /** It paused because of failures, or people stopped it or took it back. */
+  /** A run has failed if it paused because of failures, or if it was aborted or reverted. */
   failed?: number;
   completed?: number;
   reverted?: number;
 }
 
 export interface Approval {
-  /** Index of the wave that was approved. The index after the last wave is the end of the run. */
+  /**
+   * This is the index of the wave that the approval opens. The index after the last wave stands for
+   * the end of the run.
+   */
   opens: number;
   who: string;
-  /** Other names and addresses that may be those of `who`. */
+  /** Lists other names and email addresses that may belong to `who`. */
   aliases?: readonly string[];
   reason: string;
   at: number;
@@ -128,29 +143,34 @@ export type Phase =
   | { kind: "aborted"; who: string; reason: string; at: number }
   | { kind: "superseded"; by: string; at: number };
 
-/** Whether the run will never give its version to a site again, and no command changes that. */
+/**
+ * Returns true if the run will never give its version to a site again, whatever command follows.
+ */
 export function isFinal({ abort, superseded }: Pick<Run, "abort" | "superseded">): boolean {
   return abort !== undefined || superseded !== undefined;
 }
 
-/** Index of the wave that is open, also while the run is paused; null if no wave is. */
+/** Returns the index of the open wave, even while the run is paused, or null if no wave is open. */
 export function openWave(run: Pick<Run, "stage" | "revert" | "abort" | "superseded">): number | null {
   return run.stage.kind === "rolling" && run.revert === undefined && !isFinal(run) ? run.stage.wave : null;
 }
 
-/** Whether sites prepare, update or go back in this run, or will do so after a pause. */
+/** Returns true if sites prepare, update or roll back in this run, or will do so after a pause. */
 export function isUnderWay(run: Run): boolean {
   if (isFinal(run)) return false;
   if (run.revert !== undefined) return run.revert.finishedAt === undefined;
   return run.stage.kind === "preparing" || run.stage.kind === "rolling";
 }
 
-/** These show that the version does not work. Others say that too few sites can be seen. */
+/**
+ * Returns true for the reasons that show that the version does not work, as opposed to reasons such
+ * as too few reachable sites.
+ */
 export function isFailure({ kind }: PauseReason): boolean {
   return kind === "failures" || kind === "cannotPass";
 }
 
-/** Whether `revertAll` or `revertWave` has made the revert. */
+/** Returns true if `revertAll` or `revertWave` in the rollout file caused the revert. */
 export function isAutomatic({ because }: Pick<Revert, "because">): boolean {
   return isFailure(because);
 }

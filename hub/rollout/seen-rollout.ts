@@ -1,15 +1,18 @@
 import type { AuthorizedContent } from "../../shared/verify/rollout-authorization.ts";
 
-/** The last content of a rollout file that was processed. The same content starts nothing twice. */
+/**
+ * Remembers the last processed content of a rollout file, so that the same content never starts two
+ * runs.
+ */
 export interface SeenRollout {
   name: string;
   commit: string;
-  /** Of the file; null after its deletion. */
+  /** This is the hash of the file, or null after the file was deleted. */
   sha256: string | null;
-  /** Null where the file could not be read. */
+  /** This is null if the file could not be read. */
   version: string | null;
-  /** Why it did not start a run; null where it did. */
+  /** Says why the file did not start a run, or is null if it did. */
   refused: string | null;
-  /** The newest signed authorization of the file; left out where the root requires none. */
+  /** This is the file's newest signed order. It is left out if the root requires no orders. */
   move?: AuthorizedContent;
 }

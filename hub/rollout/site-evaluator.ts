@@ -16,7 +16,9 @@ import { SiteCounts } from "./sites/site-counts.ts";
 import { nextSiteCheck } from "./sites/site-next-check.ts";
 import { FAILURES, pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 
-/** A run whose sites can still change their outcome, and what has changed in the present batch. */
+/**
+ * Tracks a run whose sites can still change their outcome, with the changes of the current batch.
+ */
 interface Tracked {
   seen: RunFacts;
   counts: SiteCounts;
@@ -25,13 +27,13 @@ interface Tracked {
 }
 
 /**
- * During one step, computes the desired version of sites for one bundle, and from that their
- * progress in its runs. It writes the progress into the runs of `facts`.
+ * During one step, the evaluator computes the sites' desired versions for one bundle, and derives
+ * their progress in the bundle's runs. It writes the progress into the runs of `facts`.
  */
 export class SiteEvaluator {
-  /** Of the sites that were evaluated, and that have something to do with the bundle. */
+  /** Holds the desired version of each evaluated site that has anything to do with the bundle. */
   readonly desired = new Map<string, Desired>();
-  /** By run. */
+  /** The keys are run ids. */
   readonly counts = new Map<string, SiteCounts>();
   readonly #fleet: Fleet;
   readonly #mayStart: boolean;
@@ -43,7 +45,10 @@ export class SiteEvaluator {
     for (const [run, ofRun] of counts) this.counts.set(run, ofRun);
   }
 
-  /** Evaluates these sites, and those whose time has come; with null, the whole fleet. */
+  /**
+   * Evaluates the changed sites and the sites whose deadline has come. If `changed` is null, it
+   * evaluates the whole fleet.
+   */
   evaluate(facts: BundleFacts, changed: Iterable<string> | null): void {
     const runs = [...facts.runs.values()].filter(({ run }) => run.revert !== undefined || !isFinal(run));
     const isCounted = changed !== null && runs.every(({ run }) => this.counts.get(run.id)?.sites === run.sites);
@@ -58,7 +63,7 @@ export class SiteEvaluator {
         : Array.from({ length: run.sites.size }).keys();
       for (const index of due) sites.add(run.sites.idAt(index));
     }
-    // Sites that have ended or are offline make room for others, so they are evaluated first.
+    // Sites that have finished or are offline free their slots, so they are evaluated first.
     this.#evaluateSites(facts, runs, sites, (run) => run.spec.pace === undefined);
     // The newest run comes first, so that a fix does not wait for the end of a long rollback.
     for (const seen of this.#mayStart ? runs.toReversed() : []) {
@@ -115,8 +120,8 @@ export class SiteEvaluator {
   }
 
   /**
-   * True if the site has joined a run, or if a failure of it has begun, changed or ended. The
-   * desired version depends on these facts, so the caller evaluates the site once more.
+   * Returns true if the site has joined a run, or if a failure at the site has begun, changed or
+   * ended. The desired version depends on these facts, so the caller then evaluates the site again.
    */
   #evaluateSite(id: string, facts: BundleFacts, tracked: readonly Tracked[], takePlace: TakePlace): boolean {
     const member = this.#fleet.get(id);
@@ -156,8 +161,9 @@ function withoutRecord(before: SiteProgress, now: number): SiteProgress {
 }
 
 /**
- * The wave of a site that is not in the plan; null if it does not join the run now. It goes to a
- * wave that has not opened, or waits until the run is completed, and so never decides an open gate.
+ * Returns the wave for a site that is not in the plan, or null if the site does not join the run
+ * yet. The site enters a wave that has not opened, or waits until the run has completed, so it
+ * never affects the gate of an open wave.
  */
 function waveToJoin(run: Run, { member, sent }: SiteState, { wayBack }: Desired): number | null {
   const { spec, stage, plan } = run;
@@ -171,7 +177,7 @@ function waveToJoin(run: Run, { member, sent }: SiteState, { wayBack }: Desired)
   return opened >= last ? null : spec.late === "last" ? last : opened + 1;
 }
 
-/** Sites that would begin if the pace let them, wave by wave. */
+/** Yields the sites that would start if the pace allowed it, wave by wave. */
 function* waitingSites({ run, blockers }: RunFacts, counts: SiteCounts): Generator<number> {
   if (run.revert !== undefined) yield* counts.indexes(null, ["pending"], ["back"]);
   if (blockers.length > 0 || isFinal(run) || run.stage.kind === "planned") return;

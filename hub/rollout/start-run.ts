@@ -16,13 +16,13 @@ type Ordered = "id" | "rollout" | "commit" | "committedAt" | "spec" | "target" |
 
 export interface RunOrder extends Pick<Run, Ordered> {
   seed: string;
-  /** A person asks for the version, by `start` or by a file that goes up to it. */
+  /** Is true if a person asks for the version, with `start` or with a file that goes up to it. */
   liftsStops: boolean;
 }
 
 /**
- * A run before its first step, with its plan and with what it takes over from the last run of its
- * rollout. Throws what `createPlan` throws.
+ * Creates a run before its first step, with its plan and with what it inherits from the rollout's
+ * last run. Throws the errors of `createPlan`.
  */
 export function startRun(
   { seed, liftsStops, ...order }: RunOrder,
@@ -34,7 +34,7 @@ export function startRun(
   const version = versionKey(target);
   const last = lastRunOf(facts, rollout);
   const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
-  // The next run with the same version continues the change of a run that has not finished.
+  // A new run with the same version continues the change that an unfinished run began.
   const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
   const plan = createPlan(spec, target, fleet, seed);
   const members = new Map(fleet.map((member) => [member.id, member]));
@@ -57,7 +57,7 @@ export function startRun(
     ...(repeats && { repeats }),
     ...(lifts.length > 0 && { lifts }),
     ...(pauses.length > 0 && { pauses }),
-    // A new run keeps the place in the queue of the unfinished run that it supersedes.
+    // A new run inherits the queue position of the unfinished run that it supersedes.
     ...(isUnfinished && !isFinal(last) && { place: last.place ?? last.startedAt }),
     plan: had === undefined ? plan : { ...plan, had },
     startedAt: now,
@@ -67,15 +67,18 @@ export function startRun(
   };
 }
 
-/** Another version ends all pauses. New values may cure failures, but do not answer a person. */
+/**
+ * Another version ends all pauses. New values end only a gate's pause, because they may fix the
+ * failures but do not address a person's reason to pause.
+ */
 function inheritedPauses({ pauses = [], target, revert, abort }: Run, next: Target): Pause[] {
   if (target.digest !== next.digest || revert !== undefined || abort !== undefined) return [];
   return pauses.filter(({ kind }) => kind !== "gate" || target.values === next.values);
 }
 
 /**
- * The sites that have the target already, with their records. A site is not meant to have a version
- * that is stopped, or that it got from a run which never completed.
+ * Returns the sites that already have the target, with their site records. A site does not count if
+ * the version is stopped, or if the site got it from a run that never completed.
  */
 function sitesWith(
   target: Target,
@@ -105,14 +108,15 @@ function repeatedFor(
 ): Run["repeats"] {
   if (!hasCompleted) return undefined;
   const hasNewRecord = Object.entries(had ?? {}).some(([site, record]) => members.get(site)?.record !== record);
-  // Only `start` gives a reason.
+  // Only a run that a person began with `start` has a reason.
   return reason !== undefined && hasNewRecord ? "records" : "sites";
 }
 
 /**
- * The run when a person ends its pause after a restore. A hub that has lost its database planned it
- * before any site had reported. If all sites have turned out to run its version, it brings only
- * their newer records, and so a revert takes back only these.
+ * Returns the run after a person has ended the pause that followed a restore. A hub that lost its
+ * database planned the run before any site had reported. If all sites turn out to run the version
+ * already, the run only brings their newer site records, and a revert takes back only those
+ * records.
  */
 export function withoutRestorePause(paused: Run, { history }: BundleFacts, fleet: Fleet): Run {
   const run = withoutPauses(paused, "restore");
@@ -126,7 +130,7 @@ export function withoutRestorePause(paused: Run, { history }: BundleFacts, fleet
   const hasOtherVersion = sites.some(({ commit }) => commit && versionKey(commit) !== versionKey(target));
   const hasNewRecord = sites.some(({ member, commit }) => (commit?.record ?? member.record) < member.record);
   if (hasOtherVersion || !hasNewRecord) return run;
-  // Nothing is known of the other sites, so a revert leaves them as they are.
+  // The hub knows nothing about sites without a commit, so a revert leaves them as they are.
   const had = Object.fromEntries(sites.map(({ member, commit }) => [member.id, commit?.record ?? member.record]));
   return { ...run, repeats: "records", plan: { ...plan, had } };
 }

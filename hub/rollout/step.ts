@@ -14,22 +14,22 @@ import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 
 export interface StepInput {
   bundle: string;
-  /** Those of the bundle that are not archived, oldest first. */
+  /** These are the bundle's runs that are not archived, oldest first. */
   runs: readonly Run[];
   hub: HubFacts;
   fleet: Fleet;
-  /** The sites for which a hub waits after its start; null once they are back. */
+  /** Describes the sites that a hub waits for after its start. It is null once they are back. */
   reconnecting: ReconnectStatus | null;
   now: number;
 }
 
 export interface Step {
-  /** A run is the same object if nothing of it has changed. */
+  /** A run that has not changed is the same object as before. */
   runs: readonly RunState[];
-  /** Of the sites that were evaluated. */
+  /** Holds only the sites that the step evaluated. */
   desired: ReadonlyMap<string, Desired>;
   facts: BundleFacts;
-  /** By run. The next step changes them in place. */
+  /** The keys are run ids. The next step changes these counts in place. */
   counts: ReadonlyMap<string, SiteCounts>;
   wasReconnecting: boolean;
 }
@@ -40,17 +40,17 @@ export interface RunState {
   blockers: readonly Blocker[];
 }
 
-/** Lets a step evaluate only the sites that have changed since the step before. */
+/** Lets a step evaluate only the sites that have changed since the previous step. */
 export interface PreviousStep {
   step: Pick<Step, "facts" | "counts" | "wasReconnecting">;
   changed: ReadonlySet<string>;
 }
 
 /**
- * One pass over a bundle, as a pure function: it computes the desired version of each site, and
- * moves the runs through as many gates as the reports allow. A second step at the same time changes
- * nothing more. With `previous` a step costs what has changed, and without it the size of the
- * fleet; the decision is the same.
+ * A step is one pass over a bundle, as a pure function. It computes each site's desired version,
+ * and moves the runs through as many gates as the reports allow. A second step at the same time
+ * changes nothing. With `previous`, the cost depends on what has changed rather than on the size of
+ * the fleet, and the decision is the same.
  */
 export function step(input: StepInput, previous?: PreviousStep): Step {
   const { bundle, hub, fleet, reconnecting, now } = input;
@@ -89,7 +89,9 @@ function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {
   return !facts.current.some(({ run, windows }) => windows.changedSince(before.runs.get(run.id)?.windows ?? null));
 }
 
-/** A restored hub does not know what its runs did since the backup, so each waits for a person. */
+/**
+ * A restored hub does not know what its runs did since the backup, so each run waits for a person.
+ */
 function afterRestore(run: Run, { restored }: HubFacts): Run {
   if (restored === null || isFinal(run) || hasPause(run, "restore")) return run;
   const reason = `${restored}; to continue, run \`skerry rollout resume ${run.rollout}\``;
@@ -97,8 +99,8 @@ function afterRestore(run: Run, { restored }: HubFacts): Run {
 }
 
 /**
- * Where newer site records have changed the values of sites that the run has reached, it goes back
- * to the first wave with such a site. So new values pass the same gates as a new version.
+ * If newer site records change the values of sites that the run has reached, the run returns to the
+ * first wave with such a site. New values therefore pass the same gates as a new version.
  */
 function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undefined, now: number): Run {
   let wave = openWave(run);
@@ -111,7 +113,7 @@ function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undef
     const [site, progress] = [siteState(member, run.target.bundle), run.sites.get(id)];
     if (progress === undefined) continue;
     const since = valuesSince(site);
-    // A return skips soaks, but no site has proved these values.
+    // A return normally skips the soaks, but no site has proved these new values.
     if ((site.item?.record ?? since) < since) provenFrom = undefined;
     if (progress.assignedAt === null || site.sent?.run !== run.id || site.sent.record >= since) continue;
     outdated.push([id, pendingProgress(progress.wave, now)]);

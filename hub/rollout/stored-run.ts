@@ -2,13 +2,19 @@ import type { Run } from "./run.ts";
 import type { SiteProgress } from "./sites/site-progress.ts";
 import { initialProgress } from "./start-run.ts";
 
-/** A run as the database has it, with a row for each site that is not as the plan began it. */
+/**
+ * This is a run as the database stores it. Only sites that have left their initial state have a
+ * row.
+ */
 export interface StoredRun {
   run: Omit<Run, "sites">;
   sites: readonly (readonly [site: string, progress: SiteProgress])[];
 }
 
-/** The run, and the sites that changed since `before`; undefined: nothing is stored yet. */
+/**
+ * Returns the run with the sites that changed since `before`, which is undefined if nothing is
+ * stored yet.
+ */
 export function changesToStore({ sites, ...run }: Run, before: Run | undefined): StoredRun {
   const planned = run.plan.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
   const isInitial = (index: number) => index < planned && !hasBegun(sites.at(index), run);
@@ -17,7 +23,7 @@ export function changesToStore({ sites, ...run }: Run, before: Run | undefined):
 }
 
 export function runFromStore({ run, sites }: StoredRun): Run {
-  // Sites that are not in the plan joined later, and are added in the order in which they did.
+  // Sites that are not in the plan joined later, and are added in the order in which they joined.
   return { ...run, sites: initialProgress(run.plan, run.startedAt).with(sites) };
 }
 

@@ -6,8 +6,8 @@ import { type Approval, hasPause, isAutomatic, openWave, type Run } from "./run.
 import { FAILURES, type SiteProgress } from "./sites/site-progress.ts";
 
 /**
- * What a person asks of a run. `wave` is the one that the person saw open; if it is not open now,
- * the hub refuses. Only `skip` has a site.
+ * Describes what a person asks of a run. `wave` is the wave that the person saw open, and the hub
+ * refuses the action if that wave is not open. Only `skip` has a site.
  */
 export interface RunAction extends Pick<Approval, "who" | "aliases" | "reason"> {
   verb: RunVerb;
@@ -15,9 +15,9 @@ export interface RunAction extends Pick<Approval, "who" | "aliases" | "reason"> 
   site?: string | undefined;
 }
 
-/** What people may ask of a run now. */
+/** Says what people may ask of a run at the moment. */
 export interface AvailableVerbs {
-  /** Index of the wave that is open, also while the run is paused; null if no wave is. */
+  /** This is the index of the open wave, even while the run is paused, or null if none is open. */
   openWave: number | null;
   /** `blocker` says why a verb that the phase allows cannot be used now. */
   verbs: readonly { verb: Verb; blocker: string | null }[];
@@ -33,7 +33,7 @@ export function availableVerbs(run: Run, blockers: readonly Blocker[]): Availabl
   return { openWave: open, verbs };
 }
 
-/** Why a person's action is refused; null if it is allowed. */
+/** Returns the reason why a person's action is refused, or null if it is allowed. */
 export function refusalReason(run: Run, action: RunAction, blockers: readonly Blocker[]): string | null {
   const { id, phase } = run;
   const { verb, who, wave, site = "" } = action;
@@ -60,10 +60,10 @@ export function refusalReason(run: Run, action: RunAction, blockers: readonly Bl
   return whyNotNow(verb, run, blockers);
 }
 
-/** Why a verb that the phase allows cannot be used now; null if it can. */
+/** Returns the reason why a verb that the phase allows cannot be used now, or null if it can. */
 export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): string | null {
   const { id, phase, stage, revert } = run;
-  // After a restore, a run that had ended is shown as paused, and has no wave to go on with.
+  // After a restore, a run that had ended is shown as paused, but has no wave to continue with.
   const hadEnded = phase.kind === "paused" && (revert !== undefined || stage.kind === "completed");
   if (hadEnded && verb !== "resume" && verb !== "abort" && verb !== "revert") {
     return `${id} was ${revert === undefined ? "completed" : "reverted"} when this hub was restored: resume it first`;
@@ -78,7 +78,7 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
     case "resume":
       return blockers.some((blocker) => "because" in blocker && blocker !== stop) ? null : stopped;
     case "promote": {
-      // Otherwise two rollouts would update a site at the same time.
+      // A queued run cannot be promoted, or two rollouts would update a site at the same time.
       const [queue] = blockers.flatMap((each) =>
         "status" in each && each.status.kind === "queued" ? each.status : [],
       );
@@ -97,7 +97,7 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
   }
 }
 
-/** A revert is refused only where the sites go back already, and it would add nothing. */
+/** A revert is refused only if the sites are already rolling back, so that it would add nothing. */
 function whyNoRevert(run: Run): string | null {
   const { id, phase, revert, abort, back, confirmedIn, superseded } = run;
   if (back && revert === undefined) {

@@ -16,22 +16,22 @@ import { isAutomatic, type Run } from "./run.ts";
 import { rolloutOf, runNumber } from "./run-id.ts";
 import { hasAcknowledged, holdOfBundle, type SiteState } from "./sites/evidence.ts";
 
-/** Where the revert of `run` sends a site, or why the site stays and needs a person. */
+/** Says where the revert of `run` sends a site, or why the site stays and needs a person. */
 export type WayBack = { run: AnyRun } & ((Destination & { waits: Wait | null }) | NoWayBack);
 
 export interface Destination {
   kind: "back";
   target: Target;
   record: number;
-  /** Old programs will run on data that a phase with `noReturn` has migrated. */
+  /** Is true if old programs will run on data that a phase with `noReturn` has migrated. */
   isMigrated: boolean;
-  /** False where the site must stay if it has committed the reverted version by then. */
+  /** Is false if the site must stay in case it has committed the reverted version by then. */
   mayGoDown: boolean;
 }
 
 type NoWayBack = { kind: "stays" } & Omit<ExcludedSite, "site">;
 
-/** Null where no revert covers what the site runs or has accepted. */
+/** Returns null if no revert covers the version that the site runs or has accepted. */
 export function wayBack(site: SiteState, facts: BundleFacts): WayBack | null {
   const { member, item, sent } = site;
   if (!isAllowedByRecord(member, site.bundle)) return null;
@@ -40,7 +40,7 @@ export function wayBack(site: SiteState, facts: BundleFacts): WayBack | null {
   const isAccepted = sent !== undefined && sent.kind === undefined && hasAcknowledged(member.site, sent);
   const run = reverted ?? (isAccepted ? revertOf(sent, site, facts) : undefined);
   const found = run === undefined ? olderRecord(item, site, facts) : { run, ...lastKnownGood(run, item, site, facts) };
-  // A site that has not begun needs no way back.
+  // A site that has not started the version needs no rollback.
   if (found === null || (run !== undefined && reverted === undefined && found.kind === "stays")) return null;
   if (found.kind === "stays") return found;
   const { rollout, revert } = found.run;
@@ -53,7 +53,9 @@ export function wayBack(site: SiteState, facts: BundleFacts): WayBack | null {
   return { ...found, waits: isFromBackup(term, rollout, facts) ? { reason: "blocked" } : whyNotNow(site, facts) };
 }
 
-/** `abort` of a return halts the revert of the run that it has replaced, and no earlier one. */
+/**
+ * Aborting a return halts the revert of the run that the return replaced, but no earlier revert.
+ */
 function isHaltedByReturn({ id, rollout }: AnyRun, last: Run | undefined, { history }: BundleFacts): boolean {
   if (last?.back !== true || last.abort === undefined || last.confirmedIn !== undefined) return false;
   return runNumber(id) + 1 >= (history.rollouts.get(rollout)?.sameVersionSince ?? 0);
@@ -61,18 +63,23 @@ function isHaltedByReturn({ id, rollout }: AnyRun, last: Run | undefined, { hist
 
 function whyNotNow({ member, bundle, sent }: SiteState, { hub }: BundleFacts): Wait | null {
   if (holdOfBundle(member.site, bundle) !== null) return { reason: "held" };
-  // The report may be from the backup of a restored hub, and the site may run another version now.
+  // The report may come from a restored hub's backup, and the site may run another version by now.
   const [acknowledged = 1] = member.site.report?.body.assignment ?? [];
   return sent !== undefined && Math.max(sent.introduced[0], acknowledged) < hub.term ? { reason: "offline" } : null;
 }
 
-/** The run whose revert of this version covers the site. A person's revert comes first. */
+/**
+ * Returns the run whose revert of this version covers the site. A person's revert takes priority.
+ */
 function revertOf(version: Commit, site: SiteState, facts: BundleFacts): AnyRun | undefined {
   const covering = revertsOf(version, site, facts).filter((run) => covers(run, site, facts));
   return covering.findLast(({ revert }) => revert && !isAutomatic(revert)) ?? covering.at(-1);
 }
 
-/** The runs that reverted the version, unless a rollout of this site has asked for it again. */
+/**
+ * Returns the runs that reverted the version, unless one of the site's rollouts has asked for the
+ * version again.
+ */
 function revertsOf(version: Commit, { member }: SiteState, { history, current, runs }: BundleFacts): AnyRun[] {
   const stops = history.stops.size === 0 ? undefined : history.stops.get(versionKey(version));
   return (stops ?? [])
@@ -93,19 +100,22 @@ function covers(run: AnyRun, { member: { id }, sent }: SiteState, facts: BundleF
   return scope === "changed" ? isOfRollout : live.sites.get(id)?.wave === scope;
 }
 
-/** The revert says that the version is bad everywhere, and not only at some further sites. */
+/**
+ * Returns true if the revert marks the version as bad everywhere, not only at some of the sites.
+ */
 function isWhole({ revert, repeats }: AnyRun): boolean {
   return revert?.covers === "rollout" || (revert?.covers === "changed" && repeats === undefined);
 }
 
-/** Whether a version that the site has committed no longer counts as good there. */
+/** Returns true if a version that the site has committed does not count as good there any more. */
 export function isRevertedAt(version: Commit, site: SiteState, facts: BundleFacts): boolean {
   return revertsOf(version, site, facts).some((run) => isWhole(run) || covers(run, site, facts));
 }
 
 /**
- * The newest version that the site has committed, that is not reverted, and that it may run. `from`
- * has the version that the site leaves, and the revert; without one, a person asks.
+ * Finds the newest version that the site has committed, that is not reverted, and that the site may
+ * run. `from` holds the version that the site leaves, and its revert. If it has no revert, the
+ * request comes from a person.
  */
 export function lastKnownGood(
   from: Pick<AnyRun, "id" | "target" | "revert">,
@@ -124,7 +134,7 @@ export function lastKnownGood(
   const good = commits.findLastIndex((commit) => isOther(commit) && !isRevertedAt(commit, site, facts));
   const found = good === -1 ? undefined : wayTo(good);
   if (found?.kind === "back" && !found.isMigrated) return found;
-  // A floor or a migration may leave only an earlier version that was reverted, too.
+  // A floor or a migration may leave only an earlier version that was also reverted.
   const earlier = commits.findLastIndex((commit, index) => {
     const pair = targetOf(commit, site.sent, facts)?.pair;
     return index > good && pair !== undefined && compareVersionOrder(pair, from.target.pair) < 0;
@@ -152,7 +162,8 @@ function wayToCommit(
   if (target === undefined) {
     return unknown(`the hub does not know what it ran before (digest ${commit.digest.slice(0, 8)}); release a fix`);
   }
-  // The site returns with the record that it had then, which was in the scope.
+  // The scope is ignored, because the site returns with its record of that time, which was in
+  // scope.
   const { scope: _, ...anywhere } = target;
   const refusal = ineligibleReason(member, anywhere);
   // A site may always return to its committed content, unless an irreversible phase is complete.
@@ -179,7 +190,8 @@ function wayToCommit(
 }
 
 /**
- * The record of that time; the newest one where the site no longer has or may not use the other.
+ * Returns the record that the site had at that time. If the site has lost that record or may not
+ * use it, the newest record is returned instead.
  */
 export function usableRecord(record: number, run: string, target: Target, site: SiteState): number {
   const { member, sent } = site;
@@ -190,7 +202,10 @@ export function usableRecord(record: number, run: string, target: Target, site: 
   return isReplaced(record, site) || (isReturn && refusesRecord(site)) ? member.record : record;
 }
 
-/** `--no-return` has replaced a value of this record, and the site does not run with it now. */
+/**
+ * Returns true if `--no-return` has replaced a value of this record, and the site does not
+ * currently run with the record.
+ */
 function isReplaced(record: number, { member, item, bundle }: SiteState): boolean {
   return record < (ownValue(member.recordFloors, bundle) ?? 0) && record !== item?.record;
 }
@@ -201,7 +216,9 @@ function refusesRecord({ member, bundle, sent }: SiteState): boolean {
   return reason === "record" || reason === "below-floor";
 }
 
-/** A site that had the version before a reverted run goes back only to the record that it had. */
+/**
+ * A site that already had the version before a reverted run rolls back only to its earlier record.
+ */
 function olderRecord(
   item: ReportItem,
   site: SiteState,
@@ -215,7 +232,7 @@ function olderRecord(
   if (record === undefined || asked?.again?.run === run.id || versionKey(item) !== versionKey(run.target)) return null;
   if (scope !== "changed" && scope !== progress?.wave) return null;
   if (item.record <= record && (sent.record <= record || !hasAcknowledged(member.site, sent))) return null;
-  // The site's refusal is gone with the assignment that it refused, so the run remembers it.
+  // The site's refusal disappears with the refused assignment, so the run has to remember it.
   const isRefused = refusesRecord(site) || (progress?.returnTo === null && progress.code === "floor");
   if (!isRefused && !isReplaced(record, site)) {
     return { run, kind: "back", target: run.target, record, isMigrated: false, mayGoDown: true };
@@ -227,8 +244,9 @@ function olderRecord(
 }
 
 /**
- * After a rollback, a site that joined since the plan and has nothing of the bundle gets what the
- * fleet went back to. Sites of the plan do not: a rollback must not bring them a new application.
+ * After a rollback, a site that joined after the plan and does not have the bundle gets the version
+ * that the fleet rolled back to. Sites of the plan do not, because a rollback must not bring them a
+ * new application.
  */
 function forNewSite(site: SiteState, facts: BundleFacts): WayBack | null {
   const { member, sent } = site;

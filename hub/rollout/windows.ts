@@ -3,15 +3,21 @@ import type { Rollout } from "../../shared/documents/rollout.ts";
 import { durationMs, type Labels } from "../../shared/documents/schema-types.ts";
 import { timeZoneOf, ZONE_LABEL } from "../common/waves/time-zone.ts";
 
-/** Which windows are open at one moment. */
+/** Says which windows are open at one moment. */
 export interface WindowStates {
-  /** When the window of a site closes; null if it is closed, and infinity without windows. */
+  /**
+   * Returns when a site's window closes. The result is null if the window is closed, and infinity
+   * if the rollout has no windows.
+   */
   closesAt(labels: Labels): number | null;
-  /** The answers so far, by the zone label. */
+  /** Caches the results of `closesAt` by the value of the zone label. */
   byZone: ReadonlyMap<string, number | null>;
-  /** Number of the minute in which the answers are valid; null: only at this moment. */
+  /**
+   * The results are valid during the minute with this number. If it is null, they are valid only at
+   * this moment.
+   */
   minute: number | null;
-  /** Whether an answer that `before` gave is another one now. */
+  /** Returns true if any result that `before` gave is different at this moment. */
   changedSince(before: WindowStates | null): boolean;
 }
 
@@ -22,7 +28,7 @@ export function changeOnWholeMinutes(windows: NonNullable<Rollout["windows"]>): 
   return windows.every((window) => durationMs(window.for) % MINUTE_MS === 0);
 }
 
-/** Answers of `last` are used again within the same minute. */
+/** The results of `last` are reused within the same minute. */
 export function windowsAt(windows: Rollout["windows"], now: number, last: WindowStates | null): WindowStates {
   const parsed = (windows ?? []).map(({ cron, zone, for: length }) => ({
     cron: validCron(cron),
@@ -30,7 +36,7 @@ export function windowsAt(windows: Rollout["windows"], now: number, last: Window
     lengthMs: durationMs(length),
   }));
   const minute = changeOnWholeMinutes(windows ?? []) ? Math.floor(now / MINUTE_MS) : null;
-  // Thousands of sites are in few zones.
+  // Results are cached by time zone, because thousands of sites share a few zones.
   const byZone = new Map(minute !== null && last?.minute === minute ? last.byZone : []);
   const closesAt = (labels: Labels) => {
     if (parsed.length === 0) return Number.POSITIVE_INFINITY;
@@ -46,7 +52,7 @@ export function windowsAt(windows: Rollout["windows"], now: number, last: Window
     byZone.set(label, end);
     return end;
   };
-  // `filter` asks for every zone, so that the next comparison knows them all.
+  // Unlike `some`, `filter` evaluates every zone, so the next comparison knows all of them.
   const changedSince = (before: WindowStates | null) =>
     [...(before?.byZone ?? [])].filter(([zone, end]) => closesAt({ [ZONE_LABEL]: zone }) !== end).length > 0;
   return { closesAt, byZone, minute, changedSince };

@@ -12,19 +12,19 @@ import {
 import { ERROR_CODES } from "../../../shared/errors.ts";
 import { RUN_PHASES } from "../../../shared/run-verbs.ts";
 
-/** Bundles: their versions, who published them, and where they run. */
+/** These schemas describe bundles: their versions, who published them, and where they run. */
 
-/** `GET /api/v1/bundles` */
+/** The hub answers `GET /api/v1/bundles` with this list. */
 export const bundleList = z.object({
-  /** By name. */
+  /** The bundles are sorted by name. */
   bundles: z.array(
     z.object({
       bundle: dnsLabel,
-      /** The newest valid version in the fleet repository; null where there is none. */
+      /** This is the newest valid version in the fleet repository, or null if there is none. */
       newest: z.nullable(version),
-      /** The number of its versions. */
+      /** Counts the versions of the bundle. */
       versions: count,
-      /** What sites run now, the most sites first. */
+      /** Lists the versions that sites run. The version with the most sites comes first. */
       running: z.array(z.object({ version: z.nullable(version), digest: shortDigest, sites: count })),
     }),
   ),
@@ -33,44 +33,47 @@ export const bundleList = z.object({
 const person = z.object({ name: z.string(), email: z.string() });
 
 const bundleVersion = z.object({
-  /** Null where sites run a digest that the hub does not know. */
+  /** This is null if sites run a digest that the hub does not know. */
   version: z.nullable(version),
   digest: z.nullable(shortDigest),
-  /** Null where the version is not in the fleet repository, or is refused. */
+  /** This is null if the version is not in the fleet repository, or if the hub refuses it. */
   published: z.nullable(
     z.object({
       digest: sha256,
       order: versionOrder,
       createdAt: timestamp,
-      /** Names of the keys in the root that signed it. */
+      /** Lists the keys that signed the version, by their names in the root. */
       signedBy: z.array(z.string()),
-      /** What it was built from. */
+      /** Says which repository, commit and folder the version was built from. */
       source: z.object({ repo: z.string(), commit: z.string(), path: z.string() }),
       /**
-       * The commit of `source` with its author, which Git does not verify; null where it is not on
-       * `main` of the fleet repository.
+       * Describes the commit of `source` and its author, whom Git does not verify. This is null if
+       * the commit is not on `main` of the fleet repository.
        */
       commit: z.nullable(z.object({ id: z.string(), author: person })),
     }),
   ),
-  /** Why the hub refuses it; null where it does not. */
+  /** Says why the hub refuses the version, or is null if the hub accepts it. */
   refused: z.nullable(z.object({ code: z.enum(ERROR_CODES), message: z.string() })),
-  /** Newest first. */
+  /** The newest run comes first. */
   runs: z.array(z.object({ id: dnsLabel, rollout: dnsLabel, phase: z.enum(RUN_PHASES), startedAt: timestamp })),
-  /** Where it runs now. `GET /api/v1/sites?bundle=NAME&version=VERSION` has all of these sites. */
+  /**
+   * Counts the sites that run the version, and names the first few.
+   * `GET /api/v1/sites?bundle=NAME&version=VERSION` lists all of them.
+   */
   sites: z.object({ count, first: z.array(siteId) }),
-  /** Sites that should run it, and do not yet. */
+  /** Counts the sites that should run the version but do not run it yet. */
   waiting: z.object({ count, first: z.array(siteId) }),
 });
 
-/** `GET /api/v1/bundles/{name}` */
+/** The hub answers `GET /api/v1/bundles/{name}` with these details. */
 export const bundleDetails = z.object({
   bundle: dnsLabel,
-  /** Newest first. */
+  /** The newest version comes first. */
   versions: z.array(bundleVersion),
   /**
-   * How many sites ran each version of the bundle's runs, by the events of the sites. `sites` has a
-   * number for each of `times`.
+   * Says how many sites ran each version of the bundle's runs over time, according to the sites'
+   * events. `sites` has one number for each entry of `times`.
    */
   history: z.object({
     times: z.array(timestamp),
@@ -79,21 +82,23 @@ export const bundleDetails = z.object({
         version,
         digest: shortDigest,
         sites: z.array(count),
-        /** Its last run has failed, or people have stopped it. From 0.4.0 on. */
+        /**
+         * Is set if the version's last run failed or was stopped. Hubs before 0.4.0 leave it out.
+         */
         hasFailed: z.optional(z.literal(true)),
       }),
     ),
   }),
-  /** The four figures of DORA for the last `days`. */
+  /** These are the four DORA metrics for the last `days` days. */
   delivery: z.object({
     days: count,
-    /** Completed runs. */
+    /** Counts the completed runs. */
     deployments: count,
-    /** Median time from the commit to the completed run. */
+    /** This is the median time from the Git commit to the completion of its run. */
     leadTimeSeconds: z.nullable(count),
-    /** Share of the runs that failed, from 0 to 1. */
+    /** This is the share of runs that failed, from 0 to 1. */
     changeFailureRatio: z.nullable(z.number()),
-    /** Median time from a failure until it was over. */
+    /** This is the median time from a failure until the sites had recovered. */
     restoreTimeSeconds: z.nullable(count),
   }),
 });

@@ -2,16 +2,19 @@ import * as z from "zod/mini";
 import { count, dnsLabel, siteId } from "../../../shared/documents/schema-types.ts";
 import { fleetView, runView, siteView, waveView } from "./fleet.ts";
 
-/** `change` of `GET /api/v1/changes`: what differs from the view that was sent before. */
+/**
+ * These schemas describe the `change` event of `GET /api/v1/changes`. The event contains only what
+ * differs from the fleet view that the hub sent before.
+ */
 
 const outcomes = waveView.shape.sites;
 
 const runChange = z.object({
-  /** Without the sites of its waves. */
+  /** The waves in this view do not list their sites. */
   run: runView,
   /**
-   * For each wave the sites whose outcome changed, and their places in its list. Null if the run is
-   * sent whole, as a new one is.
+   * Lists for each wave the sites whose outcome changed, with their indexes in the wave's list.
+   * This is null if the whole run is sent, for example because the run is new.
    */
   waves: z.nullable(z.array(z.object({ places: z.array(count), sites: outcomes }))),
 });
@@ -19,11 +22,14 @@ const runChange = z.object({
 export const fleetChange = z.object({
   ...z.partial(z.omit(fleetView, { sites: true, runs: true })).shape,
   now: fleetView.shape.now,
-  /** The fields that changed; of a new site all. */
+  /** Each site has only the fields that changed. A new site has all fields. */
   sites: z.array(z.extend(z.partial(siteView), { id: siteId })),
-  /** Sites that are no longer in the fleet. */
+  /** Lists the sites that have left the fleet. */
   removed: z.array(siteId),
-  /** All runs, in their order; only the name of one that is the same. Left out: all are. */
+  /**
+   * Lists all runs in order, with only the id for a run that has not changed. The list is left out
+   * if no run has changed.
+   */
   runs: z.optional(z.array(z.union([dnsLabel, runChange]))),
 });
 

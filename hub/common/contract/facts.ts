@@ -2,7 +2,7 @@ import * as z from "zod/mini";
 import { positiveInteger } from "../../../shared/documents/schema-types.ts";
 import { nodeFacts, siteFacts } from "../../../shared/messages/facts.ts";
 
-/** Later hubs may have more, so the schema takes any text. */
+/** Newer hubs may add warnings, so the schema accepts any string as a code. */
 export const MACHINE_WARNINGS = [
   "node", // a node is not ready, or under pressure
   "disk", // a disk is nearly full
@@ -10,15 +10,15 @@ export const MACHINE_WARNINGS = [
   "kubeCertificate", // a certificate of the API server or of a kubelet ends soon
 ] as const;
 
-/** What a site last said of its machines. */
+/** Describes a site's machines, as the site last reported them. */
 export const factsView = z.object({
   ...siteFacts.shape,
   nodes: z.array(z.object(nodeFacts.shape)),
-  /** In steps of a minute; above 0 where the clock of the site is ahead. */
+  /** The error is given in steps of a minute, and is positive if the site's clock is ahead. */
   clockErrorSeconds: z.int(),
-  /** Number of the root that the site trusts. */
+  /** This is the number of the root that the site trusts. */
   root: positiveInteger,
-  /** At most one for each code. */
+  /** There is at most one warning for each code. */
   warnings: z.array(z.object({ code: z.string(), message: z.string() })),
 });
 

@@ -13,37 +13,45 @@ import {
 } from "../../../shared/documents/schema-types.ts";
 import { variableDeclaration } from "../../../shared/documents/variable.ts";
 
-/** `GET /api/v1/fleet/export`: lets `skerry rollout plan` work without a hub. It has no secrets. */
+/**
+ * The hub answers `GET /api/v1/fleet/export` with this document, which lets `skerry rollout plan`
+ * work without a hub. The document contains no secrets.
+ */
 export const fleetExport = z.strictObject({
   kind: z.literal("FleetExport/v1"),
   fleet: dnsLabel,
   at: timestamp,
-  /** By id. */
+  /** The sites are sorted by id. */
   sites: z.array(
     z.strictObject({
       id: siteId,
       labels,
-      /** Patterns of the bundles that the site record allows. */
+      /** These patterns match the bundles that the site record allows. */
       bundles: z.array(z.string()),
       floors: z.record(dnsLabel, versionOrder),
-      /** Variables that its record sets, by bundle. */
+      /** Names the variables that the site record sets, by bundle. */
       sets: z.optional(z.record(dnsLabel, z.array(variableName))),
-      /** Why it gets no new assignments. */
+      /** Says why the site gets no new assignments. */
       barred: z.optional(z.string()),
-      /** What it runs. `marks` are the highest version order it had, and the lowest allowed one. */
+      /**
+       * Lists what the site runs. `marks` holds the highest version order that the site has had,
+       * and the lowest that it may still run.
+       */
       runs: z.array(
         z.strictObject({
           bundle: dnsLabel,
           digest: shortDigest,
           marks: z.optional(z.tuple([versionOrder, versionOrder])),
           previous: z.optional(shortDigest),
-          /** Jobs of its last upgrade: a rollback does not undo them. */
+          /** Names the Jobs of the site's last upgrade, because a rollback does not undo them. */
           jobs: z.optional(z.array(z.string())),
         }),
       ),
     }),
   ),
-  /** Versions in the fleet repository, with their variables, and those of the runs. */
+  /**
+   * Lists the versions in the fleet repository with their variables, and the versions of the runs.
+   */
   versions: z.array(
     z.strictObject({
       bundle: dnsLabel,
@@ -52,7 +60,7 @@ export const fleetExport = z.strictObject({
       pair: versionOrder,
       floor: versionOrder,
       variables: z.optional(z.record(variableName, variableDeclaration)),
-      /** Only with `?with=scope`, because `skerry` before 0.4.0 refuses it. */
+      /** The hub sends this only for `?with=scope`, because `skerry` before 0.4.0 refuses it. */
       scope: z.optional(bundleManifest.shape.scope),
     }),
   ),

@@ -22,26 +22,33 @@ import { factsView } from "./facts.ts";
 import { note, outcome, ranJob, runStatus } from "./run-status.ts";
 
 /**
- * The answers of the hub's API, for validation, the web page and `skerry`. Times are RFC 3339 in
- * UTC, durations are whole seconds, and unknown values are null. The page imports only the types.
+ * These schemas describe the answers of the hub's API. Validation, the web UI and `skerry` all use
+ * them, and the web UI imports only the types. Times are RFC 3339 in UTC, durations are whole
+ * seconds, and unknown values are null.
  */
 
-/** `never`: no signed message was received. `unknown`: the broker has not reported it yet. */
+/**
+ * `never` means that the hub has received no signed message from the site. `unknown` means that the
+ * broker has not reported the site's connection yet.
+ */
 export const CONNECTIONS = ["online", "offline", "unknown", "never"] as const;
 
-/** The first that applies is the condition of the site. */
+/** A site's condition is the first entry that applies. */
 export const CONDITIONS = [
-  "retired", // by its site record: it keeps what it runs, and nothing there counts as a failure
+  "retired", // its site record retires it; it keeps what it runs, and no failure there counts
   "failed", // it failed or refused what it should run, or is stuck until a person acts
-  "offline", // not connected; it continues to run what it has
-  "unknown", // no report, or only a stale one
+  "offline", // the site is not connected, and keeps running what it has
+  "unknown", // the hub has no report from the site, or only a stale one
   "empty", // it runs nothing, and should run nothing
-  "moving", // changing to what it should run
-  "unhealthy", // not all that it runs is healthy, or it lacks a bundle
+  "moving", // the site is changing to the version that it should run
+  "unhealthy", // something that the site runs is unhealthy, or the site lacks a bundle
   "healthy",
 ] as const;
 
-/** Why a site is not healthy. Later hubs may have more, so the schemas take any text. */
+/**
+ * These codes say why a site is not healthy. Newer hubs may add codes, so the schemas accept any
+ * string.
+ */
 export const SITE_CAUSES = [
   "cloned", // two machines connect as this site
   "storage", // its agent cannot write to its disk
@@ -49,7 +56,7 @@ export const SITE_CAUSES = [
   "failed", // it failed or refused a version, or is stuck
   "not-reverted", // it has a version that was reverted, and cannot go back
   "offline",
-  "no-report", // none yet, none of this start of its agent, or only a stale one
+  "no-report", // the hub has no report since the agent's last start, or only a stale one
   "missing", // it lacks a bundle that the fleet has
   "updating",
   "objects", // objects are not healthy
@@ -57,12 +64,15 @@ export const SITE_CAUSES = [
   "delayed", // it waits for the signed delay of a version
 ] as const;
 
-/** What a hub needs and cannot use. Later hubs may have more, too. */
+/** These codes name what a hub needs but cannot use. Newer hubs may add codes. */
 export const HUB_CAUSES = ["database", "repository"] as const;
 
 const cause = z.object({ code: z.string(), message: z.string() });
 
-/** As the site reports it; `none`: the bundle is assigned or refused, and does not run. */
+/**
+ * These are the states that a site reports, plus `none` for a bundle that is assigned or refused
+ * but does not run.
+ */
 export const BUNDLE_STATES = [...REPORTED_STATES, "none"] as const;
 
 const code = z.enum(ERROR_CODES);
@@ -73,43 +83,48 @@ const refusedState = z.object({
   digest: shortDigest,
   version: z.nullable(version),
   code,
-  /** The explanation of the site, if it sent one. */
+  /** This is the site's explanation, or null if the site sent none. */
   words: z.nullable(z.string()),
 });
 const failedState = z.extend(refusedState, {
   values: valuesHash,
-  /** Number of the site record. Left out where the site or the hub is too old to name it. */
+  /** This is the site record's number. It is left out if the agent or hub is too old to send it. */
   record: z.optional(positiveInteger),
 });
 
 export const bundleView = z.object({
   bundle: dnsLabel,
-  /** Of what runs; null where no run of this hub has its digest. */
+  /** This is the running version, or null if no run of this hub has its digest. */
   version: z.nullable(version),
   digest: z.nullable(shortDigest),
-  /** It was rendered with the hub's values of this hash, and the site record of this number. */
+  /**
+   * `values` is the hash of the hub's values, and `record` is the number of the site record, with
+   * which the running version was rendered.
+   */
   values: z.nullable(valuesHash),
   record: z.nullable(positiveInteger),
   state: z.enum(BUNDLE_STATES),
   since: z.nullable(timestamp),
-  /** Seconds, at the time of the report. */
+  /** Says for how many seconds the bundle had been healthy at the time of the report. */
   healthyFor: count,
   objects: z.nullable(z.object({ total: count, healthy: count, drifted: count })),
-  /** What is wrong with the running version, or else the reason and message of `blocked`. */
+  /**
+   * Says what is wrong with the running version, or else gives the reason and message of `blocked`.
+   */
   waitingOn: z.nullable(z.string()),
-  /** Why the site does not start the assigned version. Hubs before 0.4.0 leave it out. */
+  /** Says why the site does not start the assigned version. Hubs before 0.4.0 leave it out. */
   blocked: z.optional(
     z.object({
       reason: z.enum(BLOCK_REASONS),
       code: z.optional(code),
       message: z.optional(z.string()),
-      /** When time alone ends it. */
+      /** Says when the wait ends, if it only depends on time. */
       until: z.optional(timestamp),
     }),
   ),
-  /** Left out where the site has all images, and keeps them. */
+  /** This is left out if the site has all images and keeps them. */
   images: z.optional(z.object({ state: z.enum(IMAGE_STATES), message: z.string() })),
-  /** The assignment; null where there is none. */
+  /** Describes the assignment, or is null if there is none. */
   wanted: z.nullable(
     z.object({
       version: z.nullable(version),
@@ -119,102 +134,121 @@ export const bundleView = z.object({
       run: dnsLabel,
     }),
   ),
-  /** The last version that failed here. */
+  /** Describes the last version that failed at the site. */
   failed: z.nullable(failedState),
-  /** Versions that the site refuses. */
+  /** Lists the versions that the site refuses. */
   refused: z.array(refusedState),
-  /** Why the running version would be refused if it were new, by its keys or its epoch. */
+  /**
+   * Says why the site would refuse the running version if it were new, because of its signing keys
+   * or its epoch.
+   */
   flags: z.array(z.enum(BUNDLE_FLAGS)),
-  /** Of the delegation in the newest root; null where there is none for this bundle. */
+  /** This is the epoch of the bundle's delegation in the newest root, or null if there is none. */
   epoch: z.nullable(positiveInteger),
-  /** A run that the site ignores, because it has a newer version; null where there is none. */
+  /** Names a run that the site ignores because the site has a newer version, or is null. */
   ahead: z.nullable(z.object({ version, run: dnsLabel })),
 });
 
 export const siteView = z.object({
   id: siteId,
-  /** This and the address are left out where the site record has none. */
+  /** The display name and the address are left out if the site record has none. */
   displayName: z.optional(z.string()),
   address: z.optional(z.string()),
   labels,
   condition: z.enum(CONDITIONS),
-  /** Null for a healthy, empty or retired site. Hubs before 0.3.0 leave it out. */
+  /** This is null for a healthy, empty or retired site. Hubs before 0.3.0 leave it out. */
   cause: z.optional(z.nullable(cause)),
   connection: z.enum(CONNECTIONS),
-  /** When the last signed message was received. */
+  /** Says when the hub received the site's last signed message. */
   lastHeard: z.nullable(timestamp),
   agent: z.nullable(z.string()),
   reportAgeSeconds: z.nullable(count),
-  /** The last report is too old to be relied on. */
+  /** Is true if the last report is too old to rely on. */
   stale: z.boolean(),
-  /** Why it begins no update now: people hold it, at the site or from the hub. */
+  /** Says why people hold the site, locally or from the hub. A held site starts no update. */
   held: z.nullable(z.string()),
-  /** Since when people hold it from the hub; null where they do not. */
+  /** Says since when the site has been held from the hub, or is null if it has no such hold. */
   heldSince: z.optional(z.nullable(timestamp)),
-  /** Left out where no bundle is suspended, and by hubs before 0.4.0. */
+  /** This is left out if no bundle is suspended, and by hubs before 0.4.0. */
   suspended: z.optional(z.array(suspension)),
-  /** Why it gets no new assignments, unless it is retired. */
+  /** Says why the site gets no new assignments. It is not set for a retired site. */
   barred: z.nullable(z.string()),
-  /** Number of its newest root. Left out before its first report, and by hubs before 0.4.0. */
+  /**
+   * This is the number of the site's newest root. It is left out before the site's first report,
+   * and by hubs before 0.4.0.
+   */
   root: z.optional(positiveInteger),
-  /** Number of the newest signed head that it has. */
+  /** This is the number of the newest signed head that the site has. */
   head: z.nullable(positiveInteger),
-  /** Since when its sources may withhold news from it. */
+  /** Says since when the site's sources may have been withholding updates. */
   withheld: z.nullable(timestamp),
-  /** It has connected without a proof that it is this site. */
+  /** Is true if the client connected without proving that it is this site. */
   unproven: z.optional(z.boolean()),
-  /** Issuer of the certificate with which a proxy opens TLS between site and hub. */
+  /**
+   * If a proxy inspects TLS between the site and the hub, this is the issuer of its certificate.
+   */
   proxy: z.optional(z.nullable(z.string())),
-  /** Its clock is synchronized; otherwise it cannot tell whether a head is old. */
+  /**
+   * Is true if the site's clock is synchronized. Otherwise the site cannot tell that a head is old.
+   */
   synced: z.boolean(),
-  /** Number of its newest stored event; 0 before the first. */
+  /** This is the number of the site's newest stored event, or 0 before the first event. */
   event: count,
-  /** Left out for agents and hubs before 0.4.0. */
+  /** This is left out if the agent or the hub is older than 0.4.0. */
   facts: z.optional(factsView),
   bundles: z.array(bundleView),
 });
 
 export const waveView = z.object({
   name: dnsLabel,
-  /** `open`: its sites get the version, and its gate is evaluated. */
+  /** While a wave is `open`, its sites get the version and the hub evaluates its gate. */
   state: z.enum(["waiting", "open", "passed"]),
   soakSeconds: z.number(),
-  /** Percentage of the counted sites that must be healthy. */
+  /** This percentage of the counted sites must be healthy. */
   success: z.string(),
-  /** How many people must approve it before the next wave opens; left out for none. */
+  /**
+   * Says how many people must approve this wave before the next one opens. It is left out if the
+   * wave needs no approval.
+   */
   approvals: z.optional(positiveInteger),
-  /** Sites by outcome, without zeros. */
+  /** Counts the sites by outcome. Outcomes without sites are left out. */
   counts: z.partialRecord(outcome, count),
-  /** In the order of the plan, followed by those that joined later. */
+  /** The sites are in the order of the plan, followed by the sites that joined later. */
   sites: z.array(z.object({ site: siteId, outcome, since: timestamp, code: z.nullable(code), note })),
 });
 
 const verb = z.enum(Object.keys(VERBS) as [Verb, ...Verb[]]);
 
-/** What the run would change, as its sites reported. Sites with the same diff share one row. */
+/**
+ * Describes what the run would change, according to its sites. Sites with the same diff share a
+ * row.
+ */
 export const previewView = z.object({
-  /** Sites that are not ready come first, then the largest rows. */
+  /** Rows of sites that are not ready come first, followed by the largest rows. */
   rows: z.array(
     z.object({
-      /** Why these sites are not ready; null where they are. */
+      /** Says why these sites are not ready, or is null if they are ready. */
       code: z.nullable(code),
-      /** For `GET .../runs/{id}/diffs/{diff}`; null where nothing was compared. */
+      /** This is the hash for `GET .../runs/{id}/diffs/{diff}`, or null if nothing was compared. */
       diff: z.nullable(shortDigest),
       sites: count,
       first: z.array(siteId),
     }),
   ),
-  /** Number of further rows. */
+  /** Counts the rows that are left out. */
   more: count,
-  /** Sites that have reported, of all sites of the run. */
+  /** `sites` counts the sites that have reported, and `of` counts all sites of the run. */
   sites: count,
   of: count,
 });
 
-/** Why sites failed or are not ready. Sites with the same words share one entry. */
+/** Says why sites failed or are not ready. Sites with the same message share an entry. */
 export const reasonView = z.object({ code, words: z.string(), sites: count, first: z.array(siteId) });
 
-/** How many of `sites` are in each state now. The others are healthy. Retired sites do not count. */
+/**
+ * Says how many of the `sites` are in each state. The remaining sites are healthy. Retired sites
+ * are not counted.
+ */
 const healthCounts = z.object({ sites: count, unhealthy: count, silent: count, updating: count });
 
 export const runView = z.object({
@@ -223,34 +257,40 @@ export const runView = z.object({
   bundle: dnsLabel,
   version,
   digest: sha256,
-  /** Variables of the bundle that the rollout sets. */
+  /** These are the bundle's variables that the rollout sets. */
   values: valuesOf,
-  /** The rollout file was changed to an older version. */
+  /** Is true if the rollout file was changed to an older version. */
   back: z.boolean(),
   startedAt: timestamp,
   phase: z.enum(RUN_PHASES),
-  /** Start of the phase, or of its step. */
+  /** Says when the phase, or the current step of the phase, started. */
   since: timestamp,
-  /** The open wave, also while the run is paused. */
+  /** Names the open wave, even while the run is paused. */
   wave: z.nullable(dnsLabel),
   step: z.nullable(z.enum(["opening", "soaking", "gating"])),
   waves: z.array(waveView),
-  /** Selected sites that are in no wave. */
+  /** Lists the sites that the rollout selects but that are in no wave. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
   because: runStatus,
-  /** How the sites of the run are now. Left out for archived runs, and by hubs before 0.5.0. */
+  /**
+   * Describes the current health of the run's sites. It is left out for archived runs, and by hubs
+   * before 0.5.0.
+   */
   health: z.exactOptional(healthCounts),
-  /** What has happened and what the run waits for: `because` in whole sentences. */
+  /** Explains `because` in sentences: what has happened, and what the run is waiting for. */
   words: z.string(),
-  /** What a person can do next. Left out where the run needs nobody, and by hubs before 0.5.0. */
+  /**
+   * Says what a person can do next. It is left out if nobody needs to act, and by hubs before
+   * 0.5.0.
+   */
   next: z.exactOptional(z.string()),
-  /** Sites that lack the newest values of their site records. Left out where there is none. */
+  /** Lists the sites that lack the newest values of their site records, if there are any. */
   olderValues: z.exactOptional(z.array(siteId)),
-  /** The most sites first. Hubs of version 0.1.0 do not send it. */
+  /** The reason with the most sites comes first. Hubs of version 0.1.0 do not send this list. */
   reasons: z._default(z.array(reasonView), []),
   /**
-   * What the failed sites have in common, and so few of those that succeeded that chance is
-   * unlikely. Left out where there is no such trait, and by hubs before 0.4.0.
+   * Lists traits that the failed sites share, and that so few successful sites have that chance is
+   * unlikely. It is left out if there is no such trait, and by hubs before 0.4.0.
    */
   inCommon: z.optional(
     z.array(
@@ -264,30 +304,33 @@ export const runView = z.object({
       }),
     ),
   ),
-  /** Its sites where the bundle is suspended now. Left out for none, and by hubs before 0.4.0. */
+  /**
+   * Lists the run's sites at which the bundle is suspended. It is left out if there are none, and
+   * by hubs before 0.4.0.
+   */
   suspended: z.optional(z.array(z.extend(suspension, { site: siteId }))),
-  /** Verbs that are possible now. */
+  /** Lists the verbs that can be used at the moment. */
   verbs: z.array(verb),
-  /** Verbs that the phase allows, but something else prevents. */
+  /** Lists the verbs that the phase allows but that something else prevents. */
   notNow: z.array(z.object({ verb, why: z.string() })),
-  /** Null where no site prepares the run. */
+  /** This is null if no site prepares the run's version. */
   preview: z.nullable(previewView),
 });
 
-/** `GET .../runs/{id}/return`: what the verb `revert` would do. */
+/** The hub answers `GET .../runs/{id}/return` with this preview of what `revert` would do. */
 export const returnView = z.object({
-  /** How many sites would return to what they ran before. */
+  /** Counts the sites that would roll back to the version that they ran before. */
   sites: count,
-  /** Further sites that had the version, and are back already. Left out where there is none. */
+  /** Counts further sites that had the version and have already rolled back, if there are any. */
   alreadyBack: z.optional(count),
   /**
-   * Of `sites`, those where a phase with `noReturn` has migrated the data. Left out where there is
-   * none.
+   * Says at how many of the `sites` a phase with `noReturn` has migrated the data. It is left out
+   * if there are none.
    */
   migrated: z.optional(count),
-  /** Sites that have the version and cannot go back. */
+  /** Lists the sites that have the version and cannot roll back. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
-  /** Jobs that ran at these sites: a rollback does not undo them. */
+  /** Lists the Jobs that ran at these sites, because a rollback does not undo them. */
   jobs: z.array(ranJob),
 });
 
@@ -295,11 +338,11 @@ export const rolloutView = z.object({
   name: dnsLabel,
   commit: z.string(),
   version: z.nullable(version),
-  /** The file was deleted from the fleet repository. */
+  /** Is true if the file was deleted from the fleet repository. */
   deleted: z.boolean(),
-  /** It has removed its bundle from all sites, so lists leave it out. */
+  /** Is true if the rollout has removed its bundle from all sites. Lists then hide the rollout. */
   removed: z.optional(z.boolean()),
-  /** Why the current file starts no run. */
+  /** Says why the current file starts no run. */
   refused: z.nullable(z.string()),
 });
 
@@ -307,71 +350,78 @@ export const freezeDates = z.object({
   who: z.string(),
   reason: z.string(),
   from: timestamp,
-  /** Null: until a person resumes. */
+  /** If this is null, the freeze lasts until a person resumes the fleet. */
   until: z.nullable(timestamp),
 });
 
 const freezeView = z.extend(freezeDates, {
-  /** It is one of the pauses in `paused`. */
+  /** Is true if the freeze is one of the pauses in `paused`. */
   hasBegun: z.boolean(),
 });
 
 const pauseEntry = z.object({ who: z.string(), reason: z.string(), isFreeze: z.optional(z.literal(true)) });
 
 export const fleetPauseView = z.object({
-  /** People paused all rollouts; null where they did not. */
+  /** Describes the pauses of all rollouts, or is null if the fleet is not paused. */
   paused: z.optional(z.nullable(z.object({ since: timestamp, by: z.array(pauseEntry) }))),
-  /** Pauses with dates that have not ended, by their start. Hubs before 0.4.0 leave it out. */
+  /**
+   * Lists the freezes that have not ended, sorted by their start. Hubs before 0.4.0 leave it out.
+   */
   freezes: z.optional(z.array(freezeView)),
 });
 
 export const fleetView = z.object({
   fleet: dnsLabel,
-  /** The hub's clock. */
+  /** This is the current time on the hub's clock. */
   now: timestamp,
-  /** Number of the newest root; 0 before the first. */
+  /** This is the number of the newest root, or 0 before the hub has read a root. */
   root: count,
-  /** By id. */
+  /** The sites are sorted by id. */
   sites: z.array(siteView),
-  /** Oldest first: runs that may still assign something, and the last run of each rollout. */
+  /**
+   * Lists the runs that may still assign a version and the last run of each rollout, oldest first.
+   */
   runs: z.array(runView),
-  /** By name. */
+  /** The rollouts are sorted by name. */
   rollouts: z.array(rolloutView),
-  /** By digest: the images of the versions that sites run, as `name:tag@digest`. From 0.4.0 on. */
+  /**
+   * Maps the digest of each version that sites run to its images, as `name:tag@digest`. Hubs before
+   * 0.4.0 leave it out.
+   */
   images: z.optional(z.record(shortDigest, z.array(z.string()))),
-  /** Of the hub itself; empty where it is well. Hubs before 0.3.0 leave it out. */
+  /** Lists the problems of the hub itself. Hubs before 0.3.0 leave it out. */
   problems: z.optional(z.array(cause)),
   ...fleetPauseView.shape,
   /**
-   * Requests of machines that want to join, and the time of the newest; null where there is none.
-   * `GET /api/v1/joins` has all of them.
+   * Gives the number of waiting join requests and the time of the newest one, or is null if none
+   * waits. `GET /api/v1/joins` lists the requests.
    */
   joining: z.optional(z.nullable(z.object({ waiting: positiveInteger, newest: timestamp }))),
 });
 
-/** `GET /api/v1/rollouts`: all runs, oldest first. */
+/** The hub answers `GET /api/v1/rollouts` with this list. It has all runs, oldest first. */
 export const rolloutList = z.object({
   rollouts: z.array(rolloutView),
   runs: z.array(runView),
-  /** With `?commit=SHA`, for a commit of `main`. */
+  /** The hub sends this for `?commit=SHA`, if that is a commit of `main`. */
   commit: z.optional(
     z.object({
-      /** The hub has processed the rollout files of this commit, or of a later one. */
+      /** Is true if the hub has processed the rollout files of this commit or of a later one. */
       read: z.boolean(),
-      /** Rollouts whose file a later commit has changed. */
+      /** Lists the rollouts whose file a later commit has changed. */
       changedSince: z.array(dnsLabel),
     }),
   ),
 });
 
 export const eventView = z.object({
-  /** For paging: `before` of the next request. */
+  /** To get the next page, a client sends this number as `before`. */
   row: positiveInteger,
-  /** Empty for events of the hub itself. */
+  /** This is empty for events of the hub itself. */
   site: z.string(),
   /** Each site numbers its events without gaps. */
   number: positiveInteger,
-  /** By the clock of the site; `storedAt` is by that of the hub. */
+  /** `at` comes from the site's clock, and `storedAt` from the hub's clock. */
   at: timestamp,
   storedAt: timestamp,
   kind: z.enum(EVENT_KINDS),
@@ -381,11 +431,17 @@ export const eventView = z.object({
   code: z.nullable(code),
   object: z.nullable(z.string()),
   words: z.nullable(z.string()),
-  /** Who did it; null where it was not a person, and left out by hubs of version 0.1.0. */
+  /**
+   * Names the person who caused the event, or is null if no person did. Hubs of version 0.1.0 leave
+   * it out.
+   */
   who: z.optional(z.nullable(z.string())),
 });
 
-/** `GET /api/v1/events`: newest first. `next` is null on the last page. */
+/**
+ * The hub answers `GET /api/v1/events` with this list, newest first. `next` is null on the last
+ * page.
+ */
 export const eventList = z.object({ events: z.array(eventView), next: z.nullable(positiveInteger) });
 
 export type Connection = (typeof CONNECTIONS)[number];

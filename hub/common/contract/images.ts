@@ -1,9 +1,12 @@
 import * as z from "zod/mini";
 import { count, sha256, textPattern, timestamp } from "../../../shared/documents/schema-types.ts";
 
-/** The files of images in the hub's mirror. Their paths are those of `docs/bundles/mirror.md`. */
+/**
+ * These schemas describe the image files in the hub's mirror. `docs/bundles/mirror.md` explains
+ * their paths.
+ */
 
-/** The default of nginx allows no larger body. */
+/** By default, nginx accepts no larger request body. */
 export const UPLOAD_PART_BYTES = 1024 * 1024;
 
 const imageFilePath = textPattern(
@@ -15,11 +18,15 @@ const bytes = textPattern("must be a number of bytes", /^\d{1,15}$/);
 export const imageFileQuery = z.object({ path: imageFilePath });
 
 /**
- * The body is the part of the file that begins at `offset`. `size` and `sha256` are of all of it.
+ * The request body is the part of the file that starts at `offset`. `size` and `sha256` describe
+ * the whole file.
  */
 export const uploadQuery = z.object({ path: imageFilePath, size: bytes, sha256, offset: bytes });
 
-/** The next part begins here, also where the hub had more or less than the sender thought. */
+/**
+ * The next part must start at `received`, even if the sender expected the hub to have more or fewer
+ * bytes.
+ */
 export const uploadAnswer = z.object({ received: count });
 
 export const imageFile = z.object({ path: z.string(), size: count, writtenAt: timestamp });

@@ -3,25 +3,28 @@ import { count, dnsLabel, positiveInteger, sha256, siteId, timestamp } from "../
 import { joinRequest } from "../../../shared/messages/join.ts";
 import { claimedName } from "./verb.ts";
 
-/** Join files and waiting sites in the hub's API. */
+/** These schemas describe join files and the machines that wait to join. */
 
 const MAX_MACHINES = 10_000;
-/** For a shared join file: a machine that is installed again has new keys, and counts again. */
+/**
+ * A shared join file allows several tries for each site, because a machine that is reinstalled has
+ * new keys and is counted again.
+ */
 export const TRIES_PER_SITE = 2;
 
-/** Body of `POST /api/v1/joins`. */
+/** This is the body of `POST /api/v1/joins`. */
 export const newJoinBatch = z.strictObject({
   name: dnsLabel,
-  /** New sites may ask until then. */
+  /** New machines may ask to join until this time. */
   until: timestamp,
   tokens: z
     .array(
       z.strictObject({
-        /** SHA-256 of the token, in hexadecimal. */
+        /** This is the SHA-256 of the token, in hexadecimal. */
         hash: sha256,
-        /** The only site that may use it. */
+        /** If this is set, only this site may use the token. */
         site: z.optional(siteId),
-        /** How many machines may use it. */
+        /** Says how many machines may use the token. */
         limit: positiveInteger.check(z.lte(MAX_MACHINES)),
       }),
     )
@@ -35,32 +38,35 @@ export const joinBatchView = z.object({
   createdBy: z.string(),
   until: timestamp,
   revoked: z.nullable(z.object({ at: timestamp, by: z.string() })),
-  /** How many machines may use its join files. */
+  /** Says how many machines may use the batch's join files. */
   limit: count,
-  /** How many have. */
+  /** Counts the machines that have asked to join with these files. */
   asked: count,
-  /** How many of them have no site record yet. */
+  /** Counts the machines that have asked and have no site record yet. */
   waiting: count,
-  /** For how many sites `skerry join create` makes such a batch. Left out by hubs before 0.3.0. */
+  /**
+   * Says for how many sites `skerry join create` makes a batch of this size. Hubs before 0.3.0
+   * leave it out.
+   */
   sites: z.optional(count),
 });
 
 export const joinList = z.object({
-  /** By name. */
+  /** The batches are sorted by name. */
   batches: z.array(joinBatchView),
   /**
-   * Machines without a site record, oldest first. Two can name the same site or report key: the hub
-   * cannot tell which one is right.
+   * Lists the machines without a site record, oldest first. Two requests can name the same site or
+   * report key, because the hub cannot tell which of them is genuine.
    */
   requests: z.array(
     z.object({
-      /** Null without a join file. */
+      /** This is null if the machine has no join file. */
       batch: z.nullable(dnsLabel),
-      /** As the machine sent it. */
+      /** This is the request exactly as the machine sent it. */
       request: joinRequest,
       firstSeen: timestamp,
       lastSeen: timestamp,
-      /** From which it asked last: of a proxy, if there is one in front of the hub. */
+      /** The last request came from this address. Behind a proxy, it is the proxy's address. */
       address: z.string(),
     }),
   ),

@@ -3,16 +3,16 @@ import { count, siteId } from "../../../shared/documents/schema-types.ts";
 import { containerLog, logQuery } from "../../../shared/messages/site-logs.ts";
 import { claimedName } from "./verb.ts";
 
-/** Body of `POST /api/v1/sites/{id}/logs`. */
+/** This is the body of `POST /api/v1/sites/{id}/logs`. */
 export const logRequest = z.strictObject({ ...logQuery.shape, who: z.optional(claimedName) });
 export type LogRequest = z.input<typeof logRequest>;
 
 export const logList = z.object({
   site: siteId,
   logs: z.array(z.object(containerLog.shape)),
-  /** Containers that are left out. */
+  /** Counts the containers that are left out. */
   more: count,
-  /** Why there are no logs. */
+  /** Says why there are no logs. */
   missing: z.nullable(z.string()),
 });
 export type LogList = z.infer<typeof logList>;

@@ -3,17 +3,20 @@ import { positiveInteger } from "../../../shared/documents/schema-types.ts";
 import { auditRow } from "../audit/entry.ts";
 import { grant } from "../grants/grant.ts";
 
-/** `GET /api/v1/people`: who may do what. */
+/** The hub answers `GET /api/v1/people` with this list of who may do what. */
 export const peopleList = z.object({
-  /** Owners of tokens, by name. */
+  /** Lists the owners of tokens, sorted by name. */
   people: z.array(z.object({ name: z.string(), grants: z.array(grant) })),
-  /** What the members of a group of the identity provider may do. */
+  /** Says what the members of each group of the identity provider may do. */
   groups: z.array(z.extend(grant, { group: z.string() })),
 });
 
 export type PeopleList = z.infer<typeof peopleList>;
 
-/** `GET /api/v1/audit`: newest first. `next` is null on the last page. */
+/**
+ * The hub answers `GET /api/v1/audit` with this list, newest first. `next` is null on the last
+ * page.
+ */
 export const auditList = z.object({ entries: z.array(auditRow), next: z.nullable(positiveInteger) });
 
 export type AuditList = z.infer<typeof auditList>;

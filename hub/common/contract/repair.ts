@@ -3,10 +3,10 @@ import { dnsLabel } from "../../../shared/documents/schema-types.ts";
 import { positiveDuration, restartedWorkload, restartTarget } from "../../../shared/messages/site-repair.ts";
 import { siteVerbAnswer, siteVerbRequest } from "./verb.ts";
 
-/** Without `bundle`: all bundles of the site. */
+/** A request without `bundle` applies to all bundles of the site. */
 const common = { ...siteVerbRequest.shape, bundle: z.optional(dnsLabel) };
 
-/** Bodies of `POST /api/v1/sites/{id}/restart`, `suspend` and `resume`. */
+/** These are the bodies of `POST /api/v1/sites/{id}/restart`, `suspend` and `resume`. */
 export const restartRequest = z.strictObject({ ...common, ...restartTarget });
 export const suspendRequest = z.strictObject({ ...common, for: positiveDuration });
 export const resumeRequest = z.strictObject(common);

@@ -3,21 +3,24 @@ import { count, dnsLabel, timestamp, version } from "../../../shared/documents/s
 import { rolloutView, runView } from "./fleet.ts";
 import { outcome } from "./run-status.ts";
 
-/** One rollout, and one of its runs: what happened, and who did it. */
+/** These schemas describe one rollout and its runs: what happened, and who did it. */
 
-/** Who started, approved and stopped a run. Without the sites of its waves. */
+/** These fields say where a run came from, and who started and approved it. */
 const origin = {
-  /** The commit of the rollout file that it was planned from. */
+  /** The run was planned from the rollout file in this commit. */
   commit: z.string(),
-  /** A person, or the author of the commit; null where it is not known. */
+  /** Names the person who started the run or the author of the commit. It is null if unknown. */
   startedBy: z.nullable(z.string()),
-  /** Why a person started it. A commit gives no reason. */
+  /** Says why a person started the run. A run that a commit started has no reason. */
   reason: z.nullable(z.string()),
   approvals: z.array(
     z.object({
-      /** The wave that it opens; null for the end of the run. */
+      /** Names the wave that the approval opens, or is null if it approves the end of the run. */
       wave: z.nullable(dnsLabel),
-      /** The wave that was open; null before the first. Left out by hubs before 0.3.0. */
+      /**
+       * Names the wave that was open at the approval, or is null before the first wave. Hubs before
+       * 0.3.0 leave it out.
+       */
       approved: z.optional(z.nullable(dnsLabel)),
       who: z.string(),
       reason: z.string(),
@@ -40,35 +43,44 @@ const runSummary = z.object({
     verbs: true,
   }).shape,
   ...origin,
-  /** Sites by outcome, without zeros. */
+  /** Counts the sites by outcome. Outcomes without sites are left out. */
   counts: z.partialRecord(outcome, count),
-  /** How it stood when it was superseded. Left out for other runs, and by hubs before 0.3.0. */
+  /**
+   * Gives the state that a superseded run had reached. It is left out for other runs, and by hubs
+   * before 0.3.0.
+   */
   result: z.optional(z.enum(["failed", "completed", "reverted"])),
 });
 
-/** `GET /api/v1/rollouts/{name}`: its runs, newest first. */
+/** The hub answers `GET /api/v1/rollouts/{name}` with these details. The newest run comes first. */
 export const rolloutDetails = z.extend(rolloutView, { runs: z.array(runSummary) });
 
-/** `GET /api/v1/rollouts/{name}/runs/{id}` */
+/** The hub answers `GET /api/v1/rollouts/{name}/runs/{id}` with these details. */
 export const runDetails = z.extend(runView, origin);
 
 const left = z.optional(z.object({ count }));
 
-/** `GET .../runs/{id}/changes`: the signed content of its version, against the version before. */
+/**
+ * The hub answers `GET .../runs/{id}/changes` with this comparison between the signed content of
+ * the run's version and that of the previous version.
+ */
 export const runChanges = z.object({
-  /** Null for a first version. */
+  /** This is null if there is no previous version. */
   from: z.nullable(version),
-  /** As `name:tag@digest`. */
+  /** Each image is written as `name:tag@digest`. */
   images: z.object({ added: z.array(z.string()), removed: z.array(z.string()) }),
-  /** Before the values of a site are filled in. `left`: what is beyond the limit of a list. */
+  /**
+   * The content is compared before a site's values are filled in. Each `left` counts the entries
+   * that exceed the limit of a list.
+   */
   content: z.nullable(
     z.object({
       objects: z.array(
         z.object({
-          /** Also `bundle.json`, and `patch FILE` for an overlay. */
+          /** Names an object, `bundle.json`, or an overlay as `patch FILE`. */
           object: z.string(),
           action: z.enum(["create", "change", "delete"]),
-          /** Values are JSON. Those of a Secret are left out. */
+          /** The values are written as JSON. The values of a Secret are left out. */
           fields: z.array(z.object({ path: z.string(), from: z.optional(z.string()), to: z.optional(z.string()) })),
           words: z.optional(z.string()),
           left,
@@ -78,7 +90,7 @@ export const runChanges = z.object({
       left,
     }),
   ),
-  /** Why `content` is null. */
+  /** Says why `content` is null. */
   missing: z.nullable(z.string()),
 });
 

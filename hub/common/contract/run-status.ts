@@ -3,23 +3,30 @@ import { SITE_OUTCOMES } from "../../../shared/documents/rollout.ts";
 import { count, dnsLabel, siteId } from "../../../shared/documents/schema-types.ts";
 import { ERROR_CODES } from "../../../shared/errors.ts";
 
-/** Why a run is where it is: the numbers of its gate, and the sites that it waits for. */
+/**
+ * These schemas explain the state of a run: the numbers at its gate, and the sites that it waits
+ * for.
+ */
 
 const ordered = <T extends z.core.SomeType>(element: T) => z.readonly(z.array(element));
 const code = z.nullable(z.enum(ERROR_CODES));
 export const outcome = z.enum(SITE_OUTCOMES);
-/** More exact than an outcome. Later hubs may have more, so the schemas take any text. */
+/**
+ * A note gives more detail than an outcome. Newer hubs may add notes, so the schemas accept any
+ * string.
+ */
 export type SiteNote =
-  | "node-down" // it updates, and waits for `node`, which is not ready
-  | "suspended" // `held` by a suspension of the bundle
-  | "disconnected" // `notified` or `preparing`, and `offline` if it stays away for `offlineAfter`
-  | "unhealthy"; // `verifying`, because the version is no longer healthy after its commit
+  | "node-down" // the site is updating and waits for `node`, which is not ready
+  | "suspended" // the site is `held` because the bundle is suspended
+  // the site is `notified` or `preparing`, and turns `offline` after `offlineAfter`
+  | "disconnected"
+  | "unhealthy"; // the site is `verifying` because its committed version has become unhealthy
 export const note = z.optional(z.string());
 const failure = z.object({ site: siteId, outcome, code, note, node: z.optional(z.string()) });
-/** A number of sites, and the first few of them in the order of the plan. */
+/** Counts some sites, and lists the first few of them in the order of the plan. */
 const some = z.object({ count, first: ordered(failure) });
 
-/** Why a run waits for a person or a commit. */
+/** Says why a run waits for a person or a Git commit. */
 const pauseReason = z.discriminatedUnion("kind", [
   // More than `over` of the `ended` sites failed, in this wave or an earlier one.
   z.object({ kind: z.literal("failures"), wave: dnsLabel, failed: ordered(failure), ended: count, over: z.string() }),
@@ -33,7 +40,8 @@ const pauseReason = z.discriminatedUnion("kind", [
   }),
   // Before the first wave: fewer than `needed` of the `counted` sites can become ready.
   z.object({ kind: z.literal("notReady"), failed: ordered(failure), counted: count, needed: count }),
-  // All sites of the wave, or before the first wave of the run, are ahead, skipped or ineligible.
+  // All sites of the wave are ahead, skipped or ineligible. Before the first wave, this refers to
+  // all sites of the run.
   z.object({ kind: z.literal("nobody"), wave: z.nullable(dnsLabel), sites: count }),
   // More than `atMost` of the sites are offline.
   z.object({ kind: z.literal("silent"), sites: ordered(siteId), of: count, atMost: z.string() }),
@@ -43,18 +51,22 @@ const pauseReason = z.discriminatedUnion("kind", [
 ]);
 
 /**
- * For a role with limits: the run also counts sites of others. Sites and their numbers are those
- * that the person may see, and `needed` is the least number of these that the gate needs.
+ * Is set for a person with a limited role if the run also counts sites that the person may not see.
+ * All lists and counts then cover only the visible sites, and `needed` is the smallest number of
+ * visible sites that the gate needs.
  */
 const partial = z.exactOptional(z.literal(true));
-/** Sites that the gate does not count now. */
+/** These fields list the sites that the gate does not count at the moment. */
 const away = { offline: some, held: some, deferred: some, partial };
 const waiting = { wave: dnsLabel, healthy: count, of: count, waitingFor: some, ...away };
-/** A Job that ran, as sites name it, and at how many sites. A rollback does not undo it. */
+/**
+ * Names a Job that ran, as the sites name it, and counts the sites where it ran. A rollback does
+ * not undo a Job.
+ */
 export const ranJob = z.object({ job: z.string(), sites: count });
-/** Sites that stay on a reverted version, because its revert does not cover them. */
+/** Lists the sites that stay on a reverted version because the revert does not cover them. */
 const keeping = z.exactOptional(some);
-/** `back` of `of` sites run their previous version again. Those in `left` cannot go back. */
+/** `back` of `of` sites run their previous version again. The sites in `left` cannot roll back. */
 const rollback = {
   why: pauseReason,
   back: count,
@@ -66,7 +78,10 @@ const rollback = {
   partial,
 };
 
-/** A run of another rollout that updates the same `sites` first; `site` is the first of them. */
+/**
+ * Names a run of another rollout that goes first, because it updates some of the same sites.
+ * `sites` counts the shared sites, and `site` is the first of them.
+ */
 const blockingRun = z.object({ run: dnsLabel, rollout: dnsLabel, site: siteId, sites: count });
 
 export const runStatus = z.discriminatedUnion("kind", [
@@ -87,7 +102,7 @@ export const runStatus = z.discriminatedUnion("kind", [
   // Fewer than `needed` sites count.
   z.object({
     kind: z.literal("quorum"),
-    /** Null before the first wave: all sites of the run. */
+    /** This is null before the first wave, when the numbers cover all sites of the run. */
     wave: z.nullable(dnsLabel),
     counted: count,
     of: count,
@@ -96,22 +111,24 @@ export const runStatus = z.discriminatedUnion("kind", [
     returning: z.optional(z.literal(true)),
     ...away,
   }),
-  // `given` approved, and `needed` people must. `notBy` started the run and cannot approve.
+  // The people in `given` have approved, and `needed` approvals are required. `notBy` started the
+  // run and therefore cannot approve it.
   z.object({
     kind: z.literal("approval"),
-    /** The wave that only needs approvals to pass; null before the first wave. */
+    /** Names the wave that lacks only approvals to pass, or is null before the first wave. */
     wave: z.nullable(dnsLabel),
     given: ordered(z.string()),
     needed: count,
     notBy: z.nullable(z.string()),
   }),
-  // `rollout` completed with the same version `forSeconds` ago; null: it has not.
+  // `rollout` completed with the same version `forSeconds` ago. If it has not, `forSeconds` is
+  // null.
   z.object({ kind: z.literal("after"), rollout: dnsLabel, forSeconds: z.nullable(count), soakSeconds: z.number() }),
   z.object({ kind: z.literal("queued"), ...blockingRun.shape, partial }),
   z.object({ kind: z.literal("reverting"), ...rollback }),
   z.object({ kind: z.literal("reverted"), ...rollback }),
-  // `resume` ends `why`, and then `also` still holds. The sites in `finishing` have begun, and go
-  // on.
+  // `resume` ends the pause in `why`, and the pauses in `also` then remain. The sites in
+  // `finishing` have already started their update and continue it.
   z.object({
     kind: z.literal("paused"),
     why: pauseReason,
@@ -128,7 +145,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     behind: some,
     partial,
     fleetPaused: z.exactOptional(z.literal(true)),
-    /** Another rollout has reverted or aborted the version, so no further site gets it. */
+    /** Another rollout has reverted or aborted the version, so no further site gets the version. */
     stopped: z.exactOptional(pauseReason),
     keeping,
   }),
@@ -136,7 +153,7 @@ export const runStatus = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("superseded"), by: z.string() }),
 ]);
 
-/** What a run waits for, or how it ended. The page shows these values, and parses no text. */
+/** Says what a run waits for, or how it ended. The web UI reads these values and parses no text. */
 export type RunStatus = z.infer<typeof runStatus>;
 export type WaveProgress = Omit<Extract<RunStatus, { kind: "moving" }>, "kind">;
 export type NotCounted = Pick<WaveProgress, "offline" | "held" | "deferred">;

@@ -14,41 +14,44 @@ import { SITE_VERBS } from "../../../shared/run-verbs.ts";
 import { USER_ROLES } from "../../../shared/user-roles.ts";
 import { bundleView, CONDITIONS, siteView } from "./fleet.ts";
 
-/** Lists of sites, and all that the hub knows of one site. */
+/** These schemas describe lists of sites, and everything that the hub knows about one site. */
 
-/** Why the site does not run what it should, in one sentence; null where it does. */
+/** Says in one sentence why the site does not run what it should. Otherwise it is null. */
 const why = z.nullable(z.string());
 
 export const siteRow = z.extend(siteView, { bundles: z.array(z.extend(bundleView, { why })) });
 
 const conditionCounts = z.partialRecord(z.enum(CONDITIONS), count);
 
-/** `GET /api/v1/sites`: sites by id. */
+/** The hub answers `GET /api/v1/sites` with this list, sorted by site id. */
 export const siteList = z.object({
   sites: z.array(siteRow),
-  /** The `cursor` of the next request; null on the last page. */
+  /** A client sends this as the `cursor` of the next request. It is null on the last page. */
   next: z.nullable(siteId),
-  /** Of all pages. */
+  /** Counts the sites of all pages. */
   total: count,
-  /** How many of them are in each condition, without zeros. */
+  /** Counts the sites of all pages by condition. Conditions without sites are left out. */
   conditions: conditionCounts,
-  /** With `?by=LABEL`: the same for each value of the label; null for sites without it. */
+  /**
+   * With `?by=LABEL`, this has the same counts for each value of the label. The value is null for
+   * sites without the label.
+   */
   groups: z.optional(z.array(z.object({ value: z.nullable(z.string()), total: count, conditions: conditionCounts }))),
 });
 
-/** What ran at the site, by its events. */
+/** Describes a version that ran at the site, according to the site's events. */
 const pastVersion = z.object({
-  /** Null where the hub knows no version with this digest. */
+  /** This is null if the hub knows no version with this digest. */
   version: z.nullable(version),
   digest: shortDigest,
-  /** `reverted`: the site went back to it. */
+  /** `reverted` means that the site rolled back to this version. */
   how: z.enum(["committed", "reverted"]),
   from: timestamp,
-  /** Null for the last one. */
+  /** This is null for the site's last version. */
   until: z.nullable(timestamp),
 });
 
-/** `message`: in the words of the API server, if it refused something. */
+/** If the API server refused something, `message` quotes its error. */
 const siteFailure = z.object({
   at: timestamp,
   version: z.nullable(version),
@@ -58,43 +61,55 @@ const siteFailure = z.object({
   message: z.nullable(z.string()),
 });
 
-/** `GET /api/v1/sites/{id}` */
+/** The hub answers `GET /api/v1/sites/{id}` with these details. */
 export const siteDetails = z.extend(siteView, {
-  /** The hub's clock. */
+  /** This is the current time on the hub's clock. */
   now: timestamp,
   record: z.object({
     number: positiveInteger,
-    /** Patterns of the bundles that it allows. */
+    /** These patterns match the bundles that the record allows. */
     bundles: z.array(z.string()),
-    /** By bundle: the variables that it sets. */
+    /** Names the variables that the record sets, by bundle. */
     variables: z.record(dnsLabel, z.array(variableName)),
-    /** Of the machine when `skerry site accept` or `replace` signed the record. */
+    /**
+     * These describe the machine as it was when `skerry site accept` or `replace` signed the
+     * record.
+     */
     hostname: z.optional(z.string()),
     serial: z.optional(z.string()),
   }),
   bundles: z.array(
     z.extend(bundleView, {
       why,
-      /** The last one, also if another version has run since. */
+      /** This is the bundle's last failure, even if another version has run since. */
       lastFailure: z.nullable(siteFailure),
-      /** Short digests of the versions here that allow no logs at this site. From 0.4.0 on. */
+      /**
+       * Lists the short digests of the site's versions that allow no logs there. Hubs before 0.4.0
+       * leave it out.
+       */
       withoutLogs: z.optional(z.array(shortDigest)),
-      /** The site has committed no other version, so it cannot go back. From 0.5.0 on. */
+      /**
+       * Is set if the site has committed no other version, and so cannot roll back. Hubs before
+       * 0.5.0 leave it out.
+       */
       isFirstVersion: z.optional(z.literal(true)),
-      /** Newest first, as far as the last 1000 events of the site reach. */
+      /** Lists the versions found in the site's last 1000 events, newest first. */
       history: z.array(pastVersion),
       /**
-       * What the version that the site has prepared would change there: `hash` is for
-       * `GET /api/v1/rollouts/{rollout}/runs/{run}/diffs/{hash}`.
+       * Points to what the prepared version would change at the site. The diff itself is at `GET
+       * /api/v1/rollouts/{rollout}/runs/{run}/diffs/{hash}`.
        */
       diff: z.nullable(z.object({ rollout: dnsLabel, run: dnsLabel, hash: shortDigest })),
     }),
   ),
-  /** When it was connected in the last 30 days, oldest first; empty before the first time. */
+  /**
+   * Says when the site was connected in the last 30 days, oldest first. The list is empty before
+   * the first connection.
+   */
   connections: z.array(
     z.object({ state: z.enum(["online", "offline"]), from: timestamp, until: z.nullable(timestamp) }),
   ),
-  /** The verbs for the site, and the roles that may use them. */
+  /** Lists the verbs for the site, with the roles that may use each verb. */
   actions: z.array(
     z.object({
       verb: z.enum(SITE_VERBS),
@@ -107,40 +122,45 @@ const health = z.enum(["healthy", "progressing", "failed"]);
 
 const podView = z.object({
   name: z.string(),
-  /** As Kubernetes has it, or `Terminating`. */
+  /** This is the Pod's phase in Kubernetes, or `Terminating`. */
   phase: z.string(),
   health,
-  /** How many of its `containers` are ready. */
+  /** Says how many of the Pod's `containers` are ready. */
   ready: count,
   containers: count,
   restarts: count,
-  /** Why it does not run, in the words of Kubernetes; null where nothing is wrong. */
+  /**
+   * Quotes the reason that Kubernetes gives why the Pod does not run. It is null if all is well.
+   */
   reason: z.nullable(z.string()),
 });
 
 const objectView = z.object({
   apiVersion: z.string(),
   kind: z.string(),
-  /** Empty for cluster-scoped objects. */
+  /** This is empty for cluster-scoped objects. */
   namespace: z.string(),
   name: z.string(),
   health,
-  /** Why it is not healthy. */
+  /** Says why the object is not healthy. */
   reason: z.nullable(z.string()),
-  /** What somebody changed, or why it is not put back; null without drift. */
+  /** Says what somebody changed, or why the agent does not undo that. It is null without drift. */
   drift: z.nullable(z.string()),
-  /** Of a workload, failing ones first. */
+  /** Lists the Pods of a workload, failing Pods first. */
   pods: z.array(podView),
-  /** The number of further ones. */
+  /** Counts the Pods that are left out. */
   morePods: count,
 });
 
-/** `GET /api/v1/sites/{id}/objects`: the hub asks the site, which can take up to 20 seconds. */
+/**
+ * This is the answer to `GET /api/v1/sites/{id}/objects`. The hub has to ask the site, which can
+ * take up to 20 seconds.
+ */
 export const siteObjectList = z.object({
   site: siteId,
-  /** When the site answered; null where it did not. */
+  /** Says when the site answered, or is null if it did not answer. */
   at: z.nullable(timestamp),
-  /** Why there is no answer. */
+  /** Says why there is no answer. */
   missing: z.nullable(z.string()),
   bundles: z.array(
     z.object({
@@ -148,11 +168,11 @@ export const siteObjectList = z.object({
       total: count,
       healthy: count,
       drifted: count,
-      /** Those that are not as they should be come first. */
+      /** Objects with a problem come first. */
       objects: z.array(objectView),
-      /** The number of further ones. */
+      /** Counts the objects that are left out. */
       more: count,
-      /** Why workloads have no Pods here; null where the site has listed them. */
+      /** Says why the answer has no Pods, or is null if the site has listed them. */
       podsMissing: z.nullable(z.string()),
     }),
   ),

@@ -5,21 +5,21 @@ import { USER_ROLES } from "../../../shared/user-roles.ts";
 import { grant } from "../grants/grant.ts";
 import { fleetPauseView, freezeDates, runView } from "./fleet.ts";
 
-/** Commands of people to the hub's API, and its errors. */
+/** These schemas describe the commands that people send to the hub's API, and the API's errors. */
 
-/** `GET /api/v1/me`: who is signed in. */
+/** The hub answers `GET /api/v1/me` with this description of who is signed in. */
 export const meView = z.object({
-  /** Null for the hub's shared token. */
+  /** This is null for the hub's shared token. */
   name: z.nullable(z.string()),
-  /** Of all grants. */
+  /** Lists the roles of all grants together. */
   roles: z.array(z.enum(USER_ROLES)),
-  /** Where these roles count. */
+  /** The grants say where each role applies. */
   grants: z.array(grant),
-  /** Null for a token in a header. */
+  /** This is null if the caller sent a token in a header. */
   session: z.nullable(z.object({ until: timestamp })),
 });
 
-/** Required with the hub's shared token. With a personal token it may be left out. */
+/** A caller with the hub's shared token must give a name. With a personal token it is optional. */
 export const claimedName = z.string().check(z.trim(), z.minLength(1), z.maxLength(100));
 
 const by = {
@@ -27,29 +27,33 @@ const by = {
   reason: z.string().check(z.trim(), z.minLength(1), z.maxLength(300)),
 };
 
-/** Body of `POST /api/v1/sites/{id}/{verb}`. */
+/** This is the body of `POST /api/v1/sites/{id}/{verb}`. */
 export const siteVerbRequest = z.strictObject(by);
 
-/** Body of `POST /api/v1/sites/{id}/revert`. */
+/** This is the body of `POST /api/v1/sites/{id}/revert`. */
 export const siteRevertRequest = z.strictObject({ ...by, bundle: dnsLabel });
 
 export const siteVerbAnswer = z.object({ site: siteId, verb: z.string(), words: z.string() });
 
-/** Body of `POST /api/v1/rollouts/{name}/runs/{id}/{verb}`. */
+/** This is the body of `POST /api/v1/rollouts/{name}/runs/{id}/{verb}`. */
 export const verbRequest = z.strictObject({
   ...by,
   /**
-   * The wave that the person sees open; refused if that changed. `approve` and `promote` need it.
+   * Names the wave that the person saw open. The hub refuses the request if another wave is open by
+   * then. `approve` and `promote` require this field.
    */
   wave: z.optional(dnsLabel),
-  /** For `skip`. */
+  /** Names the site for `skip`. */
   site: z.optional(siteId),
 });
 
-/** The hub had this request already, and has changed nothing. Hubs before 0.5.0 leave it out. */
+/**
+ * Is set if the hub had already received this request, and so changed nothing. Hubs before 0.5.0
+ * leave it out.
+ */
 const isRepeated = z.optional(z.literal(true));
 
-/** The run as it is after the request. */
+/** The answer shows the run as it is after the request. */
 export const verbAnswer = z.extend(runView, { isRepeated });
 
 export const PROBLEMS = [
@@ -65,16 +69,16 @@ export const PROBLEMS = [
   "internal", // a bug
 ] as const;
 
-/** RFC 9457, as `application/problem+json`; `type` is always `about:blank`. */
+/** Errors follow RFC 9457 and are sent as `application/problem+json`. */
 export const problem = z.object({
   type: z.literal("about:blank"),
   title: z.string(),
   status: z.int(),
   code: z.enum(PROBLEMS),
   detail: z.string(),
-  /** How to solve it. */
+  /** Says how to solve the problem. */
   fix: z.optional(z.string()),
-  /** With `conflict`: the current state of the run. */
+  /** A `conflict` includes the current state of the run. */
   run: z.optional(runView),
 });
 
@@ -84,10 +88,10 @@ export type VerbAnswer = z.infer<typeof verbAnswer>;
 export type SiteVerbAnswer = z.infer<typeof siteVerbAnswer>;
 export type Problem = z.infer<typeof problem>;
 
-/** Body of `POST /api/v1/fleet/{verb}`. */
+/** This is the body of `POST /api/v1/fleet/{verb}`. */
 export const fleetVerbRequest = z.strictObject({
   ...by,
-  /** Either of them makes a `pause` a freeze. */
+  /** A `pause` with `from` or `until` is a freeze. */
   from: z.optional(timestamp),
   until: z.optional(timestamp),
   /** `resume` cancels only the freezes that include this time. */
@@ -96,14 +100,17 @@ export const fleetVerbRequest = z.strictObject({
 
 export const fleetVerbAnswer = z.object({
   verb: z.enum(FLEET_VERBS),
-  /** The runs that it paused or resumed. */
+  /** Lists the runs that the command paused or resumed. */
   runs: z.array(dnsLabel),
-  /** Runs that stay paused, for a reason of their own. */
+  /** Lists the runs that stay paused for a reason of their own. */
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
-  /** The freezes that `resume` ended. Hubs before 0.5.0 leave it out. */
+  /** Lists the freezes that `resume` ended. Hubs before 0.5.0 leave it out. */
   cancelled: z.optional(z.array(freezeDates)),
   isRepeated,
-  /** The hub's clock, and the pauses after the command. Hubs before 0.4.0 leave them out. */
+  /**
+   * These fields give the hub's time and the pauses after the command. Hubs before 0.4.0 leave them
+   * out.
+   */
   now: z.optional(timestamp),
   ...fleetPauseView.shape,
 });

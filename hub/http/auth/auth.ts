@@ -11,16 +11,16 @@ import type { SeenFleet } from "../fleet-access.ts";
 import { problemResponse } from "../problem-response.ts";
 import { bearerToken, hasToken } from "../request-guard.ts";
 
-/** A person, anybody with the shared token of the configuration, or a stranger. */
+/** A caller is a person, anybody with the shared token from the configuration, or a stranger. */
 export type Caller = SignedInCaller | { kind: "anonymous" };
 export type SignedInCaller =
   | {
       kind: "person";
       name: string;
-      /** Other names and addresses that may be theirs. */
+      /** Lists other names and email addresses that may belong to the person. */
       aliases: readonly string[];
       grants: readonly Grant[];
-      /** Left out for a token. `until`: ms. */
+      /** This is left out if the person sent a token. `until` is in ms. */
       session?: { until: number; by: "session" | "login" };
     }
   | { kind: "shared" };
@@ -29,17 +29,17 @@ declare module "hono" {
   interface ContextVariableMap {
     caller: Caller;
     seen: SeenFleet;
-    /** For answers that take long: the person may lose a role meanwhile. */
+    /** Long-lived answers call this, because the person may lose a role in the meantime. */
     maySeeStill(): Promise<boolean>;
   }
 }
 
 const CREATE_TOKEN_HINT =
   "create a personal token: `skerry-hub token create --config hub.yaml --name YOU --role operator`";
-/** Marks a name that the request claims without a proof. */
+/** Marks a name that the request states without proof. */
 const UNPROVEN_SUFFIX = " (by the hub's token)";
 
-/** `authorization`: the header of the request. */
+/** `authorization` is the request's header of that name. */
 export async function authenticate(
   authorization: string | undefined,
   { token, hub }: { token?: Credential; hub: Pick<HubPort, "findPerson"> },
@@ -52,12 +52,12 @@ export async function authenticate(
     : { kind: "person", name: owner.name, aliases: owner.emails, grants: grantsOf(owner) };
 }
 
-/** The fleet as the caller may see and change it. Routes use nothing else of the hub. */
+/** Returns the fleet as the caller may see and change it. Routes use no other access to the hub. */
 export function seenBy(context: Context): SeenFleet {
   return context.get("seen");
 }
 
-/** Who sends a command, or a refusal. */
+/** Returns the sender of a command, or a refusal if the sender is not signed in. */
 export function signedInCaller(context: Context): SignedInCaller | Response {
   const caller = context.get("caller");
   return caller.kind === "anonymous" ? unauthorized() : caller;
@@ -76,13 +76,14 @@ export function meView(caller: SignedInCaller): MeView {
   return { name, roles, grants: [...grants], session: session ? { until: formatTimestamp(session.until) } : null };
 }
 
-/** Without their limits. */
+/** Returns the caller's roles, ignoring what they are limited to. */
 export function rolesOf(caller: SignedInCaller): readonly UserRole[] {
   return caller.kind === "shared" ? ["admin"] : [...new Set(caller.grants.flatMap(({ roles }) => roles))];
 }
 
 /**
- * The name to record, or a refusal. With the shared token it is only a claim, and cannot approve.
+ * Returns the name to record, or a refusal. With the shared token the name is unproven, so that
+ * token cannot approve.
  */
 export function authorize(caller: SignedInCaller, verb: Action, claimed: string | undefined): string | Response {
   if (caller.kind === "shared") {

@@ -10,18 +10,18 @@ import { areEqualSecrets, bearerToken } from "../request-guard.ts";
 
 const PATH = "/mqtt/auth";
 const QUESTION_MAX_BYTES = 16 * 1024;
-/** The exchange of RabbitMQ through which all MQTT messages go. */
+/** All MQTT messages in RabbitMQ go through this exchange. */
 const MQTT_EXCHANGE = "amq.topic";
 
 /**
- * An MQTT broker outside of the hub asks here who a client is, and which topics it may use. Only
- * the broker knows the token, so a site learns nothing here.
+ * An external MQTT broker asks these routes who a client is and which topics it may use. Only the
+ * broker knows the token, so a site learns nothing here.
  */
 export function addBrokerAuthRoutes(app: Hono, { brokerQuestions }: Pick<ApiOptions, "brokerQuestions">): void {
   if (brokerQuestions === undefined) return;
   const { token, access } = brokerQuestions;
   app.use(`${PATH}/*`, async (context, next) => {
-    // RabbitMQ can send no header of its own.
+    // The token may be in the query, because RabbitMQ cannot send custom headers.
     const given = bearerToken(context.req.header("authorization")) ?? context.req.query("token");
     if (given !== undefined && areEqualSecrets(given, currentValue(token))) return next();
     return problemResponse("unauthorized", "only the MQTT broker may ask this", {
@@ -33,7 +33,10 @@ export function addBrokerAuthRoutes(app: Hono, { brokerQuestions }: Pick<ApiOpti
   addEmqxRoutes(app, access);
 }
 
-/** As rabbitmq_auth_backend_http asks: https://github.com/rabbitmq/rabbitmq-server, its README. */
+/**
+ * Implements the protocol of rabbitmq_auth_backend_http, as described in its README at
+ * https://github.com/rabbitmq/rabbitmq-server.
+ */
 function addRabbitRoutes(app: Hono, access: BrokerQuestions["access"]): void {
   const answer = (path: string, isAllowed: (form: URLSearchParams) => boolean) =>
     app.post(`${PATH}/rabbitmq/${path}`, async (context) => {
@@ -41,18 +44,21 @@ function addRabbitRoutes(app: Hono, access: BrokerQuestions["access"]): void {
       return context.text(isAllowed(form) ? "allow" : "deny");
     });
   const text = (form: URLSearchParams, name: string) => form.get(name) ?? "";
-  /** By site. RabbitMQ asks twice for each connection: to authenticate, and to authorize it. */
+  /**
+   * Remembers each site's last accepted question. RabbitMQ asks twice for each connection, once to
+   * authenticate it and once to authorize it.
+   */
   const authenticated = new Map<string, string>();
   answer("user", (form) => {
     const user = text(form, "username");
     const question = form.toString();
     if (authenticated.get(user) === question) return authenticated.delete(user);
-    // The client id is absent for other protocols than MQTT.
+    // The client id is absent for protocols other than MQTT.
     const isAllowed = access.mayConnect({ id: text(form, "client_id"), user, password: text(form, "password") });
     if (isAllowed) authenticated.set(user, question);
     return isAllowed;
   });
-  // A site can use its own topics only, in each of them.
+  // Any virtual host is allowed, because a site can use only its own topics in each of them.
   answer("vhost", () => true);
   answer("resource", (form) => {
     const [kind, name, permission] = [text(form, "resource"), text(form, "name"), text(form, "permission")];
@@ -67,11 +73,14 @@ function addRabbitRoutes(app: Hono, access: BrokerQuestions["access"]): void {
 }
 
 const SEND_BODY = "configure the body as in docs/hub/mqtt-cluster.md";
-/** Not strict: a broker may be configured to send more. */
+/** These schemas are not strict, because a broker may be configured to send more fields. */
 const emqxClient = z.object({ clientid: z.string(), username: z.string(), password: z.string() });
 const emqxTopic = z.object({ username: z.string(), topic: z.string(), action: z.enum(["publish", "subscribe"]) });
 
-/** As EMQX 5 asks an "HTTP server": docs.emqx.com, access-control/authn/http and authz/http. */
+/**
+ * Implements the "HTTP server" protocol of EMQX 5. See access-control/authn/http and authz/http at
+ * docs.emqx.com.
+ */
 function addEmqxRoutes(app: Hono, access: BrokerQuestions["access"]): void {
   app.post(`${PATH}/emqx/user`, async (context) => {
     const body = parseJsonBody(await context.req.text(), SEND_BODY);

@@ -3,11 +3,11 @@ import { plainPage } from "./sign-in-page.ts";
 
 interface CommandLoginPage {
   fleet: string;
-  /** The person who is signed in. */
+  /** Names the person who is signed in. */
   name: string;
-  /** As the command names it. */
+  /** This is the machine name that the command sent. */
   machine: string;
-  /** The path of this page. */
+  /** This is the path of the page itself. */
   to: string;
 }
 
@@ -24,7 +24,7 @@ export function commandLoginPage({ fleet, name, machine, to }: CommandLoginPage)
   );
 }
 
-/** For a command on a machine without a browser. */
+/** Shows the code for a command that runs on a machine without a browser. */
 export function codePage(code: string) {
   return plainPage(
     "Type this code into the terminal",
@@ -33,7 +33,7 @@ export function codePage(code: string) {
   );
 }
 
-/** Shown until the browser has followed the header `Refresh`. */
+/** This page is shown until the browser has followed the `Refresh` header. */
 export function leavePage(address: string) {
   return plainPage("One moment", html`<a href="${address}">Continue</a>`);
 }

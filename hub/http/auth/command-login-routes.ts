@@ -17,13 +17,16 @@ interface CommandLoginParts {
   fleet(): string;
   sessions: Sessions;
   codes: LoginCodes;
-  /** The form, which leads back to the path `to`. */
+  /** Returns the sign-in form, which leads back to the path `to`. */
   signInForm(context: Context, to: string): Response | Promise<Response>;
-  /** For people who signed in there: each session needs an answer of its own. */
+  /**
+   * Sends a person who signed in at the identity provider there again, because each session needs
+   * its own answer from the provider.
+   */
   askProvider(context: Context, to: string): Response | Promise<Response>;
 }
 
-/** `skerry login`: a person who is signed in lets the command have a session of its own. */
+/** With these routes, a person who is signed in gives `skerry login` a session of its own. */
 export function addCommandLoginRoutes(app: Hono, parts: CommandLoginParts): void {
   const { fleet, sessions, codes, signInForm, askProvider } = parts;
   app.get("/login/command", (context) => {
@@ -56,7 +59,7 @@ export function addCommandLoginRoutes(app: Hono, parts: CommandLoginParts): void
   });
 }
 
-/** Null without a session of this browser. */
+/** Returns null if this browser has no session. */
 function signedInName(context: Context): string | null {
   const caller = context.get("caller");
   return caller.kind === "person" && caller.session?.by === "session" ? caller.name : null;
@@ -67,7 +70,7 @@ function pathOf({ req }: Context): string {
   return pathname + search;
 }
 
-/** The browser brings a code to the command, or shows it. */
+/** Makes the browser pass a code to the command, or shows the code if the command has no port. */
 export function giveCode(
   context: Context,
   { port, challenge }: LoginRequest,
@@ -80,13 +83,18 @@ export function giveCode(
   return leaveFor(context, `http://127.0.0.1:${port}/${challenge}?code=${code}`);
 }
 
-/** After a form was sent, browsers do not follow a redirect to another server. */
+/**
+ * Uses the `Refresh` header, because browsers do not follow a redirect to another server after a
+ * form was sent.
+ */
 export function leaveFor(context: Context, address: string): Response | Promise<Response> {
   context.header("refresh", `0; url=${address}`);
   return context.html(leavePage(address));
 }
 
-/** `url`: of the page that asks the person. Throws `schema`. */
+/**
+ * `url` is the address of the page that asks the person. Throws `schema` if its query is invalid.
+ */
 export function parseLoginRequest(url: string): LoginRequest {
   return validate(loginRequest, Object.fromEntries(new URL(url).searchParams), "address");
 }

@@ -9,16 +9,19 @@ import { authenticate, type Caller, unauthorized } from "./auth.ts";
 import { readCookie } from "./session-cookie.ts";
 
 export const GIT_HOOK_PATH = "/hooks/git";
-/** These have their own proofs. */
+/** Requests to these paths carry their own proofs. */
 const PROVEN_OTHERWISE: ReadonlySet<string> = new Set([GIT_HOOK_PATH, ...JOIN_PATHS]);
-/** What a browser needs to sign in. */
+/** A browser needs these paths to sign in. */
 const SIGN_IN = /^\/(?:login(?:\/.*)?|logout|app\.css|icon\.svg)$/;
-/** Before an event, a stream checks whether the person may still see it, at most so often. */
+/**
+ * Before it sends an event, a stream checks whether the person may still see it, but at most this
+ * often.
+ */
 const RECHECK_MS = 1_000;
 
 /**
- * Finds out who sends the request, and what they may see. With `siteLogin`, as on the open
- * internet, looking needs a login. Sites open the mirror with their key.
+ * Finds out who sends the request and what they may see. With `siteLogin`, as on the open internet,
+ * even reading requires a login. Sites access the mirror with their key.
  */
 export function identify(options: ApiOptions, access: FleetAccess): MiddlewareHandler {
   const { siteLogin, clock } = options;
@@ -48,7 +51,7 @@ export function identify(options: ApiOptions, access: FleetAccess): MiddlewareHa
       return context.redirect(`/login?to=${encodeURIComponent(pathname + search)}`, 303);
     }
     const refusal = unauthorized();
-    // Programs can send the token as a password, and so can browsers at a hub without `/login`.
+    // Programs can send the token as a password, and so can browsers if the hub has no `/login`.
     const signsIn = options.people !== undefined && req.header("sec-fetch-site") !== undefined;
     if (!signsIn) refusal.headers.set("www-authenticate", 'Basic realm="Skerry", charset="UTF-8"');
     if (isMirror) refusal.headers.append("www-authenticate", siteLogin.challenge());
@@ -58,7 +61,9 @@ export function identify(options: ApiOptions, access: FleetAccess): MiddlewareHa
 
 const STRANGER: Caller = { kind: "anonymous" };
 
-/** A header counts before a cookie. It has a token, or the session of `skerry login`. */
+/**
+ * A header takes priority over a cookie. The header holds a token or a session of `skerry login`.
+ */
 async function callerOf(
   context: Context,
   options: ApiOptions,

@@ -5,7 +5,10 @@ import { callerAddress } from "../origin.ts";
 
 type CookieName = "skerry-session" | "skerry-sign-in";
 
-/** Without TLS, somebody on the way could copy the cookie. */
+/**
+ * Without TLS, cookies are allowed only in private networks, because an eavesdropper could copy
+ * them.
+ */
 export function mayHaveCookies(context: Context): boolean {
   return isSecure(context) || isPrivateHost(callerAddress(context));
 }
@@ -14,7 +17,10 @@ export function readCookie(context: Context, name: CookieName): string | undefin
   return isSecure(context) ? getCookie(context, name, "host") : getCookie(context, name);
 }
 
-/** Sent with links from other pages, but not with their requests in the background. */
+/**
+ * The browser sends the cookie when it follows a link from another site, but not with that site's
+ * background requests.
+ */
 export function writeCookie(context: Context, name: CookieName, value: string, maxAgeSeconds: number): void {
   const common = { path: "/", httpOnly: true, sameSite: "Lax", maxAge: maxAgeSeconds } as const;
   setCookie(context, name, value, isSecure(context) ? { ...common, secure: true, prefix: "host" } : common);

@@ -2,9 +2,9 @@ import { html } from "hono/html";
 
 export interface SignInPage {
   fleet: string;
-  /** Where to go afterwards: a path at this hub. */
+  /** After the sign-in, the browser goes to this path at the hub. */
   to: string;
-  /** Host name of the identity provider; null without one. */
+  /** This is the host name of the identity provider, or null if there is none. */
   provider: string | null;
   problem?: { detail: string; fix?: string | undefined };
 }
@@ -29,7 +29,7 @@ ${
   );
 }
 
-/** Works without scripts, and in the style of the other pages. */
+/** The page works without scripts, and has the style of the web UI. */
 export function plainPage(title: string, body: ReturnType<typeof html>) {
   return html`<!doctype html>
 <html lang="en">

@@ -12,18 +12,18 @@ import { addCommandLoginRoutes, giveCode, leaveFor, parseLoginRequest } from "./
 import { dropCookie, mayHaveCookies, readCookie, writeCookie } from "./session-cookie.ts";
 import { signInPage } from "./sign-in-page.ts";
 
-/** Wrong tokens from one address in a minute. */
+/** One address may send this many wrong tokens in a minute. */
 const MAX_WRONG = 10;
 
 const FORM_MAX_BYTES = 16 * 1024;
 const SESSION_SECONDS = 86_400;
-/** For the time that a person needs at the identity provider. */
+/** A person has this long to sign in at the identity provider. */
 const FLOW_SECONDS = 900;
 const CALLBACK_PATH = "/login/callback";
 
 type Problem = Pick<AppError, "message" | "fix">;
 
-/** Signing in and out, for browsers and `skerry login`. */
+/** Adds the routes with which browsers and `skerry login` sign in and out. */
 export function addSignInRoutes(app: Hono, options: ApiOptions): void {
   const { people, hub, clock, log } = options;
   if (people === undefined) return;
@@ -59,8 +59,8 @@ export function addSignInRoutes(app: Hono, options: ApiOptions): void {
     const to = localPath(form["to"]);
     if (!isSameOrigin(context.req))
       return page(context, to, 403, { message: "The form was sent by another page.", fix: "Sign in here." });
-    // Behind a proxy all people have one address, so a right token always works. It is too long
-    // to be guessed.
+    // A correct token always works, even above the rate limit, because behind a proxy all people
+    // share one address. Tokens are too long to be guessed.
     const secret = await sessions.startWithToken(String(form["token"]).trim(), originOf(context));
     if (secret !== null) return enter(context, secret, to);
     const wrong = guesses.count(clock.monotonic(), callerAddress(context));
@@ -82,7 +82,7 @@ export function addSignInRoutes(app: Hono, options: ApiOptions): void {
     return context.body(null, 204);
   });
   const codes = new LoginCodes(clock);
-  /** Returns the address of the provider. `use`: who gets the session. */
+  /** Returns the address of the provider's sign-in page. `use` says who gets the session. */
   const startAtProvider = async (context: Context, to: string, use: "browser" | "command") => {
     if (provider === null)
       throw new AppError("sender", "This hub has no identity provider now.", { fix: "Use a token." });
@@ -140,12 +140,14 @@ export function addSignInRoutes(app: Hono, options: ApiOptions): void {
   });
 }
 
-/** The address by which the browser calls this hub. */
+/** Builds a URL from the address at which the browser reaches this hub. */
 function ownUrl({ req }: Context, path: string): URL {
   return new URL(path, `${new URL(req.url).protocol}//${req.header("host")}`);
 }
 
-/** A link to this hub could otherwise lead to another server after the sign-in. */
+/**
+ * Accepts only paths at this hub. Otherwise a link could lead to another server after the sign-in.
+ */
 function localPath(path: unknown): string {
   return typeof path === "string" && /^\/(?![/\\])[\x21-\x7e]*$/.test(path) ? path : "/";
 }

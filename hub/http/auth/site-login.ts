@@ -6,24 +6,27 @@ import { areEqualSecrets } from "../request-guard.ts";
 
 export interface SiteLoginOptions {
   fleet: string;
-  /** The report keys of a site's signed record; undefined for a site without one. */
+  /** Returns the report keys in a site's signed record, or undefined if the site has no record. */
   keysOf(site: string): readonly PublicKey[] | undefined;
   clock: Pick<Clock, "monotonic">;
 }
 
-/** How long a copied header opens the mirror. A site needs one more request after this time. */
+/**
+ * A copied header gives access to the mirror for at most this long. After this time, a site needs
+ * one extra request for a new nonce.
+ */
 const NONCE_LIFETIME_MS = 3_600_000;
 
 /**
- * Sites sign a nonce to open the mirror. The hub stores no nonces: each contains its time, with a
- * MAC by a key that lives as long as this process.
+ * Sites sign a nonce to access the mirror. The hub stores no nonces. Instead, each nonce contains
+ * its time, with a MAC whose key lives as long as this process.
  */
 export class SiteLogin {
   private readonly options: SiteLoginOptions;
   private readonly secret = createSecretKey(randomBytes(32));
   /**
-   * The last valid login, by the keys of a site. A download repeats it in each request, and the
-   * check of its signature takes longer than sending a small file.
+   * Caches each site's last valid login under the site's keys. A download repeats the login in
+   * every request, and checking its signature takes longer than sending a small file.
    */
   private readonly lastLogins = new WeakMap<readonly PublicKey[], string>();
 
@@ -35,7 +38,7 @@ export class SiteLogin {
     return siteChallenge(this.nonceOf(Math.floor(this.options.clock.monotonic())));
   }
 
-  /** `host`: the name by which the request calls this hub. */
+  /** `host` is the name under which the request addresses this hub. */
   isSite(authorization: string | undefined, host: string): boolean {
     const { fleet, keysOf, clock } = this.options;
     const claim = readSiteAuthorization(authorization, { fleet, host });

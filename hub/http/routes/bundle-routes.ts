@@ -26,7 +26,7 @@ const DETAILS = {
 export const BUNDLE_ROUTES: readonly ReadRoute[] = [LIST, DETAILS];
 
 export function addBundleRoutes(app: Hono, hub: HubPort): void {
-  // All people share the log. The history counts only the sites that the caller may see.
+  // All callers share the log, but the history counts only the sites that the caller may see.
   const log = new VersionLog(hub);
   addReadRoute(app, LIST, ({ seen }) => bundleList(seen.hub.read()));
   addReadRoute(app, DETAILS, async ({ seen, parameters: { name = "" } }) => {

@@ -16,13 +16,13 @@ const LIST = {
   path: "/api/v1/events",
   summary: "Events of sites and of the hub, the newest first",
   query: z.strictObject({
-    /** Empty: only events of the hub itself. */
+    /** An empty value selects only the events of the hub itself. */
     site: z.optional(z.union([siteId, z.literal("")], "must be a site id, or empty for the hub itself")),
-    /** Only events that the hub stored since then. */
+    /** Selects only the events that the hub has stored since this time. */
     since: z.optional(timestamp),
-    /** Only what this person did. */
+    /** Selects only the events that this person caused. */
     who: z.optional(z.string().check(z.minLength(1), z.maxLength(200))),
-    /** `next` of the page before. */
+    /** This is `next` from the previous page. */
     before: z.optional(positiveNumber(Number.MAX_SAFE_INTEGER)),
     limit: z._default(positiveNumber(1000), 100),
   }),
@@ -41,10 +41,10 @@ export function addEventRoutes(app: Hono): void {
 
 type EventQuery = z.output<typeof LIST.query>;
 
-/** Reads on until the page is full, because a person may have done little. */
+/** Keeps reading until the page is full, because few of the events may belong to the person. */
 async function findEvents(
   hub: Pick<HubPort, "events">,
-  // Only events of the hub itself name a person, and they are few among those of the sites.
+  // Only the hub's own events name a person, so a search by person skips the sites' many events.
   { who, site = who === undefined ? undefined : "", since, before, limit }: EventQuery,
 ): Promise<{ events: StoredEvent[]; next: number | null }> {
   const start = since === undefined ? 0 : Date.parse(since);
@@ -65,7 +65,7 @@ async function findEvents(
     }
     if (recent.length < size) return { events, next: null };
     last = rows.at(-1)?.row;
-    // Reading all events at once would block the hub.
+    // Yields to the event loop, because reading all events at once would block the hub.
     await setImmediate();
   }
 }

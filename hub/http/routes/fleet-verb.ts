@@ -11,7 +11,7 @@ import { originOf } from "../origin.ts";
 import { problemResponse } from "../problem-response.ts";
 import { parseJsonBody, SEND_VERB } from "../request-body.ts";
 
-/** `POST /api/v1/fleet/{verb}`: pauses or resumes all rollouts. */
+/** Handles `POST /api/v1/fleet/{verb}`, which pauses or resumes all rollouts. */
 export async function handleFleetVerb(context: Context, { log }: Pick<ApiOptions, "log">): Promise<Response> {
   const caller = signedInCaller(context);
   if (caller instanceof Response) return caller;

@@ -7,7 +7,7 @@ import { areEqualSecrets } from "../request-guard.ts";
 
 export const HOOK_MAX_BYTES = 1024 * 1024;
 const MAX_CLOCK_SKEW_MS = 300_000;
-/** A request that is sent again must not cause another poll. */
+/** The hub remembers this many requests, so that a replayed request does not cause another poll. */
 const MAX_REMEMBERED = 1_000;
 
 const DELIVERY_IDS = [
@@ -61,7 +61,10 @@ export class GitHook {
   }
 }
 
-/** Why the signature is refused; null where it is valid for one of the known Git servers. */
+/**
+ * Returns the reason why the signature is refused, or null if it is valid in the format of a known
+ * Git server.
+ */
 function checkSignature(header: Header, body: Uint8Array, secret: string, now: number): string | null {
   const hex = createHmac("sha256", secret).update(body).digest("hex");
   const github = header("x-hub-signature-256");
@@ -80,7 +83,9 @@ function checkSignature(header: Header, body: Uint8Array, secret: string, now: n
   return "the request is not signed";
 }
 
-/** See https://www.standardwebhooks.com. GitLab with a signing token uses it. */
+/**
+ * Checks the format of https://www.standardwebhooks.com, which GitLab uses with a signing token.
+ */
 function checkStandardWebhook(
   signatures: string,
   header: Header,

@@ -15,7 +15,9 @@ import { limitBody } from "../request-body.ts";
 
 const IMAGES_PATH = "/api/v1/images";
 
-/** Sites verify each file against the digests that owners signed, so an upload authors nothing. */
+/**
+ * An upload cannot change what sites run, because sites verify each file against signed digests.
+ */
 export function addImageRoutes(
   app: Hono,
   { mirror, audit, clock }: Pick<ApiOptions, "mirror" | "audit" | "clock">,
@@ -49,7 +51,7 @@ export function addImageRoutes(
     if (who instanceof Response) return who;
     const { path } = validate(imageFileQuery, context.req.query(), "query");
     await rm(join(mirror, path), { force: true });
-    // Afterwards: on a full disk, the deletion makes the room for this row.
+    // The entry is written afterwards, because on a full disk the deletion frees the space for it.
     await record(context, who, "delete-image", path);
     return context.json({ path });
   });

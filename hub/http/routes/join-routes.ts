@@ -14,12 +14,12 @@ import { joinRefusalResponse, problemResponse } from "../problem-response.ts";
 import { limitBody, parseJsonBody } from "../request-body.ts";
 import { bearerToken } from "../request-guard.ts";
 
-/** Machines have no login yet when they use these. */
+/** Machines have no login yet when they use these paths. */
 export const JOIN_PATHS: readonly string[] = ["/join", "/roots"];
 
 /** The statement can double in length as a JSON string. */
 const JOIN_MAX_BYTES = 16 * 1024;
-/** 10,000 tokens. */
+/** This is enough for 10,000 tokens. */
 const BATCH_MAX_BYTES = 2 * 1024 * 1024;
 const ROOTS_MAX_COUNT = 1000;
 const SEND_REQUEST = "send the request that `skerry-agent install` makes";
@@ -59,7 +59,7 @@ export function addJoinRoutes(app: Hono, options: ApiOptions): void {
   });
 }
 
-/** The chain of roots, which a machine verifies from the root that it pins. */
+/** Returns the chain of roots, which a machine verifies starting from the root that it pins. */
 function rootsResponse(context: Context, { joins }: ApiOptions): Response {
   const roots = joins.roots();
   const from = context.req.query("from") ?? String(roots[0]?.root.document.number);

@@ -8,17 +8,18 @@ import { problemResponse } from "../problem-response.ts";
 const PATH = "/metrics";
 
 /**
- * On the port without TLS, as the probes: Prometheus finds a hub by its address, and there are only
- * counts. Add it before the routes that ask who the caller is.
+ * Serves the metrics on the port without TLS as openly as the probes, because Prometheus finds a
+ * hub by its address and the metrics contain only counts. Add this route before those that identify
+ * the caller.
  */
 export function addOpenMetrics(app: Hono, { metrics }: ApiOptions): void {
   if (metrics !== undefined) app.get(PATH, (context) => answer(context, metrics));
 }
 
 /**
- * Without its database, the hub cannot look up a token, and just then Prometheus must hear from it.
- * So a token that read the metrics last time still may. Add it before the routes that ask who the
- * caller is.
+ * Without its database the hub cannot look up a token, and that is just when Prometheus needs the
+ * metrics. A token that was accepted last time therefore stays valid during the outage. Add this
+ * route before those that identify the caller.
  */
 export function addMetricsWithoutDatabase(app: Hono, { metrics, hub }: ApiOptions): void {
   if (metrics === undefined) return;
@@ -35,7 +36,7 @@ export function addMetricsWithoutDatabase(app: Hono, { metrics, hub }: ApiOption
   });
 }
 
-/** On the port for the internet, for callers who may see the whole fleet. */
+/** Serves the metrics on the internet-facing port, to callers who may see the whole fleet. */
 export function addProtectedMetrics(app: Hono, { metrics }: ApiOptions): void {
   if (metrics === undefined) return;
   app.get(PATH, (context) =>

@@ -12,7 +12,10 @@ export const MIRROR_PATH = "/mirror/";
 /** Hundreds of sites may download at the same time, and each has one chunk in memory. */
 const CHUNK_BYTES = 16 * 1024;
 
-/** More would make people and reports wait for all downloads in each turn of the event loop. */
+/**
+ * More reads in one iteration of the event loop would make people and reports wait for all
+ * downloads.
+ */
 const READS_PER_TURN = 4;
 const waitingReads: (() => void)[] = [];
 
@@ -26,11 +29,12 @@ function readInTurn(...args: Parameters<typeof read>): void {
 }
 
 /**
- * `send` reads the size of a file, and opens it later. The hub may replace it in between, so the
- * file is opened before the headers are made, and they get the size of that one.
+ * `send` reads a file's size first and opens the file later, and the hub may replace the file in
+ * between. This class opens the file before the headers are written, so that they have the size of
+ * the file that is sent.
  */
 class OpenedFile {
-  /** Until the stream takes it. */
+  /** The descriptor is kept here until the stream takes it. */
   private descriptor: number | null = null;
 
   pin(path: string, stats: Stats): void {
@@ -38,7 +42,7 @@ class OpenedFile {
       this.descriptor = openSync(path, "r");
       Object.assign(stats, fstatSync(this.descriptor));
     } catch {
-      // The stream opens it again, and reports the error.
+      // The stream tries to open the file again, and reports the error.
     }
   }
 
@@ -49,7 +53,7 @@ class OpenedFile {
     else done(null, descriptor);
   }
 
-  /** An answer without a body has no stream. */
+  /** A response without a body has no stream that would close the file. */
   close(): void {
     if (this.descriptor !== null) close(this.descriptor, () => {});
     this.descriptor = null;
@@ -57,8 +61,9 @@ class OpenedFile {
 }
 
 /**
- * Sends a file of the mirror from the disk, with ranges, `ETag` and conditional requests. Resolves
- * only where the file cannot be sent: Hono loses its mark for a sent response in HEAD requests.
+ * Sends a file of the mirror from disk, with ranges, `ETag` and conditional requests. The promise
+ * resolves only if the file cannot be sent, because in HEAD requests Hono loses the mark that a
+ * response was already sent.
  */
 export async function mirrorFile(
   context: Context,
@@ -83,7 +88,7 @@ export async function mirrorFile(
     })
     .on("directory", notFound)
     .on("error", ({ status }: { status: number }) => {
-      // The reader notices that bytes are missing, and continues there.
+      // The client notices that bytes are missing, and resumes the download there.
       if (outgoing.headersSent) outgoing.destroy();
       else if (status === 403 || status === 404) notFound();
       else resolve(new Response(null, { status }));

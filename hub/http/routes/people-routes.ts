@@ -18,7 +18,7 @@ const number = z.pipe(
 );
 const auditQuery = z.strictObject({ before: z.optional(number), limit: z.optional(number) });
 
-/** Who may do what, and who did what. Both are about the whole fleet. */
+/** Adds the routes that say who may do what and who did what. Both cover the whole fleet. */
 export function addPeopleRoutes(app: Hono, { people }: Pick<ApiOptions, "people">): void {
   if (people === undefined) return;
   const { store, groups } = people;

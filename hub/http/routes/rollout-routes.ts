@@ -20,14 +20,14 @@ const LIST = {
   name: "listRollouts",
   path: "/api/v1/rollouts",
   summary: "All rollouts and runs. Old runs have counts, and list their sites only if `run` names them",
-  // Not strict: released versions ignore unknown parameters here.
+  // The schema is not strict, because released versions ignore unknown parameters here.
   query: z.object({
     commit: z.optional(textPattern("must be the id of a commit, at least its first 7 digits", /^[0-9a-f]{7,64}$/)),
-    /** Only runs of this rollout. */
+    /** Selects only the runs of this rollout. */
     rollout: z.optional(z.string()),
-    /** Only this run. */
+    /** Selects only this run. */
     run: z.optional(z.string()),
-    /** Only so many of the newest runs of each rollout. None is read from the store. */
+    /** Selects only this many of each rollout's newest runs, and reads no run from the store. */
     last: z.optional(positiveNumber(1000)),
   }),
   answer: listSchema,
@@ -67,7 +67,7 @@ export function addRolloutRoutes(app: Hono): void {
   });
   addReadRoute(app, DETAILS, async ({ seen, parameters: { name = "" } }) => {
     const isWanted = (run: AnyRun) => run.rollout === name;
-    // People who see only some sites get no summaries.
+    // Archived runs are read in full, because people who see only some sites get no summaries.
     const snapshot = await seen.hub.readWithArchived(isWanted);
     const rollout = rolloutViews(snapshot).find((view) => view.name === name);
     if (rollout === undefined) return problemResponse("not-found", `there is no rollout ${name}`);
@@ -104,7 +104,7 @@ export function addRolloutRoutes(app: Hono): void {
   });
 }
 
-/** With its sites, also if it is archived. */
+/** Returns the run with its sites, even if the run is archived. */
 export async function findRun(
   hub: HubPort,
   rollout: string,

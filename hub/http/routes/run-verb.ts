@@ -14,8 +14,8 @@ import { parseJsonBody, SEND_VERB } from "../request-body.ts";
 import { findRun } from "./rollout-routes.ts";
 
 /**
- * `POST /api/v1/rollouts/{name}/runs/{id}/{verb}`: answers with the run as it is afterwards.
- * Whether the run allows the verb, the engine decides.
+ * Handles `POST /api/v1/rollouts/{name}/runs/{id}/{verb}`, and answers with the run as it is
+ * afterwards. The engine decides whether the run allows the verb.
  */
 export async function handleRunVerb(context: Context, { log }: Pick<ApiOptions, "log">): Promise<Response> {
   const { hub } = seenBy(context);

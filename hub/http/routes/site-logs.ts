@@ -6,7 +6,7 @@ import { originOf } from "../origin.ts";
 import { problemResponse } from "../problem-response.ts";
 import { parseJsonBody } from "../request-body.ts";
 
-/** A POST, so that no link on another page can ask for logs in a person's name. */
+/** This route is a POST, so that a link on another page cannot request logs in a person's name. */
 export async function handleSiteLogs(context: Context): Promise<Response> {
   const caller = signedInCaller(context);
   if (caller instanceof Response) return caller;

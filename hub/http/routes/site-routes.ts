@@ -18,7 +18,7 @@ import { siteObjectList } from "../../views/site-objects.ts";
 import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
-/** More would take long to read, and show versions of years ago. */
+/** More events would take long to read, and would show versions from years ago. */
 const MAX_EVENTS = 1000;
 
 const selector = z.pipe(
@@ -46,22 +46,24 @@ const LIST = {
   path: "/api/v1/sites",
   summary: "Sites by id, filtered and in pages",
   query: z.strictObject({
-    /** As for `kubectl get -l`: `ring=lab,region in (north,south),!closed`. */
+    /** The syntax is that of `kubectl get -l`, as in `ring=lab,region in (north,south),!closed`. */
     selector: z.optional(selector),
-    /** Conditions, separated by commas. */
+    /** Selects sites by a comma-separated list of conditions. */
     state: z.optional(conditions),
-    /** Only sites that run this bundle, or should. */
+    /** Selects only the sites that run this bundle or should run it. */
     bundle: z.optional(dnsLabel),
-    /** Only sites that run this version now. */
+    /** Selects only the sites that run this version. */
     version: z.optional(version),
-    /** Only sites that run a version with this image: `NAME[:TAG][@DIGEST]`. */
+    /**
+     * Selects only the sites that run a version with this image, given as `NAME[:TAG][@DIGEST]`.
+     */
     image: z.optional(textPattern("must be an image such as till:1.2.0", IMAGE_PATTERN).check(z.maxLength(500))),
-    /** `true`: only sites where a bundle is not where it should be. */
+    /** `true` selects only the sites at which a bundle does not run as it should. */
     waiting: z.optional(z.enum(["true", "false"])),
-    /** A label: also counts the sites for each of its values. */
+    /** Names a label. The answer then also counts the sites for each value of the label. */
     by: z.optional(labelKey),
     limit: z._default(positiveNumber(1000), 100),
-    /** `next` of the page before. */
+    /** This is `next` from the previous page. */
     cursor: z.optional(siteId),
   }),
   answer: listSchema,

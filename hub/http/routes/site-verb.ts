@@ -9,7 +9,7 @@ import { originOf } from "../origin.ts";
 import { problemResponse } from "../problem-response.ts";
 import { parseJsonBody, SEND_VERB } from "../request-body.ts";
 
-/** `POST /api/v1/sites/{id}/{verb}`: answers with what was done, in words. */
+/** Handles `POST /api/v1/sites/{id}/{verb}`, and answers with a message about what was done. */
 export async function handleSiteVerb(context: Context, { log }: Pick<ApiOptions, "log">): Promise<Response> {
   const { hub } = seenBy(context);
   const caller = signedInCaller(context);
@@ -25,7 +25,7 @@ export async function handleSiteVerb(context: Context, { log }: Pick<ApiOptions,
   const who = authorize(caller, verb, claimed);
   if (who instanceof Response) return who;
   try {
-    // The site may be asked to fetch a commit that the hub has not polled yet either.
+    // The hub polls too, because the person may want a commit that the hub has not seen yet either.
     if (verb === "sync") hub.pollRepository();
     const words = await hub.actOnSite({
       site,

@@ -6,22 +6,31 @@ import { type Received, type StreamEvent, StreamListener } from "./stream-listen
 
 const MIN_INTERVAL_MS = 200;
 /**
- * The streams take at most this share of the hub's time, so large fleets are sent less often. The
- * garbage that they leave takes as much again.
+ * The streams use at most this share of the hub's time, so large fleets are sent less often.
+ * Collecting their garbage takes as much time again.
  */
 const MAX_SHARE = 0.015;
-/** Keeps the connection alive, and finds changes that only time brings, such as a silent site. */
+/**
+ * The heartbeat keeps the connection alive, and finds changes that depend only on time, such as a
+ * site that has fallen silent.
+ */
 const HEARTBEAT_MS = 10_000;
 
 export interface FleetStreamOptions {
-  /** Called when the first listener comes. Its result makes the views until the last one leaves. */
+  /**
+   * Is called when the first listener arrives. The returned function builds the views until the
+   * last listener leaves.
+   */
   openView(): () => FleetView;
   subscribe(onChange: () => void): () => void;
   clock: Pick<Clock, "after" | "monotonic">;
   log: Log;
 }
 
-/** `views`: the whole view after each change. `changes`: the whole view once, then what changed. */
+/**
+ * `views` sends the whole view after each change. `changes` sends the whole view once, and then
+ * only what changed.
+ */
 export type StreamFormat = "views" | "changes";
 
 interface Latest {
@@ -30,18 +39,18 @@ interface Latest {
 }
 
 /**
- * The fleet as server-sent events: `fleet` or `change` after changes, and between them `beat` with
- * the hub's time. A listener that connects again gets the current view.
+ * Sends the fleet as server-sent events: `fleet` or `change` after a change, and `beat` with the
+ * hub's time in between. A listener that reconnects gets the current view.
  */
 export class FleetStream {
   private readonly options: FleetStreamOptions;
   private readonly listeners = new Set<StreamListener>();
   private readonly unsubscribe: () => void;
-  /** Null without listeners. */
+  /** This is null while there are no listeners. */
   private makeView: (() => FleetView) | null = null;
   private latest: Latest | null = null;
   private beat = { now: "" };
-  /** Events that were built for one listener, for the others that had the same view. */
+  /** Caches each event for the other listeners that had the same previous view. */
   private readonly built = new Map<FleetView | null, Uint8Array>();
   private spentMs = 0;
   private cancelRefresh: (() => void) | null = null;
@@ -103,7 +112,10 @@ export class FleetStream {
     });
   }
 
-  /** Returns the hub's time. An error in making a view must not stop the hub. */
+  /**
+   * Rebuilds the view and returns the hub's time. An error in building a view must not stop the
+   * hub.
+   */
   private refresh(): string | null {
     const { makeView, latest } = this;
     if (makeView === null || latest === null) return null;
@@ -125,7 +137,7 @@ export class FleetStream {
     for (const listener of this.listeners) listener.wake();
   }
 
-  /** Null if the listener has the latest view and heartbeat. */
+  /** Returns null if the listener already has the latest view and heartbeat. */
   private eventAfter({ view, beat }: Received, format: StreamFormat): StreamEvent | null {
     if (this.latest === null) return null;
     const next = { view: this.latest.view, beat: this.beat };
@@ -135,7 +147,9 @@ export class FleetStream {
     return beat === next.beat ? null : { ...next, bytes: this.event("beat", next.beat) };
   }
 
-  /** `before`: the view that the listener has; null for the whole one. */
+  /**
+   * `before` is the view that the listener has. If it is null, the event contains the whole view.
+   */
   private viewEvent(before: FleetView | null): Uint8Array {
     const { view } = this.latest as Latest;
     const known = this.built.get(before);

@@ -1,17 +1,21 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
 
-/** The last view and heartbeat that a listener was sent. */
+/** Holds the last view and heartbeat that a listener was sent. */
 export interface Received {
   view: FleetView | null;
   beat: object | null;
 }
 
 export interface StreamEvent extends Received {
-  /** The same for all listeners that get this event: the first one can have megabytes. */
+  /**
+   * All listeners that get this event share the bytes, because a first event can have megabytes.
+   */
   bytes: Uint8Array;
 }
 
-/** One open stream. A slow listener skips what is outdated when it asks for the next event. */
+/**
+ * Represents one open stream. A slow listener skips outdated events when it asks for the next one.
+ */
 export class StreamListener {
   private readonly eventAfter: (received: Received) => StreamEvent | null;
   private readonly onClose: () => void;
@@ -24,12 +28,15 @@ export class StreamListener {
     this.onClose = onClose;
   }
 
-  /** There may be a new event. */
+  /** Signals that there may be a new event. */
   wake(): void {
     this.onWake?.();
   }
 
-  /** Resolves with the next event; null once closed. One caller at a time. */
+  /**
+   * Resolves with the next event, or with null once the stream is closed. Only one caller may wait
+   * at a time.
+   */
   async next(): Promise<Uint8Array | null> {
     while (!this.closed) {
       const event = this.eventAfter(this.received);

@@ -13,8 +13,8 @@ export type ReadyVerdict =
   | { kind: "wait"; because: Extract<RunStatus, { kind: "preparing" | "quorum" }> };
 
 /**
- * Whether the first wave may open: enough sites have prepared the version. Sites that are offline,
- * held, ahead, skipped or ineligible for another reason do not count.
+ * Decides whether enough sites have prepared the version for the first wave to open. Sites that are
+ * offline, held, ahead, skipped or ineligible for another reason do not count.
  */
 export function readyGate({ spec }: Run, counts: SiteCounts): ReadyVerdict {
   const ready = counts.count(null, ["ready"]);

@@ -6,7 +6,7 @@ import type { Run } from "../run.ts";
 import type { SiteCounts } from "../sites/site-counts.ts";
 import { FAILURES, UPDATING } from "../sites/site-progress.ts";
 
-/** What the rollout file says for the gates of all waves. */
+/** These settings of the rollout file apply to the gates of all waves. */
 export interface GateRules {
   quorum: string;
   failure: { over: string; minSample: number };
@@ -19,17 +19,20 @@ export type GateVerdict =
   | { kind: "pause"; because: PauseReason }
   | { kind: "wait"; because: Extract<RunStatus, { kind: "moving" | "soaking" | "quorum" }> };
 
-/** These sites will never count in this run, so the quorum leaves them out. */
+/** Sites with these outcomes will never count in this run, so the quorum leaves them out. */
 export const NEVER_COUNTED: ReadonlySet<SiteOutcome> = new Set(["ineligible", "ahead", "skipped"]);
-/** These sites may count later, so the quorum says how many of them a wave can do without. */
+/**
+ * Sites with these outcomes may count later. The quorum limits how many of them a wave can do
+ * without.
+ */
 export const UNAVAILABLE: readonly SiteOutcome[] = ["offline", "held", "deferred"];
 const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing", "ready", ...UPDATING];
 
 /**
- * Whether the next wave may open. The sites that count are those of the wave without
- * `NEVER_COUNTED` and `UNAVAILABLE`. The gate passes if they are at least `quorum` of the wave, and
- * at least `success` of them have been healthy for the soak. It pauses the run at once if that has
- * become impossible, or if too many sites failed.
+ * Decides whether the next wave may open. The gate counts the wave's sites except those in
+ * `NEVER_COUNTED` and `UNAVAILABLE`. It passes if the counted sites are at least `quorum` of the
+ * wave, and at least `success` of them have been healthy for the soak time. It pauses the run at
+ * once if that has become impossible, or if too many sites have failed.
  */
 export function waveGate(
   { index, name, success, soakSeconds }: GateWave,
@@ -61,15 +64,15 @@ export function waveGate(
   return { kind: "wait", because: { kind: "quorum", wave: name, counted, of: reachable, needed: quorum, ...absent } };
 }
 
-/** Of one wave; `null`: of all. */
+/** Samples the unavailable sites of one wave, or of all waves if `wave` is null. */
 export function notCounted(wave: number | null, counts: SiteCounts): NotCounted {
   const sample = (outcome: SiteOutcome) => counts.sample(wave, [outcome]);
   return { offline: sample("offline"), held: sample("held"), deferred: sample("deferred") };
 }
 
 /**
- * More than `over` of the sites with a result failed. This needs `minSample` results, or those of
- * all counted sites if they are fewer.
+ * Returns a reason to pause if more than `over` of the sites with a result have failed. The check
+ * needs `minSample` results, or the results of all counted sites if there are fewer sites.
  */
 export function tooManyFailures(
   { index, name }: Pick<GateWave, "index" | "name">,
@@ -88,7 +91,8 @@ function pause(because: PauseReason): GateVerdict {
 }
 
 /**
- * A version that has proved itself for the remaining sites needs no soak, nor does an emergency.
+ * An emergency run needs no soak, and neither does a version that has already proved itself for the
+ * remaining sites.
  */
 export function soakOf({ provenFrom, spec, plan }: Run, wave: PlannedWave): number {
   const isProven = provenFrom !== undefined && plan.waves.indexOf(wave) >= provenFrom;
@@ -96,8 +100,8 @@ export function soakOf({ provenFrom, spec, plan }: Run, wave: PlannedWave): numb
 }
 
 /**
- * More than `offlineAtMost` of the sites are offline: the rollout would go on without seeing what
- * it does.
+ * Returns a reason to pause if more than `offlineAtMost` of the sites are offline, because the
+ * rollout would continue without seeing its effects.
  */
 export function tooManyOffline({ spec, sites }: Run, counts: SiteCounts): PauseReason | null {
   const { offlineAtMost } = spec;

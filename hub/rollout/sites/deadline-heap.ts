@@ -1,13 +1,14 @@
 /**
- * When each site must be evaluated again: a binary heap, which drops replaced entries when their
- * time comes.
+ * This binary heap holds the time at which each site must be evaluated again. Replaced entries stay
+ * in the heap until they reach the top.
  */
 export class DeadlineHeap {
   readonly #dueAt: number[] = [];
   readonly #heap: Entry[] = [];
 
   /**
-   * Keeps the earlier time if the site has one: an evaluation that comes too early changes nothing.
+   * If the site already has a deadline, the earlier time is kept, because an early evaluation does
+   * no harm.
    */
   add(index: number, at: number): void {
     if (at >= (this.#dueAt[index] ?? NEVER)) return;
@@ -26,7 +27,7 @@ export class DeadlineHeap {
     return due;
   }
 
-  /** Infinity if there is no deadline. */
+  /** Returns the earliest deadline, or infinity if there is none. */
   next(): number {
     for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
       if (this.#dueAt[first.index] === first.at) return first.at;

@@ -9,13 +9,13 @@ import type { Asked, Assigned, FleetMember, Site } from "../../fleet/site.ts";
 import type { Revision } from "../revision.ts";
 import type { Run } from "../run.ts";
 
-/** The stored facts about one bundle at one site, and what they prove. */
+/** This file collects the stored facts about one bundle at one site, and says what they prove. */
 export interface SiteState {
   member: FleetMember;
   bundle: string;
-  /** What the last report of the site says. */
+  /** This is the bundle's item in the site's last report. */
   item: ReportItem | undefined;
-  /** What the hub has last sent to the site. */
+  /** This is the assignment that the hub last sent to the site. */
   sent: Assigned | undefined;
   asked: Asked | undefined;
 }
@@ -39,18 +39,19 @@ export function isUpdating({ state }: ReportItem): boolean {
   return state === "applying" || state === "verifying";
 }
 
-/** The site runs the assigned revision, is installing it, or has tried it. */
+/** Returns true if the site runs the assigned revision, is installing it, or has tried it. */
 export function hasBegun(item: ReportItem | undefined, assigned: Assigned): boolean {
   return item !== undefined && (isReportOf(item, assigned) || failureOf(item, assigned) !== null);
 }
 
-/** The number of the oldest site record that has the newest values of the bundle. */
+/** Returns the number of the oldest site record that has the bundle's newest values. */
 export function valuesSince({ member, bundle }: Pick<SiteState, "member" | "bundle">): number {
   return Math.max(ownValue(member.site.valuesSince, bundle) ?? 0, ownValue(member.recordFloors, bundle) ?? 0);
 }
 
 /**
- * The assignment by which the run gave the site its target. In a wave, older values do not count.
+ * Returns the assignment with which the run gave the site its target. While the run is rolling, an
+ * assignment with older values does not count.
  */
 export function assignmentOfRun({ id, target, stage }: Run, site: SiteState): Assigned | undefined {
   const { sent } = site;
@@ -58,7 +59,10 @@ export function assignmentOfRun({ id, target, stage }: Run, site: SiteState): As
   return stage.kind === "rolling" && sent.record < valuesSince(site) ? undefined : sent;
 }
 
-/** Whether the site has been sent this revision for this purpose, and needs no new assignment. */
+/**
+ * Returns true if the site was already sent this revision with this kind, and so needs no new
+ * assignment.
+ */
 export function isSent(revision: Revision, kind: Assigned["kind"], { sent, item }: SiteState): boolean {
   const { target, record, run, retry = 0 } = revision;
   if (sent === undefined || sent.run !== run || sent.kind !== kind || sent.record !== record) return false;
@@ -66,7 +70,7 @@ export function isSent(revision: Revision, kind: Assigned["kind"], { sent, item 
   return sent.ended === undefined || hasBegun(item, sent);
 }
 
-/** The `site retry` or `site redeploy` that a person has asked for this version of this run. */
+/** Returns the `site retry` or `site redeploy` that a person requested for this version and run. */
 export function requestFor(
   { asked }: SiteState,
   run: string,
@@ -75,7 +79,10 @@ export function requestFor(
   return asked?.again?.run === run && asked.again.version === versionKey(version) ? asked.again : undefined;
 }
 
-/** Why the site is held: by people, from the hub or there, or as a clone. Null where it is not. */
+/**
+ * Says why the site is held, or returns null if it is not. People can hold a site locally or from
+ * the hub, and a cloned site is held too.
+ */
 export function holdReason(site: Site): string | null {
   const { hold, report } = site;
   const held = cloneProblem(site) ?? report?.body.held;
@@ -83,12 +90,14 @@ export function holdReason(site: Site): string | null {
   return `${hold.reason} (${hold.who}, at the hub)${held === undefined ? "" : `; ${held}`}`;
 }
 
-/** Why the site gets no other version of this bundle now: a hold, or a suspension of the bundle. */
+/**
+ * Describes the hold or suspension that keeps the site from getting another version of this bundle.
+ */
 export function holdOfBundle(site: Site, bundle: string): string | null {
   return holdReason(site) ?? describeSuspensions(suspensionsOf(site.report?.body, bundle));
 }
 
-/** The site waits for the images of this version. `digest`: in full. */
+/** Returns true if the site is waiting for this version's images. `digest` is the full digest. */
 export function isDownloading({ report }: Site, digest: string): boolean {
   return (
     report?.body.images?.some((entry) => entry.state === "downloading" && entry.digest === shortenDigest(digest)) ??
@@ -97,8 +106,9 @@ export function isDownloading({ report }: Site, digest: string): boolean {
 }
 
 /**
- * The site has the set that introduced this assignment, or a later one. That does not count while
- * it downloads images: it has changed nothing, so a pause or the end of a window still stops it.
+ * Returns true if the site has the set that introduced this assignment, or a later set. A site that
+ * is still downloading images does not count: it has changed nothing yet, so a pause or the end of
+ * a window still stops it.
  */
 export function hasAcknowledged(site: Site, assigned: Assigned): boolean {
   if (isDownloading(site, assigned.digest)) return false;
@@ -110,18 +120,21 @@ export function isFresh(site: Site, reportEveryMs: number, now: number): boolean
   return now <= freshUntil(site, reportEveryMs);
 }
 
-/** Two reports may be lost before the last one is too old. */
+/** Two reports may be lost before the last received report counts as too old. */
 export function freshUntil({ report }: Site, reportEveryMs: number): number {
   return report === null ? Number.NEGATIVE_INFINITY : report.at + 3 * reportEveryMs;
 }
 
-/** Why the site refuses this content of a bundle; undefined if it does not. `digest`: in full. */
+/**
+ * Returns the code with which the site refuses this content, if it does. `digest` is the full
+ * digest.
+ */
 export function refusalCode({ report }: Site, bundle: string, digest: string): ErrorCode | undefined {
   const short = shortenDigest(digest);
   return report?.body.refused?.find((refusal) => refusal.bundle === bundle && refusal.digest === short)?.code;
 }
 
-/** Why the site gave up the assigned version; null if it did not. */
+/** Returns the code with which the site gave up the assigned version, or null if it did not. */
 export function failureOf(
   item: ReportItem | undefined,
   { digest, values, record }: Pick<Assigned, "digest" | "values" | "record">,
@@ -133,7 +146,8 @@ export function failureOf(
 }
 
 /**
- * Identifies a new retry by its time. It is higher than the last one, also if the clock went back.
+ * Returns a time that identifies a new retry. It is higher than the last retry's, even if the clock
+ * went back.
  */
 export function nextRetry({ sent, asked }: SiteState, now: number): number {
   return Math.max(now, (sent?.retry ?? 0) + 1, (asked?.again?.retry ?? 0) + 1);

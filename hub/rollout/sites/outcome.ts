@@ -33,7 +33,7 @@ export interface SiteContext {
   run: Run;
   facts: BundleFacts;
   isBlocked: boolean;
-  /** `site` of the rollout file, in milliseconds. */
+  /** These are the `site` settings of the rollout file, in milliseconds. */
   timeouts: { deadline: number; offlineAfter: number; reportEvery: number };
   now: number;
   takePlace: TakePlace;
@@ -69,7 +69,7 @@ export function nextProgress(
       desired.revision?.run === run.id &&
       isSent(desired.revision, "return", site);
     if (isReturning) return withVerdict(before, followAssignment(before, sent, site, context), site, context);
-    // Another run has the site now.
+    // Another run has taken over the site.
     return before.outcome === "reverted"
       ? before
       : nextProgress(pendingProgress(before.wave, now), site, desired, context);
@@ -79,7 +79,7 @@ export function nextProgress(
 }
 
 const PENDING: SiteVerdict = { outcome: "pending", code: null };
-/** These sites will not get the version from this run, whatever it does. */
+/** A site that waits for one of these reasons will not get the version from this run. */
 const EXCLUDED: ReadonlySet<Wait["reason"]> = new Set(["pinned", "ineligible", "ahead"]);
 
 function evaluate(before: SiteProgress, site: SiteState, desired: Desired, context: SiteContext): SiteVerdict {
@@ -90,9 +90,9 @@ function evaluate(before: SiteProgress, site: SiteState, desired: Desired, conte
     return onItsWay(before, desired.revision as Revision, undefined, site, context);
   const waits = isOwner ? (desired.waits as Wait) : (exclusion(run, site, context.facts) ?? takenBy(desired));
   if (waits.reason === "pinned" || !isAllowedByRecord(member, site.bundle)) return verdictOfWait(waits);
-  // The reports may be those of a copy of the site's disk.
+  // The reports may come from a copy of the site's disk.
   if (member.site.cloned !== undefined && before.outcome !== "pending") return { outcome: "held", code: null };
-  // After a retry, what became of the assignment before it no longer counts.
+  // After a retry, the result of the earlier assignment does not count.
   const sent = assignmentOfRun(run, site);
   const own = (before.retriedAt ?? 0) > (sent?.retry ?? 0) ? undefined : sent;
   const isReinstalling =
@@ -100,12 +100,13 @@ function evaluate(before: SiteProgress, site: SiteState, desired: Desired, conte
   if (own !== undefined && (isReinstalling || (hasBegun(item, own) && hasAcknowledged(member.site, own)))) {
     return followAssignment(before, own, site, context);
   }
-  // An update with values that newer ones have replaced keeps its place in the pace until it ends.
+  // An update whose values have been replaced by newer ones keeps its slot in the pace until it
+  // ends.
   if (sent === undefined && finishesUpdateOf(run, site)) {
     return { outcome: item?.state === "applying" ? "applying" : "verifying", code: null };
   }
   // A failure still counts after the site has lost its assignment. A site that timed out without
-  // beginning gets the whole deadline again after a pause.
+  // starting gets the whole deadline again after a pause.
   if (before.outcome === "timedOut" && waits.reason === "blocked") return { outcome: "timedOut", code: before.code };
   const hasFailed =
     (before.outcome === "failed" || before.outcome === "reverted") && !(isOwner && EXCLUDED.has(waits.reason));
@@ -133,7 +134,7 @@ function takenBy({ owner }: Desired): Wait {
   return { reason: owner !== undefined && isUnderWay(owner.run) ? "blocked" : "ahead" };
 }
 
-/** -1 before the first wave. */
+/** Returns -1 before the first wave has opened. */
 export function lastOpenedWave({ stage, plan }: Run): number {
   return stage.kind === "rolling" ? stage.wave : stage.kind === "completed" ? plan.waves.length - 1 : -1;
 }
@@ -144,7 +145,7 @@ function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
   return isOutcome ? { outcome: reason as SiteOutcome, code: code ?? null, why } : PENDING;
 }
 
-/** Of a site that should start a revision of this run. */
+/** Evaluates a site that should start a revision of this run. */
 function onItsWay(
   before: SiteProgress,
   revision: Revision,
@@ -158,7 +159,7 @@ function onItsWay(
   return followAssignment(isSameTry ? before : { ...before, outcome: "pending" }, revision.target, site, context);
 }
 
-/** `assigned` is only a target until the hub has stored the assignment. */
+/** Until the hub has stored the assignment, `assigned` is only a target. */
 function followAssignment(
   before: SiteProgress,
   assigned: Assigned | Target,
@@ -172,21 +173,24 @@ function followAssignment(
     if (before.returnTo !== undefined) verdict.outcome = AFTER_RETURN[verdict.outcome] ?? verdict.outcome;
     return verdict;
   }
-  // A refusal holds until the site has seen the assignment again.
+  // A refusal stays in effect until the site has seen the assignment again.
   if (before.outcome === "failed") return { ...before, isAssigned: true };
   if (now - Math.max(member.site.heardAt, before.assignedAt ?? now) >= timeouts.offlineAfter)
     return assignedAs("offline");
   return assignedAs("notified", isDownloading(member.site, assigned.digest) ? DOWNLOADING : null);
 }
 
-/** A site that gives up its return is on the reverted version again. */
+/**
+ * Translates outcomes during a rollback. A site that gives up the rollback runs the reverted
+ * version again, which is a failure.
+ */
 const AFTER_RETURN: Partial<Record<SiteOutcome, SiteOutcome>> = { succeeded: "reverted", reverted: "failed" };
 
 function assignedAs(outcome: SiteOutcome, code: ErrorCode | null = null): SiteVerdict {
   return { outcome, code, isAssigned: true };
 }
 
-/** Of a site that has acknowledged its assignment. */
+/** Evaluates a site that has acknowledged its assignment. */
 function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteState, context: SiteContext): SiteVerdict {
   const { member, item, bundle } = site;
   const obstacle = obstacleOf(member.site, bundle, assigned);
@@ -195,7 +199,7 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
   if (refused !== undefined) return assignedAs("failed", refused);
   const code = failureOf(item, assigned);
   if (item === undefined || !isReportOf(item, assigned)) {
-    // A retry that waits has not failed yet.
+    // A retry that is still waiting to start has not failed yet.
     const hasFailed = obstacle === null || obstacle.reason === "ended" ? code !== null : obstacle.kind === "refuses";
     if (!hasFailed) return assignedAs("applying");
     const gaveUp = code !== null || obstacle?.reason === "failed-before";
@@ -206,13 +210,13 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
   const isValid = isReportValid(before, site, context);
   if (isSettled(item) && isValid && isHealthy(item)) return assignedAs("succeeded");
   const verdict = assignedAs(item.state === "applying" ? "applying" : "verifying");
-  // A site that falls silent no longer says that it waits for a node, and gets its deadline.
+  // A site that falls silent stops confirming that it waits for a node, so its deadline applies.
   return item.awaitedNode !== undefined && isValid ? { ...verdict, awaitsNode: true } : verdict;
 }
 
 /**
- * Only fresh reports count while a gate or a rollback waits for the site. At other times a site
- * reports only what changes, so its last report stays valid.
+ * While a gate or a rollback waits for the site, only fresh reports count. At other times a site
+ * reports only changes, so its last report stays valid.
  */
 export function needsFreshReport({ wave, returnTo, outcome }: SiteProgress, run: Run): boolean {
   if (run.revert === undefined) return wave === openWave(run);
@@ -238,9 +242,9 @@ function withVerdict(before: SiteProgress, verdict: SiteVerdict, site: SiteState
 }
 
 /**
- * The deadline starts with the assignment, and again when a site that was offline returns, when it
- * acknowledges, and with the last report of a site that was healthy and may not be so now. A
- * download of images has none, nor the wait for a node.
+ * The deadline starts with the assignment. It starts again when an offline site returns, when the
+ * site acknowledges, and at the last report of a site that was healthy but may not be any more.
+ * There is no deadline while the site downloads images or waits for a node.
  */
 function deadlineOf(
   before: SiteProgress,
@@ -252,10 +256,11 @@ function deadlineOf(
   const isNotified = outcome === "notified";
   const isSameStep = before.outcome === "timedOut" || (before.outcome === "notified") === isNotified;
   if (before.dueAt !== null && isSameStep) return before.dueAt;
-  // A healthy site owed no reports before its wave opened, or while the hub was down.
+  // A healthy site did not have to report before its wave opened, or while the hub was down.
   const wasWatched = takePlace !== null && phase.kind === "rolling" && phase.wave === before.wave;
   const isOnlySilent = before.outcome === "succeeded" && item !== undefined && isHealthy(item);
-  // A machine that has waited for its version, such as an empty one during a hold, was not late.
+  // A machine that had to wait for its version, such as an empty machine during a hold, is not
+  // late.
   const startsNow = isNotified || before.assignedAt === null || (isOnlySilent && !wasWatched);
   return (startsNow ? now : (member.site.report?.at ?? now)) + timeouts.deadline;
 }

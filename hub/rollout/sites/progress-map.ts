@@ -3,10 +3,11 @@ import type { SiteProgress } from "./site-progress.ts";
 type Entry = readonly [site: string, progress: SiteProgress];
 
 /**
- * The progress of each site of a run, in the order of the plan; sites that joined later come last.
- * The map is immutable: `with` returns a new version, at the cost of what changes. For this the
- * newest version has the whole list, and each older one the entries that the next one replaced
- * (Baker, "Shallow binding makes functional arrays fast", 1991).
+ * Holds the progress of each site of a run, in the order of the plan. Sites that joined later come
+ * last. The map is immutable, and `with` returns a new version at a cost proportional to the
+ * changes. To achieve this, the newest version owns the whole list, and each older version keeps
+ * only the entries that its successor replaced (Baker, "Shallow binding makes functional arrays
+ * fast", 1991).
  */
 export class ProgressMap implements Iterable<[site: string, progress: SiteProgress]> {
   readonly size: number;
@@ -50,9 +51,9 @@ export class ProgressMap implements Iterable<[site: string, progress: SiteProgre
     return existing(state.progress[index], index);
   }
 
-  /** Sites that are new are added at the end. */
+  /** New sites are added at the end. */
   with(changes: Iterable<Entry>): ProgressMap {
-    // Only the newest version can hand its list on.
+    // Only the newest version can pass its list on. An older version has to make a copy.
     const list = "next" in this.#state ? listOf(this) : this.#state;
     const replaced = new Map<number, SiteProgress>();
     for (const [site, progress] of changes) {
@@ -61,7 +62,7 @@ export class ProgressMap implements Iterable<[site: string, progress: SiteProgre
         append(list, site, progress);
         continue;
       }
-      // Where a site changes twice, this version had the first of its entries.
+      // If a site changes twice, only the first replaced entry belongs to this version.
       if (!replaced.has(index)) replaced.set(index, existing(list.progress[index], index));
       list.progress[index] = progress;
     }
@@ -71,8 +72,8 @@ export class ProgressMap implements Iterable<[site: string, progress: SiteProgre
   }
 
   /**
-   * Indexes, ascending, of the sites that changed since `earlier`; all, if this version does not
-   * descend from it.
+   * Returns the indexes of the sites that changed since `earlier`, in ascending order. If this
+   * version does not descend from `earlier`, it returns all indexes.
    */
   changedSince(earlier: ProgressMap | undefined): number[] {
     const changed = new Set<number>();
@@ -106,7 +107,7 @@ export class ProgressMap implements Iterable<[site: string, progress: SiteProgre
 interface Newest {
   ids: string[];
   indexes: Map<string, number>;
-  /** By index. */
+  /** The entries are in the same order as `ids`. */
   progress: SiteProgress[];
 }
 

@@ -5,12 +5,12 @@ import type { Run } from "../run.ts";
 import { holdOfBundle, isDownloading, refusalCode, type SiteState } from "./evidence.ts";
 import type { SiteProgress, SiteVerdict } from "./site-progress.ts";
 
-/** A return to an older version, and an emergency, skip the preparation. */
+/** Returns to an older version and emergency runs skip the preparation. */
 export function preparesFirst({ spec, back }: Pick<Run, "spec" | "back">): boolean {
   return spec.prepare !== undefined && !back && spec.lane !== "emergency";
 }
 
-/** Error code of a site that did not answer. */
+/** A site that did not answer gets this error code. */
 const NO_ANSWER = "unreachable";
 const KEPT_WHILE_PAUSED: ReadonlySet<SiteOutcome> = new Set(["preparing", "offline", "held"]);
 
@@ -19,8 +19,9 @@ export function isReady(run: Run, progress: SiteProgress, site: SiteState): bool
 }
 
 /**
- * Whether the site can run the target, by its newest report. A site that does not answer by the
- * deadline is not ready. One that is offline is no failure, because nothing was changed there.
+ * Decides from the newest report whether the site can run the target. A site that does not answer
+ * by the deadline is not ready. An offline site does not count as a failure, because nothing was
+ * changed there.
  */
 export function readiness(
   before: SiteProgress,
@@ -55,7 +56,7 @@ export function readiness(
   if (hasGivenUp || isStillOffline) return before;
   const waitedMs = before.outcome === "preparing" ? now - before.since : 0;
   if (waitedMs >= timeouts.offlineAfter && heardAt < before.since) return { outcome: "offline", code: null };
-  // A site that prepares downloads the version, so the pace applies here too.
+  // Preparing downloads the version, so the pace applies here too.
   if (before.outcome === "pending" && takePlace?.(run) !== true) return { outcome: "pending", code: null };
   if (waitedMs < timeouts.deadline) return { outcome: "preparing", code: null };
   return presence === "offline" ? { outcome: "offline", code: null } : notReady(NO_ANSWER);
@@ -65,7 +66,10 @@ function notReady(code: SiteVerdict["code"]): SiteVerdict {
   return { outcome: "ineligible", code, notReady: true };
 }
 
-/** Null: the site is ready. An error code: it is not. Undefined: it has not answered. */
+/**
+ * Returns null if the site is ready, an error code if it is not, and undefined if it has not
+ * answered.
+ */
 function answerOf({ target }: Run, progress: SiteProgress, site: SiteState): SiteVerdict["code"] | undefined {
   const { member, item } = site;
   const digest = shortenDigest(target.digest);
@@ -73,14 +77,16 @@ function answerOf({ target }: Run, progress: SiteProgress, site: SiteState): Sit
   if (awaitsNewDryRun(progress, site)) return undefined;
   const prepared = member.site.report?.body.prepared?.find(({ bundle }) => bundle === target.bundle);
   const refused = refusalCode(member.site, target.bundle, target.digest);
-  // With an older site record the site would render something else.
+  // With an older site record, the site would render different objects.
   if (prepared?.digest === digest && prepared.values === target.values && prepared.record >= member.record) {
     return prepared.code ?? (refused === "image" ? refused : null);
   }
   return refused;
 }
 
-/** After a retry, a report has the old answer until it acknowledges the new request. */
+/**
+ * After a retry, the site's reports contain the old answer until they acknowledge the new request.
+ */
 function awaitsNewDryRun({ askedAgain, outcome }: SiteProgress, { member, bundle }: SiteState): boolean {
   if (askedAgain === undefined || outcome === "ready" || outcome === "ineligible") return false;
   const asked = ownValue(member.prepares, bundle);
@@ -88,17 +94,17 @@ function awaitsNewDryRun({ askedAgain, outcome }: SiteProgress, { member, bundle
   return asked?.run !== retryName(askedAgain) || !acknowledged || compareVersionOrder(acknowledged, asked.set) < 0;
 }
 
-/** Agents try a version again once for each name of a run, so each retry has a name of its own. */
+/** Agents retry a version once for each run name, so each retry needs a name of its own. */
 export function retryName(retry: number): string {
   return `again-${retry.toString(36)}`;
 }
 
-/** The run has no place for these sites, so they need not prepare. */
+/** The run will not update sites with these outcomes, so they need not prepare. */
 const LEFT_OUT: ReadonlySet<SiteOutcome> = new Set(["ahead", "skipped", "ineligible"]);
 
 /**
- * Whether the site should prepare the target of the run. With `keep`, a request that the site has
- * goes on, but it gets no new one.
+ * Decides whether the site should prepare the run's target. `keep` means that an existing request
+ * stays, but that the site gets no new one.
  */
 export function preparation(run: Run, progress: SiteProgress, isBlocked: boolean): "ask" | "keep" | null {
   const { outcome, assignedAt, notReady: isNotReady = false } = progress;

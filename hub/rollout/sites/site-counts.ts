@@ -9,34 +9,38 @@ import type { ProgressMap } from "./progress-map.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
 /**
- * `out`: the run brings the site the new version. `back`: a rollback sends it back. `stays`: it
- * cannot go back.
+ * `out` means that the run brings the site the new version, `back` that the site rolls back, and
+ * `stays` that the site cannot roll back.
  */
 const ROLES = ["out", "back", "stays", "notReady"] as const;
 export type SiteRole = (typeof ROLES)[number];
 
-/** A kind is a number for a pair of outcome and role. */
+/** A kind is a number that encodes an outcome together with a role. */
 const KINDS = SITE_OUTCOMES.length * ROLES.length;
 const OUTCOME_NUMBERS = new Map<SiteOutcome, number>(SITE_OUTCOMES.map((outcome, number) => [outcome, number]));
 const NOT_COUNTED = 255;
-/** The resolution of the time that sites have been healthy: seconds for a soak of up to an hour. */
+/**
+ * Healthy time is counted in at most this many steps, which gives a resolution of one second for a
+ * soak of up to an hour.
+ */
 const SOAK_STEPS = 4_096;
 const SAMPLE_SIZE = 10;
 
 /**
- * Counts of the sites of a run by outcome, which cost what changes and not the size of the run.
- * They follow from the run and the fleet, so they can be counted again at any time. One step
- * changes them in place for the next; `sites` says which progress they belong to.
+ * Counts the sites of a run by outcome, at a cost that depends on the changes and not on the size
+ * of the run. The counts follow from the run and the fleet, so they can be rebuilt at any time.
+ * Each step updates them in place for the next step, and `sites` says which progress they belong
+ * to.
  */
 export class SiteCounts {
   sites: ProgressMap;
   readonly deadlines = new DeadlineHeap();
-  /** Sites that `offlineAtMost` counts. */
+  /** Counts the sites that are offline for the purpose of `offlineAtMost`. */
   offline = 0;
   readonly #waves: WaveCounts[];
   /**
-   * The index at which each wave of the plan begins, and last the index of the first site that
-   * joined later.
+   * Holds the index at which each wave of the plan begins. The last entry is the index of the first
+   * site that joined later.
    */
   readonly #begins: readonly number[];
   #kinds = new Uint8Array(0);
@@ -51,7 +55,7 @@ export class SiteCounts {
     this.#begins = [0, ...plan.waves.map((wave) => (begin += wave.sites.length))];
   }
 
-  /** Of one wave; `null`: of all. */
+  /** Counts the sites of one wave, or of all waves if `wave` is null. */
   count(wave: number | null, outcomes: Iterable<SiteOutcome>, roles: readonly SiteRole[] = ROLES): number {
     return kindsOf(outcomes, roles).reduce((sum, kind) => sum + this.#countOf(wave, kind), 0);
   }
@@ -60,7 +64,10 @@ export class SiteCounts {
     return this.count(null, SITE_OUTCOMES, roles);
   }
 
-  /** Ascending. The caller may change the outcome of a site that it has received. */
+  /**
+   * Yields the indexes in ascending order. The caller may change the outcome of a site that it has
+   * received.
+   */
   *indexes(
     wave: number | null,
     outcomes: Iterable<SiteOutcome>,
@@ -91,7 +98,9 @@ export class SiteCounts {
     return [...this.indexes(wave, outcomes, roles)].map((index) => this.#describe(index));
   }
 
-  /** How long at least `needed` sites of the wave have been healthy; not more than its soak. */
+  /**
+   * Returns how long at least `needed` sites of the wave have been healthy, up to the soak time.
+   */
   healthySeconds(wave: number, needed: number): number {
     return this.#waves[wave]?.healthySeconds(needed) ?? 0;
   }
@@ -136,7 +145,7 @@ export class SiteCounts {
   }
 
   /**
-   * The next site of this kind: first those that the plan has in the wave, then those that joined.
+   * Finds the next site of this kind. The wave's planned sites come before those that joined later.
    */
   #next(wave: number | null, kind: number, after: number): number {
     const joined = this.#begins.at(-1) ?? 0;
@@ -164,7 +173,9 @@ class WaveCounts {
   readonly byKind = new Int32Array(KINDS);
   readonly #soakSeconds: number;
   readonly #stepSeconds: number;
-  /** Healthy sites by how long they have been so. The last step is the whole soak. */
+  /**
+   * Counts the healthy sites by how long they have been healthy. The last step is the whole soak.
+   */
   readonly #bySoakStep: Int32Array;
 
   constructor(soakSeconds: number) {

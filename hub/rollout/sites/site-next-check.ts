@@ -6,9 +6,9 @@ import { needsFreshReport, type SiteContext } from "./outcome.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
 /**
- * When the outcome of a site may next change without a message from it; infinity: never. Each use
- * of `now` in `desiredVersion` and `nextProgress` needs its moment here, or the site is evaluated
- * too late. Windows are not part of this: `nextRunCheck` has them.
+ * Returns when a site's outcome may next change without a message from the site, or infinity for
+ * never. Every use of `now` in `desiredVersion` and `nextProgress` needs a matching time here, or
+ * the site will be evaluated too late. Windows are handled by `nextRunCheck` instead.
  */
 export function nextSiteCheck(
   progress: SiteProgress,

@@ -2,27 +2,31 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { Target } from "../../common/waves/plan.ts";
 
-/** One site within a run, as the database has it. */
+/** Describes one site within a run, in the form that the database stores. */
 export interface SiteProgress {
-  /** Index into the plan's waves. */
+  /** This is an index into the plan's waves. */
   wave: number;
   outcome: SiteOutcome;
-  /** When the site got this outcome. */
+  /** Says when the site got this outcome. */
   since: number;
-  /** When the site took its place in the pace; null while the run gives it nothing. */
+  /**
+   * Says when the site took its slot in the pace. It is null while the run gives the site nothing.
+   */
   assignedAt: number | null;
-  /** When an update that is not finished times out. */
+  /** An unfinished update times out at this time. */
   dueAt: number | null;
   code: ErrorCode | null;
-  /** For people: why the site is deferred or ineligible, or cannot go back. */
+  /** Explains to people why the site is deferred or ineligible, or cannot roll back. */
   why?: string;
-  /** When a person asked for a retry. */
+  /** Says when a person asked for a retry. */
   retriedAt?: number;
-  /** When a person asked a site that was not ready to prepare again. */
+  /** Says when a person asked a site that was not ready to prepare again. */
   askedAgain?: number;
-  /** The site is ineligible because it cannot run the version, or did not answer whether it can. */
+  /** Is set if the site is ineligible because it cannot run the version, or did not answer. */
   notReady?: true;
-  /** In a rollback, the version to which the site goes back; null if it cannot go back. */
+  /**
+   * In a rollback, this is the version to which the site returns, or null if it cannot roll back.
+   */
   returnTo?: Pick<Target, "version" | "digest" | "values"> | null;
 }
 
@@ -33,14 +37,14 @@ export function pendingProgress(wave: number, now: number): SiteProgress {
   return { wave, outcome: "pending", since: now, assignedAt: null, dueAt: null, code: null };
 }
 
-/** What one evaluation finds, before times and deadlines are added. */
+/** A verdict is the result of one evaluation, before times and deadlines are added. */
 export interface SiteVerdict {
   outcome: SiteOutcome;
   code: ErrorCode | null;
   why?: string | undefined;
   notReady?: true;
-  /** The run has given the site a version. */
+  /** Is true if the run has given the site a version. */
   isAssigned?: boolean;
-  /** It updates, but waits for one of its nodes. */
+  /** Is set if the site is updating, but waits for one of its nodes. */
   awaitsNode?: true;
 }

@@ -14,13 +14,20 @@ import { lastKnownGood } from "../way-back.ts";
 import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "./evidence.ts";
 
 /**
- * What people ask for one bundle at one site. Each request is a fact that `desiredVersion` reads.
+ * This file handles what people request for one bundle at one site. Each request becomes a fact
+ * that `desiredVersion` reads.
  */
 
-/** The facts after a request, with what follows in words; or why the request is refused. */
+/**
+ * Holds either the facts after a request with a message about its effect, or the reason why the
+ * request is refused.
+ */
 export type Answer = { asked: Asked; words: string } | { refusal: string };
 
-/** Pins the site to the version that a revert would send it to. Throws `usage` if there is none. */
+/**
+ * Pins the site to the version to which a revert would roll it back. Throws `usage` if there is no
+ * such version.
+ */
 export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const { member, bundle, item, sent } = site;
   const refuse = (why: string) => new AppError("usage", `${member.id} cannot go back with ${bundle}: ${why}`);
@@ -52,8 +59,8 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
 }
 
 /**
- * `retry` ends a pin, or tries again what has failed. `redeploy` gives the site the same version
- * with its newest record. Null where there is nothing to do for this bundle.
+ * `retry` ends a pin, or retries a version that has failed. `redeploy` gives the site the same
+ * version with its newest site record. Returns null if there is nothing to do for this bundle.
  */
 export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: BundleFacts): Answer | null {
   const { member, bundle, item, sent } = site;
@@ -66,7 +73,8 @@ export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: Bun
   if (verb === "retry" ? !hasFailed(site, sent) : isDeployed) return null;
   const reported = member.site.report?.body.record ?? 0;
   if (reported > record) return { refusal: `${id} has site record ${reported}, which this hub has not read yet` };
-  // An agent before 0.4.0 would use a retry from before a failure to start the version again.
+  // A retry is sent only after a failure. An agent before 0.4.0 would use an earlier retry to start
+  // the version again when it fails.
   const isRetry = hasFailed(site, sent) || hasFailed(site, { ...sent, record });
   const again = {
     run: sent.run,
