@@ -3,7 +3,9 @@
  * each image and platform, and the SBOM of each image.
  *
  *   node release/images.ts --registry NAME [--to FOLDER] [--push] [--revision COMMIT]
- *                          [-- BUILD-OPTION...]
+ *                          [--local-agent] [-- BUILD-OPTION...]
+ *
+ * With `--local-agent`, it builds only the agent, and only for the platform of this machine.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -24,9 +26,10 @@ const { values, positionals: buildOptions } = parseArgs({
     to: { type: "string", default: "out" },
     push: { type: "boolean", default: false },
     revision: { type: "string" },
+    "local-agent": { type: "boolean", default: false },
   },
 });
-const { registry, to, push, revision } = values;
+const { registry, to, push, revision, "local-agent": isLocal } = values;
 if (registry === undefined) {
   process.stderr.write(
     "--registry is missing: the first part of the images' names, such as registry.example.com/shops\n",
@@ -35,9 +38,10 @@ if (registry === undefined) {
 }
 
 mkdirSync(to, { recursive: true });
-for (const program of PROGRAMS) {
+const platforms = Object.entries(EMULATORS).filter(([arch]) => !isLocal || arch === HERE);
+for (const program of isLocal ? ["agent"] : PROGRAMS) {
   const image = `${registry}/skerry-${program}:${VERSION}`;
-  const builds = Object.entries(EMULATORS).map(([arch, emulator]) => {
+  const builds = platforms.map(([arch, emulator]) => {
     const tag = `${image}-${arch}`;
     build(program, arch, tag);
     const result = tryOut(program, { arch, emulator, tag });

@@ -3,12 +3,14 @@ import { configDefaults, defineConfig, type TestProjectConfiguration } from "vit
 import { longestFirst } from "./support/longest-first.ts";
 
 const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet}.test.ts"];
-/** Long stories with whole programs, Git or servers. `npm run test:stories` runs them. */
+/** Long stories with whole programs, Git or servers, and exhaustive runs. `npm run test:stories` runs them. */
 const STORIES = [
   "test/{applications,attacks,deploy,e2e,faults,sim}/**/*.test.ts",
   "test/hub/*.test.ts",
-  "test/{hub/admin,cli/build,cli/publish,cli/release}/**/*.test.ts",
+  "test/{hub/admin,cli/build,cli/publish,cli/release,cli/secrets}/**/*.test.ts",
   "test/{contract/bus,contract/source,shared/source}/**/*.test.ts",
+  "test/{cli/sign/history,promises/scenes,agent/reconcile/recovery.property}.test.ts",
+  "test/agent/promises/*sequences.test.ts",
   "test/agent/{adopt/adopt,cli/once,cli/plan,drift/killed,hold/site,status/site}.test.ts",
 ];
 /** It is slow to start processes from one with much memory, so each of these files has its own. */
@@ -23,6 +25,8 @@ export default defineConfig({
   test: {
     root: join(import.meta.dirname, ".."),
     globalSetup: "test/support/templates.ts",
+    // Only failures and the totals are printed.
+    reporters: ["minimal"],
     // Most tests wait for processes and sockets, not for the processor.
     maxWorkers: 5,
     sequence: { sequencer: longestFirst(/e2e\/(?:versions|released-interface)|publish-to-|hub\/main\./) },

@@ -1,10 +1,10 @@
 import type { V1Lease } from "@kubernetes/client-node";
 import { formatError } from "../../shared/errors.ts";
 import { FAILOVER_LEASE } from "../../shared/kubernetes/agent-failover.ts";
+import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
-import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import {
   type LeaseRecord,

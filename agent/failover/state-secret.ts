@@ -4,9 +4,9 @@ import * as z from "zod/mini";
 import { sha256 } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
+import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { storedImage } from "../images/image-store.ts";
-import type { AsJson, Metadata } from "../kube/api-types.ts";
 
 /** Agents of other versions read this state too, so unknown keys are ignored. */
 const siteState = z.object({

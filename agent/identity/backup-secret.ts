@@ -7,9 +7,9 @@ import { canonicalJson, parseCanonicalJson } from "../../shared/documents/canoni
 import { dnsLabel, siteId, versionOrder } from "../../shared/documents/schema-types.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { formatError } from "../../shared/errors.ts";
+import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { isJsonObject, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { trustMessage } from "../../shared/messages/relayed-documents.ts";
-import type { AsJson, Metadata } from "../kube/api-types.ts";
 import type { BackupReading, SiteBackup } from "./site-backup.ts";
 
 export const SECRET = { apiVersion: "v1", kind: "Secret", namespace: "skerry-system", name: "skerry-site" };

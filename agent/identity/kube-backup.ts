@@ -1,6 +1,6 @@
 import type { V1Namespace } from "@kubernetes/client-node";
+import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson } from "../kube/api-types.ts";
 import { type Kube, KubeError, type Selection } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { type Owner, parseSecret, SECRET, toSecret } from "./backup-secret.ts";

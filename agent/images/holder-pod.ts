@@ -1,7 +1,7 @@
 import type { V1ConfigMap, V1OwnerReference, V1Pod, V1Volume } from "@kubernetes/client-node";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import type { AsJson, Container, Metadata, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson, Container, Metadata, PodSpec } from "../kube/api-types.ts";
 import { condition } from "../observe/conditions.ts";
 import { holderPrograms } from "./holder-programs.ts";
 import type { RegistryLogin, WorkloadImages } from "./needed-images.ts";

@@ -1,9 +1,9 @@
 import type { V1ConfigMap } from "@kubernetes/client-node";
 import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts";
+import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import { FIELD_MANAGER, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { imagesOf } from "../../shared/render/images.ts";
-import type { AsJson } from "../kube/api-types.ts";
 import { type Kube, KubeError, type KubeErrorClass } from "../kube/kube.ts";
 import {
   HOLDER_LABEL,

@@ -19,8 +19,8 @@ import {
   DNS_VARIABLE,
   PRESSURE_TOLERATIONS,
 } from "../../shared/kubernetes/agent-deployment.ts";
+import type { AsJson, Metadata, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson, Metadata, PodSpec } from "../kube/api-types.ts";
 
 export const AGENT_NAME = "skerry-agent";
 const JOIN_SECRET = "skerry-join";

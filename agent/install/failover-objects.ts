@@ -23,8 +23,8 @@ import {
   NO_AGENT_LABEL,
   STATE_SECRET,
 } from "../../shared/kubernetes/agent-failover.ts";
+import type { AsJson, Container, Metadata, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import { type JsonObject, type KubeObject, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson, Container, Metadata, PodSpec } from "../kube/api-types.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 
 const namespace = AGENT_NAMESPACE;

@@ -1,7 +1,7 @@
 import type { V1ClusterRole, V1ClusterRoleBinding, V1PolicyRule } from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
+import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { removeObject } from "./apply-install.ts";

@@ -1,11 +1,11 @@
 import type { V1Secret } from "@kubernetes/client-node";
 import { webAddressOf } from "../../shared/documents/root.ts";
+import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { fromRelay } from "../../shared/messages/relayed-documents.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
 import { HUB_ANNOTATION, ownerOf, parseSecret, SECRET } from "../identity/backup-secret.ts";
 import type { BackupReading } from "../identity/site-backup.ts";
-import type { AsJson } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 
 /**

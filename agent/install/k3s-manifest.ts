@@ -11,8 +11,8 @@ import type {
 } from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { AGENT_CONTAINER } from "../../shared/kubernetes/agent-deployment.ts";
+import type { AsJson, Container, Metadata, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import type { KubeObject, ObjectRef } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson, Container, Metadata, PodSpec } from "../kube/api-types.ts";
 
 const NAME = "skerry-install";
 /**

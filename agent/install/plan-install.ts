@@ -5,6 +5,7 @@ import type {
   V1VolumeNodeAffinity,
 } from "@kubernetes/client-node";
 import type { AgentRights } from "../../shared/documents/root.ts";
+import type { AsJson, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import {
   formatRef,
   type JsonObject,
@@ -13,7 +14,6 @@ import {
   objectsAt,
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson, PodSpec } from "../kube/api-types.ts";
 import { podStatus } from "../observe/pod-status.ts";
 import {
   AGENT_NAME,

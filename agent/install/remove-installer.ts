@@ -1,5 +1,5 @@
 import type { V1OwnerReference } from "@kubernetes/client-node";
-import type { AsJson, Metadata } from "../kube/api-types.ts";
+import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 import { removeObject } from "./apply-install.ts";
 import { INSTALLER_BINDING, INSTALLER_OBJECTS } from "./k3s-manifest.ts";

@@ -2,12 +2,12 @@ import type { V1Node, V1PersistentVolume, V1PersistentVolumeSpec } from "@kubern
 import { AppError } from "../../shared/errors.ts";
 import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts";
 import { FAILOVER, FAILOVER_VARIABLE, NO_AGENT_LABEL, STATE_SECRET } from "../../shared/kubernetes/agent-failover.ts";
+import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { readFailoverLease, writeFailoverLease } from "../failover/failover-lease.ts";
 import { RELEASED } from "../failover/lease-rules.ts";
 import { type ClusterNode, clusterNode, isPlaceForAgent, mayRunOn } from "../images/nodes.ts";
-import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME, claimObject } from "./agent-objects.ts";

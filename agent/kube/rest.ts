@@ -1,4 +1,5 @@
 import type { V1DeleteOptions, V1SelfSubjectAccessReview } from "@kubernetes/client-node";
+import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import {
   FIELD_MANAGER,
   formatRef,
@@ -8,7 +9,6 @@ import {
   type ObjectRef,
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson } from "./api-types.ts";
 import { type Answer, errorFromAnswer, invalidAnswer } from "./classify-api-error.ts";
 import type {
   Applied,

@@ -1,9 +1,9 @@
 import type { V1DeploymentSpec } from "@kubernetes/client-node";
+import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { type KubeObject, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
-import type { AsJson, Metadata } from "../kube/api-types.ts";
 import type { Kube } from "../kube/kube.ts";
 import { healthOf } from "../observe/health.ts";
 

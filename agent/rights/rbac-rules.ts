@@ -7,9 +7,9 @@ import type {
   V1RoleRef,
 } from "@kubernetes/client-node";
 import { AGENT_NAMESPACE, type Delegation, PRIVILEGED_KIND } from "../../shared/documents/root.ts";
+import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../shared/kubernetes/cluster-scoped-kinds.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { mayBeClusterWide, resourceGroups } from "./rbac-resources.ts";
 
 /** Server-side apply needs `create` and `patch` to create an object. */

@@ -16,7 +16,7 @@ export interface VersionOnDisk {
   /** The oldest version that can be upgraded to this version. Null means any version. */
   from: VersionOrder | null;
   inScope: boolean;
-  /** The time in ms at which the signed pace lets this site start. Null means at once. */
+  /** The time in ms at which the signed delay lets this site start. Null means at once. */
   earliestStart: number | null;
   /** Which requirement between bundles is not met. */
   requirementMessage: string | null;

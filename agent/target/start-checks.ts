@@ -147,7 +147,7 @@ function checkScope({ inScope }: VersionOnDisk): Blocked | null {
 
 function checkPace({ earliestStart }: VersionOnDisk): Blocked | null {
   if (earliestStart === null) return null;
-  const message = `the signed pace lets this site start at ${formatTimestamp(earliestStart)}`;
+  const message = `the signed delay lets this site start at ${formatTimestamp(earliestStart)}`;
   return blocked("rushed", message, { until: earliestStart });
 }
 

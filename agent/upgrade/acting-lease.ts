@@ -1,8 +1,8 @@
 import type { V1Lease } from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
+import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import type { AsJson, Metadata } from "../kube/api-types.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 
 /**

@@ -4,7 +4,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry agent bundle --version 0.3.0 --image registry.example.com/skerry-agent:0.3.0@sha256:0a1b...",
   ],
   "audit export": ["skerry audit export > audit.jsonl"],
-  "audit ls": ["skerry audit ls | tail -n 20"],
+  "audit ls": ["skerry audit ls", "skerry audit ls -o csv > audit.csv"],
   "audit verify": ["skerry audit verify", "skerry audit verify audit.jsonl --known 812:9f0c..."],
   "bundle add": ["skerry bundle add signage", "skerry bundle add signage --selector ring=lab --like pos"],
   "bundle build": ["skerry bundle build bundles/pos"],

@@ -1,6 +1,6 @@
 import { plainJson, plainText } from "../../shared/plain-text.ts";
 
-/** What `-o` takes, in every command that has it. `wide` is the output for people, with nothing cut. */
+/** Every `-o` takes these formats. `wide` is the output for people, with nothing cut off. */
 export const OUTPUT_FORMATS = ["wide", "json", "yaml", "csv"] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 

@@ -43,7 +43,7 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
   },
   nobody: {
     cause: ({ wave }) =>
-      `because no site ${wave === null ? "of the run" : `in wave "${wave}"`} can show that the version works: all are ahead, skipped or ineligible`,
+      `because no site can show that the version works: all sites ${wave === null ? "of the run" : `in wave "${wave}"`} are ahead, skipped or ineligible`,
     next: ({ wave }, rollout) =>
       `Correct rollouts/${rollout}.yaml, or go on with \`skerry rollout promote ${rollout}${wave === null ? "" : ` --wave ${wave}`}\``,
   },
@@ -93,6 +93,7 @@ function byCode(failed: readonly Failure[]): string[] {
   const groups = [...Map.groupBy(failed, ({ code }) => code)].toSorted(([, a], [, b]) => b.length - a.length);
   return groups.slice(0, MAX_CODES).map(([code, group]) => {
     const sites = group.map(({ site }) => site);
-    return `At ${listFirst(sites, 3)}, ${code === null ? "the update failed" : CODE_TEXT[code]}`;
+    // Without "and", the last comma of the list would look like the end of it.
+    return `At ${listFirst(sites, 3).replace(/, (\S+)$/, " and $1")}, ${code === null ? "the update failed" : CODE_TEXT[code]}`;
   });
 }

@@ -36,11 +36,8 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, version
         !partial && named(sites.offline, withNote, "missing"),
       ];
     }
-    const available = partial ? "too few sites are" : `${sitesOf(counted, of)} ${isOrAre(counted)}`;
-    return [
-      `${inWave(wave)}, ${available} available${partial ? "" : `, and the gate needs ${needed}`}`,
-      ...notCounted(sites),
-    ];
+    const counts = `${sitesOf(counted, of)} ${isOrAre(counted)} available, and the gate needs ${needed}`;
+    return [`${inWave(wave)}, too few sites are available`, !partial && counts, ...notCounted(sites)];
   },
   approval: ({ wave, given, needed, notBy }) => [
     `${wave === null ? "The start of the run" : `Wave "${wave}"`} has ${given.length} of ${needed} approvals${given.length === 0 ? "" : `, from ${firstOf(given)}`}`,

@@ -10,7 +10,7 @@ import type { HubPort } from "./snapshot.ts";
 /** A chart cannot show more points in time than this. */
 const MAX_TIMES = 200;
 const EVENTS_PER_READ = 1000;
-/** The hub keeps events for a limited time, and this bounds the memory of a hub that runs longer. */
+/** This bounds the memory of a hub that runs for years. */
 const MAX_CHANGES_PER_SITE = 32;
 /** After each of these events, the site runs the version that the event names. */
 const CHANGING: ReadonlySet<EventKind> = new Set(["applying", "committed", "reverted"]);

@@ -1,6 +1,10 @@
+import type { V1Deployment, V1PodAffinityTerm, V1Toleration } from "@kubernetes/client-node";
 import { AGENT_NAMESPACE } from "../documents/root.ts";
 import { FAILOVER } from "./agent-failover.ts";
-import type { JsonObject, KubeObject, ObjectRef } from "./kube-object.ts";
+import type { AsJson, Container } from "./api-types.ts";
+import type { KubeObject, ObjectRef } from "./kube-object.ts";
+
+type Toleration = AsJson<V1Toleration>;
 
 /**
  * The name of the Deployment that `skerry-agent install` creates. It is also the label on the Pods
@@ -16,27 +20,31 @@ export const DEPLOYMENT_VARIABLE = "SKERRY_DEPLOYMENT";
 export const DNS_VARIABLE = "SKERRY_CLUSTER_DNS";
 
 /** A node that is short of disk space or memory needs its agent most. */
-export const PRESSURE_TOLERATIONS: JsonObject[] = ["disk", "memory", "pid"].map((resource) => ({
-  key: `node.kubernetes.io/${resource}-pressure`,
-  operator: "Exists",
-  effect: "NoSchedule",
-}));
+export const PRESSURE_TOLERATIONS = ["disk", "memory", "pid"].map(
+  (resource): Toleration => ({
+    key: `node.kubernetes.io/${resource}-pressure`,
+    operator: "Exists",
+    effect: "NoSchedule",
+  }),
+);
 
 /** With Kubernetes' default tolerations, the Pod would stay on a dead node for 5 minutes. */
-const DEAD_NODE_TOLERATIONS: JsonObject[] = ["not-ready", "unreachable"].map((state) => ({
-  key: `node.kubernetes.io/${state}`,
-  operator: "Exists",
-  effect: "NoExecute",
-  tolerationSeconds: 20,
-}));
+const DEAD_NODE_TOLERATIONS = ["not-ready", "unreachable"].map(
+  (state): Toleration => ({
+    key: `node.kubernetes.io/${state}`,
+    operator: "Exists",
+    effect: "NoExecute",
+    tolerationSeconds: 20,
+  }),
+);
 
 /** The settings that every container with the agent's image shares. */
-export const AGENT_CONTAINER: JsonObject = {
+export const AGENT_CONTAINER = {
   // The container must start without a network, even if its image has the tag `latest`.
   imagePullPolicy: "IfNotPresent",
   terminationMessagePolicy: "FallbackToLogsOnError",
   securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ["ALL"] } },
-};
+} satisfies Partial<Container>;
 
 const LABELS = { app: "skerry-agent" };
 /**
@@ -69,7 +77,10 @@ export function agentDeployment({ name, image }: { name: string; image: string }
   const labels = isFirst ? LABELS : { ...LABELS, deployment: name };
   // During an upgrade, two agents share the data folder on one node. The affinity is only
   // preferred, because a Pod on a dead node also counts, and it stays until that node returns.
-  const sameNode = { topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: LABELS } };
+  const sameNode = {
+    topologyKey: "kubernetes.io/hostname",
+    labelSelector: { matchLabels: LABELS },
+  } satisfies AsJson<V1PodAffinityTerm>;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -143,5 +154,5 @@ export function agentDeployment({ name, image }: { name: string; image: string }
         },
       },
     },
-  };
+  } satisfies AsJson<V1Deployment>;
 }

@@ -18,7 +18,7 @@ export const BLOCK_REASONS = [
   "record", // no valid site record, or not the one that the assignment names
   "retired", // the site record says that the site is retired
   "scope", // the version is not meant for this site
-  "rushed", // the signed pace lets this site start later
+  "rushed", // the signed delay lets this site start later
   "rollback", // older than a version committed before, and the assignment does not set `back`
   "no-return", // older than a version that has completed an irreversible phase here
   "below-floor", // older than the oldest version that the owners allow

@@ -5,6 +5,7 @@
 
 import { agentMemory } from "./agent-memory.ts";
 import { apply } from "./apply.ts";
+import { commands } from "./commands.ts";
 import { drift } from "./drift.ts";
 import { type BenchResult, inLines } from "./figures.ts";
 import { firstSync } from "./first-sync.ts";
@@ -30,6 +31,7 @@ import { wireUpdate } from "./wire-update.ts";
 
 const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>> = {
   startup,
+  commands,
   "agent-memory": agentMemory,
   "git-idle": gitIdle,
   apply,

@@ -22,7 +22,14 @@ const CHANGES: RunChanges = {
       {
         object: "apps/v1 Deployment shop/till",
         action: "change",
-        fields: [{ path: "/spec/replicas", from: "1", to: "2" }],
+        fields: [
+          { path: "/spec/replicas", from: "1", to: "2" },
+          {
+            path: "/spec/template/spec/containers/0/image",
+            from: `"${till("1.1.0", "a")}"`,
+            to: `"${till("1.2.0", "b")}"`,
+          },
+        ],
       },
       {
         object: "v1 Secret shop/login",
@@ -52,6 +59,11 @@ export const FAILURE_CHECKS: readonly Check[] = [
       await changes.getByText("registry.example.com/shop/till 1.1.0 1.2.0").waitFor();
       await changes.getByText("shop/old-rates").waitFor();
       await page.getByText("1.2.0 (failed): 4 sites").waitFor();
+      await page.getByText("1 of 26 sites is unhealthy, and 3 are silent.").waitFor();
+      await page.getByText("Both have rolled back to 1.1.0 and are healthy.").waitFor();
+      await changes.getByText('till:1.2.0@sha256:bbbbbbbbbbbb"').waitFor();
+      const logs = await page.getByRole("link", { name: "Logs of s-0005" }).getAttribute("href");
+      assert.equal(logs, "/sites/s-0005#bundle-pos");
       await lookAt(stage, page, "failed-rollout");
       await page.getByRole("button", { name: "Revert" }).click();
       await page.getByRole("dialog").getByText("old programs run on migrated data").waitFor();
@@ -97,6 +109,10 @@ export const FAILURE_CHECKS: readonly Check[] = [
         .locator(".site-table tbody :is(td.state, td:has(time))")
         .evaluateAll((cells) => cells.map((cell) => cell.getBoundingClientRect().left));
       assert.equal(new Set(lefts).size, 1);
+      const titles = await page
+        .locator("#site-s-0006 td")
+        .evaluateAll((cells) => cells.map((cell) => getComputedStyle(cell, "::before").content));
+      assert.deepEqual(titles, ['"State"', '"Versions"', '"Last message"', '"Why"']);
     },
   },
   {

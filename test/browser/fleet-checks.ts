@@ -16,15 +16,18 @@ export const FLEET_CHECKS: readonly Check[] = [
       stage.hub.show(paused(Date.now()));
       const page = await stage.open();
       const attention = await page.getByRole("region", { name: "Needs attention" }).innerText();
-      assert.match(attention, /pos 1\.2\.0 is paused[\s\S]*canary: 2 of 4 failed, more than 2%/);
+      assert.match(
+        attention,
+        /pos 1\.2\.0 is paused[\s\S]*failed at 2 of 4 sites in wave "canary", which is more than 2%/,
+      );
       assert.match(attention, /rollouts\/kiosk\.yaml starts no run/);
       await counts(page.locator(".cell"), SHOPS.length);
       await counts(page.locator(".site-table tbody tr"), SHOPS.length);
       assert.match(
         await page.locator("#site-s-0005").innerText(),
-        /failed[\s\S]*1\.1\.0[\s\S]*→ 1\.2\.0[\s\S]*failed with 1\.2\.0: CrashLoopBackOff/,
+        /rolled back\s+pos 1\.1\.0\s[^→]*failed with 1\.2\.0: CrashLoopBackOff.* Logs$/,
       );
-      assert.match(await page.locator(".track-gate").first().innerText(), /rule: needs \d+% healthy/);
+      assert.match(await page.locator(".track-gate").first().innerText(), /The gate needs \d+% healthy/);
     },
   },
   {
@@ -124,13 +127,13 @@ export const FLEET_CHECKS: readonly Check[] = [
       });
       stage.hub.show({ ...scene, members });
       const page = await stage.open();
-      await page.getByRole("link", { name: "s-0005 failed" }).first().waitFor();
+      await page.getByRole("link", { name: "s-0005 rolled back" }).first().waitFor();
       await page.locator(".map-land").waitFor();
       await stage.shot(page, "map-light");
       // The sites do not wait for the land.
       await page.route("**/countries-*.js", () => {});
       await page.reload({ waitUntil: "commit" });
-      await page.getByRole("link", { name: "s-0005 failed" }).first().waitFor();
+      await page.getByRole("link", { name: "s-0005 rolled back" }).first().waitFor();
       assert.equal(await page.locator(".map-land").count(), 0);
       await page.setViewportSize({ width: 390, height: 800 });
       await page
@@ -192,10 +195,10 @@ export const FLEET_CHECKS: readonly Check[] = [
       const elements = await page.locator("*").count();
       assert.ok(elements <= 3_000, `${elements} elements`);
       await stage.shot(page, "crowd-light", false);
-      await page.getByRole("link", { name: "35 failed region=south" }).click();
+      await page.getByRole("link", { name: "35 rolled back region=south" }).click();
       await counts(page.locator(".cell"), 35);
       await page.getByLabel("Find").fill("s-01999");
-      await page.getByRole("button", { name: "failed", pressed: true }).click();
+      await page.getByRole("button", { name: "rolled back", pressed: true }).click();
       await counts(page.locator(".site-table tbody tr"), 1);
     },
   },

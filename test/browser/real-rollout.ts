@@ -46,20 +46,25 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await changes.getByText('/data/greeting "welcome" "hello"').waitFor(STEP);
     await page.getByText(/^Released by .+ with commit \w{10}\..* Signed with the key/).waitFor(STEP);
     await act(page, "Pause", "the tills are busy");
-    await page.getByText("paused: by ada: the tills are busy").waitFor(STEP);
+    await page.getByText("Paused by ada: the tills are busy").waitFor(STEP);
     await act(page, "Resume", "the shops are closed");
     await page.getByText("1 approval missing").waitFor(STEP);
     await page.locator(".track-open", { hasText: "1 succeeded" }).waitFor(STEP);
     await signIn(page, tokens.bob);
     await act(page, "Approve", "the lab looks good");
     await page.locator(".track-passed", { hasText: "2 succeeded" }).waitFor(STEP);
-    await page.getByText("completed: 3 of 3 healthy").waitFor(STEP);
+    await page.getByText("Completed: 3 of 3 sites are updated and healthy").waitFor(STEP);
     await everySiteRuns(fleet, "1.1.0", fleet.sites);
 
     await signIn(page, tokens.ada);
     await act(page, "Revert", "the receipts are wrong", "3 sites would roll back");
     await everySiteRuns(fleet, "1.0.0", fleet.sites);
-    await page.getByText(/^reverted: /).waitFor(STEP);
+    await page.getByText(/^Reverted by /).waitFor(STEP);
+    // The chart keeps the version that was reverted, and no site is on it any more.
+    await page.getByText("1.1.0 (failed): 0 sites").waitFor(STEP);
+    const { history } = await page.evaluate(async () => (await fetch("/api/v1/bundles/pos")).json());
+    assert.equal(Math.max(...history.versions[1].sites), 3);
+    await page.getByRole("link", { name: "Fleet", exact: true }).click();
     await page.getByRole("link", { name: "s-2", exact: true }).first().click();
     await page.getByRole("heading", { name: "s-2" }).waitFor(STEP);
     await page.locator(".site-bundle", { hasText: "1.0.0" }).waitFor(STEP);

@@ -12,14 +12,14 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       stage.hub.show(rolling(Date.now()));
       const page = await stage.open({}, RUN);
       await page.evaluate(() => document.body.setAttribute("data-same", "yes"));
-      const succeeded = page.locator(".lane-open .stage", { hasText: "Succeeded" });
-      assert.equal(await succeeded.locator(".stage-count").innerText(), "2");
+      const openWave = page.locator(".track-open");
+      await openWave.getByText("2 succeeded").waitFor();
       await page.getByText("3 more must be healthy before wave rest opens").waitFor();
-      const waiting = await page.getByRole("region", { name: "Who waits, and why" }).innerText();
+      const waiting = await page.getByRole("region", { name: "Sites that are not done" }).innerText();
       assert.match(waiting, /s-0005\s+canary\s+applying[\s\S]*Job shop\/migrate-4 has not completed/);
       assert.match(waiting, /s-0007\s+canary\s+offline/);
       stage.hub.show(soaking(Date.now()));
-      await succeeded.getByText("s-0005").waitFor();
+      await openWave.getByText("5 succeeded").waitFor();
       await page.getByText("has been healthy for 6 min; after 10 min, wave rest opens").waitFor();
       await page.getByText("Not counted: 1 offline.").waitFor();
       assert.equal(await page.locator("body").getAttribute("data-same"), "yes");
@@ -98,7 +98,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       });
       await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
       await dialog.getByRole("button", { name: "Pause" }).click();
-      await page.getByText("paused: by Ann (by the hub's token): the tills are busy").waitFor();
+      await page.getByText("Paused by Ann (by the hub's token): the tills are busy").waitFor();
       await counts(page.locator("dialog[open]"), 0);
     },
   },

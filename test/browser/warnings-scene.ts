@@ -78,7 +78,7 @@ function withHead7(member: FleetMember): FleetMember {
 
 /** Titles of the section "Needs attention". */
 export const ATTENTION_TEXTS = [
-  /1 site failed or refused a version\s*s-0020/,
+  /1 site refused an update\s*s-0020/,
   /1 site blocked, because the root does not accept the site record\s*s-0017/,
   /1 site may not see the newest versions\s*s-0005/,
   /1 site held from the hub\s*s-0007: updates are held: stock-taking \(ada, at the hub\)/,

@@ -87,7 +87,7 @@ test("render prints the objects of a site, with the values of its record", async
 });
 
 test("diff lists changed objects and fields", async () => {
-  const image = (version: string) => `"registry.example.com/till:${version}@sha256:${"a1".repeat(32)}"`;
+  const image = (version: string) => `"registry.example.com/till:${version}@sha256:a1a1a1a1a1a1"`;
   expect((await fleet.skerry("bundle", "diff", "pos@1.4.2", "pos@1.5.0")).out).toEqual([
     "~ apps/v1 Deployment shop/till",
     "    /spec/replicas: 2 -> 3",

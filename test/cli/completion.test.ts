@@ -48,7 +48,7 @@ test.each([
   ["skerry site show s-", ["s-1", "s-2", "s-3", "s-4", "s-5"]],
   ["skerry fleet events --site s-3", ["s-3"]],
 ])("%s offers %j", async (line, expected) => {
-  expect(await offers(line)).toEqual(expected);
+  expect((await offers(line)).toSorted()).toEqual(expected.toSorted());
 });
 
 test("without a hub or a repository it offers no names, and prints no error", async () => {

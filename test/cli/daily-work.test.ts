@@ -16,7 +16,8 @@ import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 /** The questions that an operator asks each day, to a hub with its real engine, store and API. */
 
 const FAILURE = "CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/till";
-const WAITS = "waits for wave rest of pos-2, which brings 1.1.0; now north: 1 of 2 healthy for 0 of 10 min";
+const SOAKING = 'Wave "north" has soaked for 0 of 10 min. 1 of 2 sites is updated and healthy';
+const WAITS = `waits for wave rest of pos-2, which brings 1.1.0. ${SOAKING}`;
 
 let fleet: DailyFleet;
 beforeAll(async () => {
@@ -36,12 +37,12 @@ async function sitesIn(command: string): Promise<string[]> {
 
 test("which sites run what?", async () => {
   expect(await answer("site ls")).toEqual([
-    "SITE  CONDITION  BUNDLES             WHY NOT",
-    "s-1   healthy    pos 1.1.0           -",
-    `s-2   failed     pos 1.0.0 -> 1.1.0  failed with 1.1.0: ${FAILURE}`,
-    "s-3   healthy    pos 1.1.0           -",
-    `s-4   offline    pos 1.0.0           ${WAITS}`,
-    `s-5   healthy    pos 1.0.0           ${WAITS}`,
+    "SITE  CONDITION           BUNDLES             WHY NOT",
+    "s-1   healthy             pos 1.1.0           -",
+    `s-2   failed,rolled-back  pos 1.0.0 -> 1.1.0  failed with 1.1.0: ${FAILURE}`,
+    "s-3   healthy             pos 1.1.0           -",
+    `s-4   offline             pos 1.0.0           ${WAITS}`,
+    `s-5   healthy             pos 1.0.0           ${WAITS}`,
   ]);
   expect(await sitesIn("site ls --selector region=south,ring!=lab")).toEqual(["s-4", "s-5"]);
   expect(await sitesIn("site ls --version 1.1.0")).toEqual(["s-1", "s-3"]);
@@ -57,7 +58,7 @@ test("why does s-2 not update?", async () => {
   expect(await answer("site show s-2")).toEqual([
     "site            s-2",
     "labels          region=north,ring=shop",
-    "condition       failed",
+    "condition       failed,rolled-back",
     "connection      online, last heard 2026-11-02T09:01:00Z",
     "agent           0.2.0",
     "site record     1, for the bundles pos*",
@@ -131,9 +132,9 @@ test("who committed, approved and pressed?", async () => {
   await answer("rollout resume pos --reason done --who bob");
   expect(await answer("rollout history pos")).toEqual([
     "pos-2                   1.1.0, rolling since 2026-11-02T09:01:00Z, 2 of 5 sites",
-    "                        north: 1 of 2 healthy for 0 of 10 min",
+    `                        ${SOAKING}.`,
     "  2026-11-02T09:00:25Z  Ada <ada@example.com> committed it in 7d2e5b400",
-    "  2026-11-02T09:01:00Z  pos-2 paused: by bob (by the hub's token): tills",
+    "  2026-11-02T09:01:00Z  pos-2 paused by bob (by the hub's token): tills",
     "  2026-11-02T09:01:00Z  pos-2 resumed by bob (by the hub's token): done",
     "",
     "pos-1                   1.0.0, completed, superseded since 2026-11-02T09:00:25Z, 5 of 5 sites",
@@ -161,7 +162,7 @@ test("stop everything", async () => {
     "paused: pos-2",
     "new rollouts start paused, until `skerry fleet resume`",
   ]);
-  expect((await answer("fleet status"))[1]).toBe("paused  all rollouts, by bob (by the hub's token): tills");
+  expect(await answer("fleet status")).toContain("paused  all rollouts, by bob (by the hub's token): tills");
   expect(await answer("fleet resume --reason done --who ada")).toEqual(["resumed: pos-2"]);
   expect(await fleet.skerry("fleet", "resume", "--reason", "again", "--who", "ada")).toMatchObject({
     code: 1,
@@ -177,7 +178,7 @@ test("the same request changes nothing the second time, and the answer says so",
   expect(await resume("rollout", "resume", "pos")).toMatchObject({ code: 0, err: [] });
   expect(await resume("rollout", "resume", "pos")).toEqual({
     code: 0,
-    out: [expect.stringMatching(/paused: by bob .*: tills/)],
+    out: [expect.stringMatching(/paused by bob .*: tills/)],
     err: [warning],
   });
   expect(await resume("fleet", "resume")).toEqual({ code: 0, out: ["resumed: pos-2"], err: [] });
@@ -188,7 +189,7 @@ test("plan a freeze, and cancel it", async () => {
   const plan = "fleet pause --from 2026-12-20 --until 2027-01-04T06:00+01:00 --reason holidays --who bob";
   const freeze = "from 2026-12-20T00:00:00Z until 2027-01-04T05:00:00Z, by bob (by the hub's token): holidays";
   expect(await answer(plan)).toEqual([`freeze ${freeze}`]);
-  expect((await answer("fleet status"))[1]).toBe(`freeze  ${freeze}`);
+  expect(await answer("fleet status")).toContain(`freeze  ${freeze}`);
   expect(await answer("fleet resume --freeze 2026-12-24 --reason moved --who bob")).toEqual([
     `cancelled the freeze ${freeze}`,
   ]);
@@ -263,26 +264,32 @@ test("hold a site, and see which ones are held", async () => {
     "s-5: begins no update until it is released; an update that has begun goes on",
   ]);
   const sites = await answer("site ls");
-  expect(sites.at(-1)).toBe(`s-5   healthy    pos 1.0.0           is held, and gets 1.1.0 after that: ${held}`);
+  expect(sites.at(-1)).toBe(
+    `s-5   healthy,held        pos 1.0.0           is held, and gets 1.1.0 after that: ${held}`,
+  );
   const status = await answer("fleet status");
-  expect(status.find((line) => line.includes("held from the hub"))).toMatch(/ s-5: updates are held: stocktaking /);
+  expect(status.join("\n")).toMatch(/held from the hub\n +s-5: updates are held: stocktaking /);
   expect(await answer("site release s-5 --reason done --who bob")).toEqual(["s-5: may begin updates again"]);
   expect((await answer("fleet status")).join()).not.toContain("held");
 });
 
 test("what needs me, and is anything about to run out?", async () => {
   const lines = await answer("fleet status");
-  expect(lines.slice(0, 8)).toEqual([
+  expect(lines.slice(0, -3)).toEqual([
+    "No site is unhealthy, and 1 of 5 sites is silent.",
+    "",
+    "needs you:",
+    "  1 site rolled back after a failed update",
+    `    s-2: pos: failed with 1.1.0: ${FAILURE}`,
+    "    To see each site, run `skerry site ls --state failed`.",
+    "",
     "fleet  shops, root 1, 2026-11-02T09:01:00Z",
-    "sites  5: 1 failed, 1 offline, 3 healthy",
+    "sites  5: 1 rolled back, 1 offline, 3 healthy",
     "pos    1.0.0 on 3, 1.1.0 on 2",
     "",
     "ROLLOUT  VERSION  PHASE    SITES   STATUS",
-    "pos      1.1.0    rolling  2 of 5  north: 1 of 2 healthy for 0 of 10 min",
-    "",
-    "needs you:",
+    `pos      1.1.0    rolling  2 of 5  ${SOAKING}.`,
   ]);
-  expect(lines[8]).toBe("  1 site failed or refused a version  s-2; see `skerry site ls --state failed`");
   expect(lines.slice(-3)).toEqual([
     "",
     "ends soon:",

@@ -46,10 +46,10 @@ test("a site that may not go back needs a person, until a fix has reached it", a
   await lab.pass(8);
   await revert();
   await lab.pass(8);
-  const needsYou = /1 site with a reverted version, and no way back +s-6/;
+  const needsYou = /1 site with a reverted version, and no way back\s+s-6/;
   expect(await text("fleet", "status")).toMatch(needsYou);
   expect(await row("s-6")).toMatch(
-    /failed .* cannot go back in the rollback of pos-3: it did not run pos before; release a fix$/,
+    /failed .* cannot roll back from pos [\d.]+, because it did not run pos before; release a fix$/,
   );
   lab.publish(4);
   deploy(lab, "1.3.0", "4b8c2d3", "  - { name: south, sites: { region: south }, soak: 1h }");

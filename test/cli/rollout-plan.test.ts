@@ -122,7 +122,7 @@ test("a site is left out if the version is below its floor", async () => {
     ],
   };
   const { out } = await skerry(...(await planArguments(export_, FILE.replace(/waves:[^]*/, ""))));
-  expect(out.at(-1)).toBe("left out s-1: its floor is pair 1.4, and 1.0.0 is pair 1.1");
+  expect(out.at(-1)).toBe("left out s-1: 1.0.0 is older than the oldest version that it may still run (its floor)");
 });
 
 test.each([

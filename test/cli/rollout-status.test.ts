@@ -76,7 +76,7 @@ test("ls lists rollouts with the status of their latest run", async () => {
     err: [],
     out: [
       "NAME  VERSION  RUN    PHASE    STATUS",
-      "pos   1.2.0    pos-2  rolling  lab: 0 of 1 healthy; waiting for s-1 (applying)",
+      'pos   1.2.0    pos-2  rolling  In wave "lab", 0 of 1 sites are updated and healthy. The run waits for s-1 (applying).',
     ],
   });
   const { out } = await skerry("ls", "-o", "json");
@@ -85,9 +85,10 @@ test("ls lists rollouts with the status of their latest run", async () => {
 
 test("status shows the run, and the exit code tells its progress", async () => {
   const rolling = await skerry("status", "pos");
-  expect([rolling.code, rolling.out[0]]).toEqual([
+  expect([rolling.code, ...rolling.out.slice(0, 2)]).toEqual([
     3,
-    "pos-2 pos 1.2.0 rolling: lab: 0 of 1 healthy; waiting for s-1 (applying)",
+    "pos-2 pos 1.2.0 rolling: No site is unhealthy, and none is silent.",
+    'In wave "lab", 0 of 1 sites are updated and healthy. The run waits for s-1 (applying).',
   ]);
   expect(rolling.out.at(-1)).toBe("allowed verbs: pause, promote, skip, revert, abort");
   become({ kind: "completed", at: NOW });
@@ -133,7 +134,7 @@ test("status shows the dry-run results, and the effect of a revert", async () =>
     "    /spec/replicas: 2 -> 3",
     "  unchanged objects: 4",
     "",
-    "revert rolls back 3 sites to their previous version",
+    "if you revert: 3 sites would roll back.",
     "revert leaves out s-2: a phase without return is through there",
     "revert leaves out s-5, s-6, s-7 and 1 more: it did not run pos before",
     "revert does not undo Job shop/migrate of 1.2.0: complete (sites: 2)",
@@ -164,7 +165,11 @@ test("watch prints each new status until the run ends or the time is over", asyn
   const watching = await startWatch();
   become({ kind: "completed", at: NOW });
   const { code, out } = await watching.end;
-  expect([code, out.length, out.at(-1)]).toEqual([0, 2, "pos-2 pos 1.2.0 completed: 1 of 1 healthy"]);
+  expect([code, out.length, out.at(-1)]).toEqual([
+    0,
+    2,
+    "pos-2 pos 1.2.0 completed: 1 of 1 sites is updated and healthy.",
+  ]);
 });
 
 const [OLD, OURS, NEXT] = ["0", "a", "b"].map((digit) => digit.repeat(40)) as [string, string, string];
@@ -210,7 +215,7 @@ test.each([
   addRun("1.3.0", { kind: "completed", at: NOW });
   setRead([OURS, OLD], OURS, "1.3.0");
   const { code, out } = await watching.end;
-  expect([code, out]).toEqual([0, [waits, "pos-3 pos 1.3.0 completed: 1 of 1 healthy"]]);
+  expect([code, out]).toEqual([0, [waits, "pos-3 pos 1.3.0 completed: 1 of 1 sites is updated and healthy."]]);
 });
 
 test.each([[["--version", "1.3.0"]], [[]]])(
@@ -257,7 +262,7 @@ test("for a commit that did not change the rollout, the latest run counts", asyn
 test("a verb uses the name of the token, and prints the changed run", async () => {
   const options = ["--reason", "stock-taking", "--token-file", "token", "--who", "ann"];
   const { code, out, err } = await skerry("pause", "pos", "--wave", "lab", ...options);
-  expect([code, err, out]).toEqual([0, [], ["pos-2 pos 1.2.0 paused: by ann (by the hub's token): stock-taking"]]);
+  expect([code, err, out]).toEqual([0, [], ["pos-2 pos 1.2.0 paused by ann (by the hub's token): stock-taking."]]);
   expect(hub.acts).toMatchObject([
     { run: "pos-2", verb: "pause", who: "ann (by the hub's token)", reason: "stock-taking", wave: "lab" },
   ]);
@@ -298,8 +303,8 @@ test.each<[string[], number, RegExp]>([
     2,
     /--run <id>.* cannot be used with .*--version <version>/,
   ],
-  [["watch", "pos", "--for", "10ms"], 2, /^usage: --for 10ms is not a duration/],
-  [["watch", "pos", "--for", "soon"], 2, /^usage: --for soon is not a duration/],
+  [["watch", "pos", "--for", "10ms"], 2, /^usage: 10ms is not a duration/],
+  [["watch", "pos", "--for", "soon"], 2, /^usage: soon is not a duration/],
 ])("%j exits %i", async (args, code, words) => {
   const result = await skerry(...args);
   expect([result.code, result.err.join("\n")]).toEqual([code, expect.stringMatching(words)]);

@@ -10,7 +10,7 @@ import { freePort } from "../support/free-port.ts";
 const run = promisify(execFile);
 
 /** The base images: with `SKERRY_BASE_IMAGES=pull` those of the Dockerfiles, else similar ones. */
-async function baseOptions(): Promise<string[]> {
+export async function baseOptions(): Promise<string[]> {
   if (process.env["SKERRY_BASE_IMAGES"] === "pull") return [];
   await run(join(import.meta.dirname, "base-images.sh"));
   const npmrc = join(homedir(), ".npmrc");

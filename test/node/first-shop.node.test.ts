@@ -26,9 +26,11 @@ async function typeCommands(commands: string, git = ""): Promise<string> {
   return output;
 }
 
-test("docs/start/first-shop.md needs seven commands and one file until the application runs", () => {
-  const [before = ""] = COMMANDS.split(/(?<=^skerry release .*$)/m);
-  expect(before.match(/^(?:git|skerry|kubectl|sudo|openssl|ssh-keygen)\b/gm)).toHaveLength(7);
+test("docs/start/first-shop.md needs 14 commands and one file until the application runs", () => {
+  const [before = ""] = [...SECTIONS.values()].join("").split(/(?<=^skerry release .*$)/m);
+  const lines = before.replace(/ <<'END'.*?^END$/gms, "").split("\n");
+  expect(lines).toHaveLength(14);
+  expect(lines.filter((line) => /&&|;/.test(line))).toEqual([]);
   expect(before.match(/^cat > \S+/gm)).toEqual(["cat > bundles/pos/pos.yaml"]);
 });
 

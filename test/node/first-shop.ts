@@ -32,6 +32,9 @@ const WAIT = `skerry() {
 
 /** Arguments for bash that run these commands of the page, with a reader's own addresses. */
 export function bashArguments(commands: string, { git, hub }: { git: string; hub: string }): string[] {
-  const own = commands.replaceAll("https://git.example.com/acme/shops.git", git).replaceAll("192.0.2.10", hub);
+  const own = commands
+    .replaceAll("https://git.example.com/skerry.git", join(import.meta.dirname, "../.."))
+    .replaceAll("https://git.example.com/acme/shops.git", git)
+    .replaceAll("192.0.2.10", hub);
   return ["--norc", "-euo", "pipefail", "-c", WAIT + own];
 }

@@ -98,7 +98,7 @@ test("a prepared version is downloaded and kept before its window opens", async 
   const rollout = { prepare: { ready: "100%" }, windows: [{ cron: `0 ${hour} * * *`, for: "1h", zone: "UTC" }] };
   await fleet.release("app-till", "2.1.0", till(image), { bundle, rollout });
   await eventually(async () =>
-    expect(await fleet.skerry("rollout", "status", "app-till").catch(String)).toContain("deferred: s-1"),
+    expect(await fleet.skerry("rollout", "status", "app-till").catch(String)).toMatch(/s-1( \(.*\))? is deferred/),
   );
   await node.cut();
   await node.collectImages();

@@ -100,7 +100,7 @@ test("while a node is dead, a good DaemonSet waits for it, and a bad version is 
   await shop.untilBundle("app-till", { version: "1.0.0", state: "reverted" });
   await deadlines;
   await shop.untilBundle("app-logs", { ...waiting, state: "verifying" });
-  expect(await hubSays("rollout", "status", "app-logs")).toContain("waiting for s-1 (its node box3 is not ready)");
+  expect(await hubSays("rollout", "status", "app-logs")).toContain("waits for s-1 (its node box3 is not ready)");
   expect(await answers()).toEqual(["box 1.0.0", "box2 1.0.0"]);
   // A second Pod has finished the migration, while the first one cannot end.
   await shop.untilBundle("app-db", { version: "2.0.0", state: "committed", failed: [] });

@@ -8,6 +8,7 @@ import {
   SUSPENDED_MS,
   WINDOW,
 } from "./oracle/facts.ts";
+import { statusLine } from "./oracle/texts.ts";
 import type { People } from "./people.ts";
 import { SPARE, sitesReturn } from "./scenes.ts";
 
@@ -242,7 +243,7 @@ const TABLE = {
   "revert north": feature((people) => people.rollout("revert", "north"), hasRollout("north")),
   approve: feature(
     (people) => people.rollout("approve"),
-    (_, { rollouts }) => /^.*approv/.test(rollouts["pos"] ?? ""),
+    (_, shown) => /approv/.test(statusLine(shown, "pos")),
   ),
   "pause again": feature((people) => people.rollout("pause")),
   "team resumes": feature((people) => people.rollout("resume", "pos", { isLimited: true })),

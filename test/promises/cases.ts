@@ -141,19 +141,19 @@ export const CASES: readonly Case[] = [
     name: "a file that the floor of the canary forbids is refused for that reason",
     sequence: "completed, pause: sites return, release with floor, git revert",
     ends: { canary: "v4", others: "v3" },
-    shows: /no site of wave first can go back to v3; canary: its floor/,
+    shows: /no site of wave first can go back to v3; canary: v3 is older than the oldest version/,
   },
   {
     name: "production does not get what staging has reverted",
     sequence: "completed, pause: sites return, stage, revert staging",
     ends: { spare: "v4 > v2", others: "v3" },
-    shows: /waiting for rollout staging/,
+    shows: /waits for rollout staging/,
   },
   {
     name: "production does not get what staging went back from by a commit",
     sequence: "completed, pause: sites return, stage, git revert staging",
     ends: { spare: "v4 > v2", others: "v3" },
-    shows: /waiting for rollout staging/,
+    shows: /waits for rollout staging/,
   },
   {
     name: "a git revert of the fix does not release the reverted version",
@@ -164,7 +164,7 @@ export const CASES: readonly Case[] = [
     name: "a comment does not end a pause",
     sequence: "completed, pause: sites return, release, pause, comment",
     ends: { canary: "v4", others: "v3" },
-    shows: /v4 paused: by kim/,
+    shows: /v4 paused: .*\n.*Paused by kim/,
   },
   {
     name: "sites that return or join keep what they run while the fleet is paused",
@@ -310,7 +310,7 @@ export const CASES: readonly Case[] = [
     name: "a site that reports late keeps its password after the run has completed",
     sequence: "ready, pause: with windows, release, wait, window closes, secret set",
     ends: { offline: "v2 > v3@2", held: "v2 > v3@2", others: "v3" },
-    shows: /the newest values are not at canary/,
+    shows: /The newest values are not at canary/,
   },
   {
     name: "a run completes when the file no longer selects the sites of its last wave",
@@ -350,7 +350,7 @@ export const CASES: readonly Case[] = [
     name: "a new hub says that its sites would get other values",
     sequence: "completed, pause: sites return, secret set, new hub",
     ends: { others: "v3" },
-    shows: /resume gives canary, frail, held and 5 more newer site records.*canary .*then gets site record 2/s,
+    shows: /A resume gives canary, frail, held and 5 more newer site records.*canary .*then gets site record 2/s,
   },
   {
     name: "a revert takes back only the new values that a new hub has brought",

@@ -198,6 +198,8 @@ export function faultsOf(story: StoryContext): Record<Fault, readonly [number, (
         const record = repository.record(site.id);
         const labels = { ...record.labels, role: random.pick(["store", "office"]) };
         repository.sign({ ...record, number: record.number + 1, labels });
+        const { laterLabels } = story.context.checker;
+        laterLabels.set(site.id, [...(laterLabels.get(site.id) ?? []), labels]);
         long(1_000, 3 * MINUTE, () => site.learn(repository.record(site.id)));
       },
     ],

@@ -7,22 +7,19 @@ import {
   type RunView,
 } from "../../../hub/common/contract/fleet.ts";
 import type { JoinList } from "../../../hub/common/contract/joins.ts";
-import { attentionItems, hasOwnItem } from "../../../hub/common/texts/attention.ts";
+import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
-import { CONDITION, failedFirst, phaseLabel } from "../../../hub/common/texts/labels.ts";
+import { CONDITION, failedFirst, phaseLabel, type ShownCondition } from "../../../hub/common/texts/labels.ts";
 import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-health.ts";
-import { type ShownCondition, shownCondition } from "../../../hub/common/texts/site-warnings.ts";
+import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
 import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { listFirst } from "../../../shared/list-first.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { endingSoon } from "../../inspect/ends-soon.ts";
 import type { Cell } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
 import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
-
-const SHOWN_SITES = 5;
 
 export function fleetStatusCommand(context: CliContext): Command {
   const command = new Command("status").description(
@@ -34,9 +31,9 @@ export function fleetStatusCommand(context: CliContext): Command {
     const [joins, metrics] = await Promise.all([hub.joins().catch(withoutJoins), hub.metrics()]);
     const machines = waitingMachines(joins);
     const status = fleetStatus(fleet);
-    const attention = attentionItems(fleet, machines).map(({ key, title, reason, next }) => ({
+    const attention = attentionItems(fleet, machines).map(({ key, title, reason, next = listCommand(key) }) => ({
       title,
-      reason: sitesIn(key, fleet) ?? reason,
+      reason,
       ...(next && { next }),
     }));
     const ending = endingSoon(Date.parse(status.now), joins.batches, metrics, hub.certificateEndsAt);
@@ -59,12 +56,11 @@ export function fleetStatusCommand(context: CliContext): Command {
   });
 }
 
-/** The sites in a condition, and the command that says why; null for everything else. */
-function sitesIn(key: string, { sites }: FleetView): string | null {
-  const found = sites.filter((site) => shownCondition(site) === key && !hasOwnItem(site));
-  if (found[0] === undefined) return null;
-  const names = found.map(({ id }) => id);
-  return `${listFirst(names, SHOWN_SITES)}; see \`skerry site ls --state ${found[0].condition}\``;
+/** Returns the command that lists the sites of an item, if the item is about a condition. */
+function listCommand(key: string): string | undefined {
+  if (!Object.hasOwn(CONDITION, key)) return undefined;
+  const state = key === "rolledBack" || key === "refused" ? "failed" : key;
+  return `To see each site, run \`skerry site ls --state ${state}\`.`;
 }
 
 /** A hub of version 0.1.0 has no join files. */

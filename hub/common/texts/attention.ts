@@ -1,9 +1,18 @@
 import { listFirst } from "../../../shared/list-first.ts";
 import type { FleetView, HubCause, RunView, SiteCause, SiteView } from "../contract/fleet.ts";
-import { failedFirst, formatCount, hasFailed, type IconName, type Label, phaseLabel, SITE_STATE } from "./labels.ts";
+import {
+  failedFirst,
+  formatCount,
+  hasFailed,
+  type IconName,
+  type Label,
+  phaseLabel,
+  SITE_STATE,
+  type SiteState,
+} from "./labels.ts";
 import { rolloutHref, runHref, sitesHref } from "./links.ts";
 import { reasonsOf } from "./site-reason.ts";
-import { type SiteState, shownCondition, sitesByState } from "./site-warnings.ts";
+import { shownCondition, sitesByState } from "./site-warnings.ts";
 import type { WaitingMachine } from "./waiting-machines.ts";
 
 export interface AttentionItem {
@@ -21,8 +30,8 @@ export interface AttentionItem {
 const SITE_STATES = [
   ["failed", "failed"],
   ["unhealthy", "with unhealthy objects"],
-  ["rolledBack", "rolled back, and healthy again"],
-  ["refused", "refused an update, and still healthy"],
+  ["rolledBack", "rolled back after a failed update"],
+  ["refused", "refused an update"],
   ["node", "with a node that is not ready or under pressure"],
   ["disk", "with a nearly full disk"],
   ["kubeCertificate", "with a certificate of Kubernetes that ends soon"],
@@ -91,7 +100,7 @@ function isFrozen({ because }: RunView, { paused }: FleetView): boolean {
   return paused?.by.some((entry) => entry.isFreeze && entry.who === who && entry.reason === reason) === true;
 }
 
-export function hasOwnItem({ cause }: SiteView): boolean {
+function hasOwnItem({ cause }: SiteView): boolean {
   return cause?.code === "node" || SITE_CAUSES.has(cause?.code ?? "");
 }
 

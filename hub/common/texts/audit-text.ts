@@ -1,8 +1,8 @@
 import { shortenDigestsIn } from "../../../shared/documents/short-digests.ts";
-import type { AuditEntry } from "../audit/entry.ts";
+import type { AuditList } from "../contract/people.ts";
 
 /** One line for each field that differs, such as `phase: rolling → paused`. */
-export function auditChanges({ before, after }: Pick<AuditEntry, "before" | "after">): string[] {
+export function auditChanges({ before, after }: Pick<AuditList["entries"][number], "before" | "after">): string[] {
   return Object.entries(after ?? {}).flatMap(([name, value]) => {
     const [old, now] = [textOf(before?.[name]), textOf(value)];
     if (old === now) return [];

@@ -1,10 +1,9 @@
 import { downloadsImages, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { type BundleFlag } from "../../../shared/messages/report.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import type { BundleState, BundleView, Connection, RunView, SiteView } from "../contract/fleet.ts";
+import type { BundleState, BundleView, Condition, Connection, RunView, SiteView } from "../contract/fleet.ts";
 import type { Failure, SiteNote } from "../contract/run-status.ts";
 import type { SiteObjectList } from "../contract/site.ts";
-import type { ShownCondition, SiteState, SiteWarning } from "./site-warnings.ts";
 
 type Pod = SiteObjectList["bundles"][number]["objects"][number]["pods"][number];
 
@@ -45,9 +44,12 @@ export const CONDITION = {
   healthy: { text: "healthy", icon: "check", tone: "good" },
   empty: { text: "empty", icon: "ring", tone: "none" },
   retired: { text: "retired", icon: "dash", tone: "none" },
-} as const satisfies Record<ShownCondition, Label>;
+} as const satisfies Record<Condition | "rolledBack" | "refused", Label>;
 
-export const WARNING: Readonly<Record<SiteWarning, Label>> = {
+/** The API calls a site `failed` also where it has rolled back or refused, and works well. */
+export type ShownCondition = keyof typeof CONDITION;
+
+export const WARNING = {
   barred: { text: "blocked", icon: "cross", tone: "bad" },
   withheld: { text: "updates withheld", icon: "clock", tone: "warn" },
   held: { text: "held from the hub", icon: "pause", tone: "away" },
@@ -59,7 +61,10 @@ export const WARNING: Readonly<Record<SiteWarning, Label>> = {
   disk: { text: "disk nearly full", icon: "bang", tone: "warn" },
   clock: { text: "wrong clock", icon: "clock", tone: "warn" },
   kubeCertificate: { text: "certificate ends", icon: "clock", tone: "warn" },
-};
+} as const satisfies Record<string, Label>;
+
+export type SiteWarning = keyof typeof WARNING;
+export type SiteState = ShownCondition | SiteWarning;
 
 export const SITE_STATE: Readonly<Record<SiteState, Label>> = { ...CONDITION, ...WARNING };
 

@@ -1,5 +1,5 @@
 import type { RunView } from "../contract/fleet.ts";
-import type { SiteState } from "./site-warnings.ts";
+import type { SiteState } from "./labels.ts";
 
 /** Addresses of the pages. The names in them are DNS labels, so they need no encoding. */
 

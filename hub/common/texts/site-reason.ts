@@ -4,8 +4,8 @@ import { describeImages, isHealthy } from "../../../shared/messages/report.ts";
 import { describeSuspension, describeSuspensions, suspensionsOf } from "../../../shared/messages/suspension.ts";
 import type { BundleView, SiteCause, SiteView } from "../contract/fleet.ts";
 import { CODE_TEXT } from "./code-text.ts";
-import { flagText, hasWantedFailed, headText, isStillFailed } from "./labels.ts";
-import { SITE_WARNINGS, type SiteWarning } from "./site-warnings.ts";
+import { flagText, hasWantedFailed, headText, isStillFailed, type SiteWarning } from "./labels.ts";
+import { SITE_WARNINGS } from "./site-warnings.ts";
 
 /**
  * Why a site, or one of its bundles, is not as it should be: for the API, the page and `skerry`.

@@ -1,28 +1,10 @@
 import type { MachineWarning } from "../contract/facts.ts";
-import type { Condition, SiteView } from "../contract/fleet.ts";
-import { hasWantedFailed } from "./labels.ts";
+import type { SiteView } from "../contract/fleet.ts";
+import { hasWantedFailed, type ShownCondition, type SiteState, type SiteWarning, WARNING } from "./labels.ts";
 import { healthOf } from "./site-health.ts";
 
 /** A site has one condition, and any number of warnings. */
-export const SITE_WARNINGS = [
-  "barred",
-  "withheld",
-  "held",
-  "suspended",
-  "flagged",
-  "ahead",
-  "unproven",
-  "node",
-  "disk",
-  "clock",
-  "kubeCertificate",
-] as const;
-export type SiteWarning = (typeof SITE_WARNINGS)[number];
-
-/** The API calls both of these `failed`, although the applications at such a site work. */
-export type ShownCondition = Condition | "rolledBack" | "refused";
-
-export type SiteState = ShownCondition | SiteWarning;
+export const SITE_WARNINGS = Object.keys(WARNING) as SiteWarning[];
 
 export function shownCondition(site: SiteView): ShownCondition {
   const { condition, cause, bundles } = site;

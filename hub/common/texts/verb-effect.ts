@@ -28,7 +28,7 @@ export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paus
     : "All runs that this pause stopped continue. Runs that are paused for another reason stay paused.";
 }
 
-/** How many sites a revert would move. A site that has rolled back by itself does not move again. */
+/** Says how many sites a revert would move. A site that has rolled back does not move again. */
 export function revertEffect({
   sites,
   alreadyBack = 0,

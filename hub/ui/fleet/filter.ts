@@ -1,8 +1,8 @@
 import { versionsWithImage } from "../../../shared/image-search.ts";
 import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
 import { NODE_TRAITS } from "../../common/texts/facts-text.ts";
-import { CONDITION, WARNING } from "../../common/texts/labels.ts";
-import { type SiteState, sitesByState } from "../../common/texts/site-warnings.ts";
+import { CONDITION, type SiteState, WARNING } from "../../common/texts/labels.ts";
+import { sitesByState } from "../../common/texts/site-warnings.ts";
 import { queryValue, setQuery } from "../state/router.ts";
 import { areaOf, isInside, positionOf } from "./position.ts";
 

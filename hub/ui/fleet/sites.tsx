@@ -1,7 +1,7 @@
 import { computed } from "@preact/signals";
 import type { FleetView } from "../../common/contract/fleet.ts";
-import { CONDITION, SITE_STATE } from "../../common/texts/labels.ts";
-import { SITE_WARNINGS, type SiteState } from "../../common/texts/site-warnings.ts";
+import { CONDITION, SITE_STATE, type SiteState } from "../../common/texts/labels.ts";
+import { SITE_WARNINGS } from "../../common/texts/site-warnings.ts";
 import { Icon } from "../parts/icon.tsx";
 import { fleetView } from "../state/hub-stream.ts";
 import { hrefWith, queryValue } from "../state/router.ts";

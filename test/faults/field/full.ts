@@ -21,7 +21,7 @@ export const full: FieldStory = {
       shop.until(`${command} shows ${text}`, async () => text.test(await shop.skerry(...command.split(" "))));
     const recover = async (): Promise<void> => {
       await shop.untilWorking();
-      await shows("fleet status", /1 healthy.*nothing needs you/s);
+      await shows("fleet status", /nothing needs you.*1 healthy/s);
     };
     await mount(siteDisk);
     await shop.stage.restartHub(async () => {

@@ -200,7 +200,10 @@ test("names the reason of the sites: for a version that was given up, and for on
     ),
     problemsAt("timedOut", siteOf("s-1", { digest, objects: { total: 1, healthy: 0, drifted: 0 }, waitingOn: words })),
   ]) {
-    expect(found.paused.get("pos-2")).toMatchObject({ afterMs: 0, words: expect.stringContaining(`. s-1: ${words}`) });
+    expect(found.paused.get("pos-2")).toMatchObject({
+      afterMs: 0,
+      words: expect.stringContaining(`\ns-1 reports: ${words}\nRelease a fix`),
+    });
     expect(found.stuck.get("s-1")?.words).toBe(`s-1: ${words}`);
   }
 });

@@ -71,6 +71,6 @@ test("a run whose file was deleted during the pause is not resumed", async () =>
   await lab.pass(7);
   expect(await lab.hub.actOnFleet(GO)).toEqual({
     runs: [],
-    left: [{ run: "pos-1", why: "rollouts/pos.yaml was deleted" }],
+    left: [{ run: "pos-1", why: "because its file cannot be used: rollouts/pos.yaml was deleted" }],
   });
 });

@@ -50,7 +50,7 @@ test("a subscriber never sees the words of a run before its phase", async () => 
     seen.add(`${run?.phase} ${run?.words}`);
   });
   await lab.hub.actOnFleet({ verb: "pause", ...BY });
-  expect([...seen]).toEqual(["paused paused: by ada: tills are down"]);
+  expect([...seen]).toEqual(["paused Paused by ada: tills are down."]);
 });
 
 test("a hold that is stored does not fail with the decision after it", async () => {

@@ -184,7 +184,7 @@ test("after a restore, an edit of another line does not start a version that was
     ["pos-2", "paused"],
   ]);
   const words = lab.hub.read().rollouts.find(({ name }) => name === "pos")?.refused;
-  expect(words).toContain("pos-2 of pos 1.1.0 was reverted: by kim: wrong receipts");
+  expect(words).toContain("pos 1.1.0 was reverted in run pos-2 by kim: wrong receipts");
 });
 
 test("after each start, new runs wait until the sites are back, or for a minute", async () => {

@@ -118,8 +118,8 @@ test("a new comment in the file starts the same version again", async () => {
 });
 
 test.each([
-  ["revert", "pos-1 of pos 1.0.0 was reverted: by kim: tills fail"],
-  ["abort", "pos-1 of pos 1.0.0 was aborted by kim: tills fail"],
+  ["revert", "pos 1.0.0 was reverted in run pos-1 by kim: tills fail"],
+  ["abort", "pos 1.0.0 was aborted in run pos-1 by kim: tills fail"],
 ] as const)(
   "after %s an edit of another line does not start the version again; `start` does, with that line",
   async (verb, why) => {
@@ -131,7 +131,7 @@ test.each([
     expect(lab.hub.read().runs).toHaveLength(1);
     const fix = "name another version, or start it again: `skerry rollout start pos`";
     expect(refused()).toBe(`${why}; an edit of another line does not start it again; ${fix}`);
-    expect((await lab.notices()).filter((words) => words.startsWith("rollout pos: pos-1 of"))).toHaveLength(1);
+    expect((await lab.notices()).filter((words) => words.startsWith("rollout pos: pos 1.0.0 was"))).toHaveLength(1);
 
     await lab.kill();
     await lab.start();

@@ -62,9 +62,9 @@ test("a wave says that a site is not connected, until it counts as offline", asy
     void lab.site("s-1").say("presence", { boot: lab.site("s-1").boot, online: false });
     lab.site("s-1").dark = true;
   });
-  expect(view().runs[0]?.words).toContain("waiting for s-1 (not connected, soon counted as offline)");
+  expect(view().runs[0]?.words).toContain("waits for s-1 (not connected, soon counted as offline)");
   await lab.pass(15);
-  expect(view().runs[0]?.words).toContain("offline: s-1");
+  expect(view().runs[0]?.words).toContain("s-1 is offline");
 });
 
 test("a rollout in a fleet without a site says so, and starts with the first one", async () => {

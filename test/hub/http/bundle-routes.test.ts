@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { bundleDetails, bundleList } from "../../../hub/common/contract/bundle.ts";
 import { rolloutDetails, runDetails } from "../../../hub/common/contract/rollout.ts";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { digestOf, targetOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
@@ -35,14 +36,11 @@ function hub(): ScriptedHub {
   ]);
   const since = (at: number) => ({ startedAt: at, phase: { kind: "completed", at } as const });
   const first = runOf({ "s-1": [0, "succeeded"], "s-2": [0, "succeeded"] }, { id: "pos-1", target: targetOf(1) });
-  const early = first.sites.with(
-    [...first.sites].map(([id, progress]) => [id, { ...progress, since: NOW - 9_000_000 }]),
-  );
   const approvals = [{ opens: 1, who: "ada", reason: "the lab is fine", at: NOW }];
   return new ScriptedHub(
     snapshotOf({
       members: [
-        siteOf("s-1", { digest: short(2) }),
+        siteOf("s-1", { digest: short(2), since: formatTimestamp(NOW - 90_000) }),
         siteOf("s-2", {}, { assigned: 2 }),
         siteOf("s-3", { digest: short(7) }),
       ],
@@ -50,7 +48,7 @@ function hub(): ScriptedHub {
       mainCommits: [{ id: "d".repeat(40) }, { id: source.commit, author }],
       rollouts: [{ name: "pos", commit: "0f1e", sha256: "", version: "1.2.0", refused: null }],
       runs: [
-        seen({ ...first, sites: early, ...since(NOW - 9_100_000) }),
+        seen({ ...first, ...since(NOW - 9_100_000) }),
         seen(runOf({ "s-1": [0, "succeeded"], "s-2": [0, "applying"] }, { startedBy: "grace", approvals })),
       ],
     }),
@@ -90,7 +88,7 @@ it("a bundle has its versions: who published them, their runs, and where they ru
   expect(versions[1]?.published).toMatchObject({ signedBy: ["owner"], source, commit: { id: source.commit, author } });
   expect(versions[1]?.runs).toMatchObject([{ id: "pos-2", rollout: "pos", phase: "rolling" }]);
   expect(history.versions).toEqual([
-    { version: "1.1.0", digest: short(1), sites: [2, 1] },
+    { version: "1.1.0", digest: short(1), sites: [1, 1] },
     { version: "1.2.0", digest: short(2), sites: [0, 1] },
   ]);
   expect(history.times).toHaveLength(2);

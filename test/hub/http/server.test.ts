@@ -181,7 +181,7 @@ it("carries out a verb and answers with the run as it is afterwards", async () =
   expect([response.status, run.phase, run.words]).toEqual([
     200,
     "paused",
-    "paused: by ann (by the hub's token): the queue is long",
+    "Paused by ann (by the hub's token): the queue is long.",
   ]);
   expect(hub.acts).toMatchObject([{ run: "pos-2", verb: "pause", who: ANN, reason: "the queue is long" }]);
 });

@@ -12,7 +12,7 @@ const kinds = ({ hub }: Scenario) => hub.facts().current[0]?.blockers.map(({ kin
 it("several pauses hold a run at once, and each has its own end", () => {
   const scenario = played(TWO_WAVES, "step; report s-1 committed v2; pause ada look first");
   scenario.hub.overrides = { fleetPauses: [FLEET_PAUSE, FREEZE] };
-  expect(scenario.run("step")).toMatch(/paused: by ada: look first.*by bob: audit.*by carol: sale/);
+  expect(scenario.run("step")).toMatch(/Paused by ada: look first.*by bob: audit.*by carol: sale/);
   expect(kinds(scenario)).toEqual(["person", "fleet", "freeze"]);
 
   scenario.hub.overrides = { fleetPauses: [FREEZE] };

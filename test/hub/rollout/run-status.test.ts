@@ -13,25 +13,28 @@ const progress = {
 };
 
 it.each<[string, RunStatus]>([
-  ["canary: 3 of 4 healthy; waiting for s-2 (applying)", { kind: "moving", ...progress }],
   [
-    "canary: 3 of 4 healthy, 2 needed; waiting for s-2 (applying); offline: a, b, c and 2 more",
+    'In wave "canary", 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
+    { kind: "moving", ...progress },
+  ],
+  [
+    'In wave "canary", 3 of 4 sites are updated and healthy, and the gate needs 2. The run waits for s-2 (applying). a, b, c and 2 more are offline.',
     { kind: "moving", ...progress, needed: 2, offline: sampleOf("offline", "a", "b", "c", "d", "e") },
   ],
   [
-    "canary: 3 of 4 healthy for 6 of 10 s; waiting for s-2 (applying)",
+    'Wave "canary" has soaked for 6 of 10 s. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
     { kind: "soaking", ...progress, shortestSeconds: 6, soakSeconds: 10 },
   ],
   [
-    "canary: 3 of 4 healthy for 9 of 10 min; waiting for s-2 (applying)",
+    'Wave "canary" has soaked for 9 of 10 min. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
     { kind: "soaking", ...progress, shortestSeconds: 599, soakSeconds: 600 },
   ],
   [
-    "canary: 3 of 4 healthy for 23 of 24 h; waiting for s-2 (applying)",
+    'Wave "canary" has soaked for 23 of 24 h. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
     { kind: "soaking", ...progress, shortestSeconds: 86_399, soakSeconds: 86_400 },
   ],
   [
-    "canary: 1 of 4 sites available, 2 needed; offline: s-2, s-3",
+    'In wave "canary", too few sites are available. 1 of 4 sites is available, and the gate needs 2. s-2, s-3 are offline.',
     {
       kind: "quorum",
       wave: "canary",
@@ -43,7 +46,7 @@ it.each<[string, RunStatus]>([
     },
   ],
   [
-    "paused: canary: 1 of 8 failed, more than 2%: s-4 (timedOut, unreachable)",
+    'Paused because the version failed at 1 of 8 sites in wave "canary", which is more than 2%. At s-4, there was no answer in time.',
     {
       kind: "paused",
       why: {
@@ -55,10 +58,13 @@ it.each<[string, RunStatus]>([
       },
     },
   ],
-  ["paused: by alice: lunch", { kind: "paused", why: { kind: "person", who: "alice", reason: "lunch" } }],
-  ["completed: 3 of 3 healthy", { kind: "completed", healthy: 3, of: 3, behind: sampleOf("pending") }],
-  ["aborted by alice: wrong list", { kind: "aborted", who: "alice", reason: "wrong list" }],
-  ["superseded by pos-2", { kind: "superseded", by: "pos-2" }],
+  ["Paused by alice: lunch.", { kind: "paused", why: { kind: "person", who: "alice", reason: "lunch" } }],
+  [
+    "Completed: 3 of 3 sites are updated and healthy.",
+    { kind: "completed", healthy: 3, of: 3, behind: sampleOf("pending") },
+  ],
+  ["Aborted by alice: wrong list.", { kind: "aborted", who: "alice", reason: "wrong list" }],
+  ["Superseded by pos-2.", { kind: "superseded", by: "pos-2" }],
 ])("%s", (text, status) => {
   expect(describeStatus(status)).toBe(text);
 });

@@ -173,7 +173,7 @@ describe("a run", () => {
       wave: "lab",
       step: "opening",
       because,
-      words: "lab: 1 of 2 healthy; waiting for s-1 (applying)",
+      words: 'In wave "lab", 1 of 2 sites is updated and healthy. The run waits for s-1 (applying).',
       verbs: offered("rolling"),
       notNow: [
         { verb: "approve", why: "no approval is required now" },

@@ -30,9 +30,13 @@ function lastRun() {
 }
 
 async function failInTheFirstWave(): Promise<void> {
-  for (const id of ["s-1", "s-2"]) lab.site(id).sick.add("1.1.0");
+  const sites = [lab.site("s-1"), lab.site("s-2")];
+  // Both begin the update before either of them fails.
+  for (const site of sites) Object.assign(site, { applies: true }).sick.add("1.1.0");
   lab.deploy(rollout("1.1.0"));
-  await lab.pass(10);
+  await lab.pass(8);
+  for (const site of sites) site.applies = false;
+  await lab.pass(15);
 }
 
 test("a failed rollout says that its sites work, what happened, and what to do", async () => {
@@ -53,8 +57,9 @@ test("a failed rollout says that its sites work, what happened, and what to do",
 
 test("a site that is silent after its rollback is not called healthy", async () => {
   await failInTheFirstWave();
+  await lab.site("s-2").say("presence", { boot: lab.site("s-2").boot, online: false });
   lab.site("s-2").dark = true;
-  await lab.pass(400);
+  await lab.pass(2);
   expect(lastRun().health).toBe("No site is unhealthy, and 1 of 4 sites is silent.");
   expect(lastRun().words).toMatch(/ s-1 has rolled back to 1\.0\.0 and is healthy\.$/);
   expect(describeHealth(fleetHealth(fleet().sites))).toBe(lastRun().health);
@@ -70,7 +75,7 @@ test("a revert does not announce a rollback of sites that are back already", asy
 
 test("a pause by a person does not look like a failure", async () => {
   lab.deploy(rollout("1.1.0"));
-  await lab.pass(4);
+  await lab.pass(8);
   await lab.hub.act({ run: "pos-2", verb: "pause", who: "ada", reason: "stock-taking" });
   expect(lastRun().next).toBe("To continue, run `skerry rollout resume pos`.");
   expect(

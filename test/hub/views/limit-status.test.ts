@@ -27,7 +27,9 @@ test("a gate that waits for sites of others does not look passed", async () => {
   for (const id of ["s-2", "s-3"]) lab.site(id).applies = true;
   lab.deploy(rollout("1.0.0").replace("soak: 8s", "soak: 8s, success: 60%"));
   await lab.pass(8);
-  expect(north().words).toBe("lab: too few sites are healthy; of your sites, 1 of 1 healthy");
+  expect(north().words).toBe(
+    'In wave "lab", too few sites are updated and healthy. In your part of the fleet, 1 of 1 sites is updated and healthy.',
+  );
   // Two of the three must be healthy, and these can be the two of the other team.
   expect(north().because).toMatchObject({ healthy: 1, of: 1, needed: 0, partial: true });
   expect(gateSentences(north())).toEqual(["The gate also counts sites of others, so its figures are not shown."]);
@@ -38,12 +40,14 @@ test("a wave with only own sites has the figures of its gate", async () => {
   lab.site("s-3").applies = true;
   lab.deploy(rollout("1.0.0").replace("soak: 8s", "soak: 8s, success: 60%"));
   await lab.pass(8);
-  expect(runFor({ ring: "lab" }).words).toMatch(/^lab: 1 of 3 healthy, 2 needed; waiting for s-/);
+  expect(runFor({ ring: "lab" }).words).toMatch(
+    /^In wave "lab", 1 of 3 sites is .*, and the gate needs 2\. The run waits for s-/,
+  );
 });
 
 test.each([
-  ["s-1", "s-1 (reverted, unhealthy)"],
-  ["s-2", "none"],
+  ["s-1", "At s-1, the objects did not become healthy. s-1 has rolled back to 1.0.0 and is healthy."],
+  ["s-2", "None of your sites is among them."],
 ])("a pause by a failure at %s is one by failures, and names only own sites", async (sick, named) => {
   lab.deploy(rollout("1.0.0"));
   await lab.pass(20);
@@ -51,7 +55,7 @@ test.each([
   lab.publish(2);
   lab.deploy(rollout("1.1.0"));
   await lab.pass(10);
-  expect(north().words).toBe(`paused: lab: too many sites failed; of your sites: ${named}`);
+  expect(north().words).toBe(`Paused because too many sites failed in wave "lab". ${named}`);
   expect(north().because).toHaveProperty("why.kind", expect.stringMatching(/^(failures|cannotPass)$/));
 });
 
@@ -60,7 +64,7 @@ test("a pause names only the own sites that may still finish", async () => {
   lab.deploy(rollout("1.0.0"));
   await lab.pass(8);
   await lab.hub.act({ run: "pos-1", verb: "pause", who: "ada", reason: "lunch" });
-  expect(north().words).toBe("paused: by ada: lunch; may still finish: s-1 (applying)");
+  expect(north().words).toBe("Paused by ada: lunch. s-1 (applying) may still finish.");
 });
 
 test("the wait after a start of the hub names no site of others, also in a run with only own sites", async () => {
@@ -68,6 +72,8 @@ test("the wait after a start of the hub names no site of others, also in a run w
   await lab.pass(7);
   await lab.kill();
   await lab.start();
-  expect(north().words).toBe("waiting up to 1 min for the sites that were connected before the hub started");
+  expect(north().words).toBe(
+    "The hub has just started, and waits up to 1 min for the sites that were connected before.",
+  );
   expect(JSON.stringify(north())).not.toMatch(/s-[234]/);
 });

@@ -6,7 +6,7 @@ import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 test.each([
   ["pending", /^Paused because 1.2.0 failed at 1 of 1 sites in wave "lab", which is more than 2%\. At s-1, the/],
-  ["reverted", /failed at 2 of 2 sites .* At s-1, s-2, the objects did not become healthy\.$/],
+  ["reverted", /failed at 2 of 2 sites .* At s-1 and s-2, the objects did not become healthy\.$/],
   // The share is lower by now, and no longer explains the pause.
   ["succeeded", /failed at 1 of 1 sites /],
 ] as const)("the reason of a pause, after the second site became %s", (second, words) => {

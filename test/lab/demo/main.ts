@@ -28,6 +28,16 @@ if (values.k8s !== "lab" && !real) fail("--k8s must be lab or real");
 if (!/^(?:prebuilt|oldest|newest)$/.test(values.kubernetes)) fail("--kubernetes must be prebuilt, oldest or newest");
 process.env["SKERRY_KUBERNETES"] = values.kubernetes;
 
+/** With these labels, the hub shows the sites on its map. Even ones are in the region `north`. */
+const TOWNS = [
+  { lat: "54.32", lon: "10.13" },
+  { lat: "48.14", lon: "11.58" },
+  { lat: "53.55", lon: "9.99" },
+  { lat: "48.78", lon: "9.18" },
+  { lat: "52.52", lon: "13.40" },
+  { lat: "50.11", lon: "8.68" },
+];
+
 const say = (text: string) => process.stdout.write(`   ${text}\n`);
 const undo = new Undo();
 let leaving = false;
@@ -40,6 +50,7 @@ try {
   );
   const clusters = await (real ? realClusters : labClusters)(siteCount, undo);
   const stage = await setStage({ clusters, rollout: ROLLOUT, say, undo });
+  for (const [index, site] of stage.sites.entries()) Object.assign(site.labels, TOWNS[index % TOWNS.length]);
   const parts = values.exit ? STORY : STORY.slice(0, 2);
   let passed = 0;
   for (const [index, part] of parts.entries()) {

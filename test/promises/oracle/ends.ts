@@ -93,7 +93,7 @@ function waitsFor(past: Past, wish: Wish): RegExp[] {
     ...unfinished.map(({ rollout }) => new RegExp(`\\S+ \\S+ \\S+ .*\\b${rollout}\\b`)),
     ...(isUnapproved ? [/approv/] : []),
     ...(sites.some((site) => past.breaksRequires(site, file))
-      ? [/ (rolling|planned):.*(deferred|needs|requires)/]
+      ? [/ (rolling|planned):.*(deferred|(?<!gate )needs|requires)/]
       : []),
     ...(wish.pauses.has("restore") ? [/restore/] : []),
     ...(intent.stopsFor(wish).length > 0 && wish.end === null ? [/ .*: .*(reverted|aborted|stopped)/] : []),

@@ -13,6 +13,8 @@ export interface ObservedRun extends Omit<Run, "sites"> {
   joined: ReadonlySet<string>;
 }
 
+type Labels = Readonly<Record<string, string>>;
+
 /** What the checks know of the fleet. */
 export interface Facts {
   readonly heard: ReadonlyMap<string, ObservedSite>;
@@ -35,6 +37,8 @@ export interface Facts {
   readonly commits: ReadonlySet<string>;
   /** Each completed run. */
   readonly completions: readonly { rollout: string; digest: string; at: number }[];
+  /** By site, the labels of each record that was signed after its first one. */
+  readonly laterLabels: ReadonlyMap<string, readonly Labels[]>;
   /** By site. */
   readonly zones: ReadonlyMap<string, string>;
   /** Records the violation. An exception would be caught by the code under test. */

@@ -41,6 +41,7 @@ export class InvariantChecker implements Facts {
   readonly asks = new OperatorRequests(this);
   readonly commits = new Set<string>();
   readonly completions: { rollout: string; digest: string; at: number }[] = [];
+  readonly laterLabels = new Map<string, Readonly<Record<string, string>>[]>();
   readonly zones = new Map<string, string>();
   /** Sites whose record is stored. The hub refuses messages of others. */
   private readonly recorded = new Map<string, true>();

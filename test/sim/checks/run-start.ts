@@ -29,6 +29,9 @@ export function checkNotRestarted(checker: Facts, run: ObservedRun, asBefore: (r
   const { id, rollout, target, reason } = run;
   const last = [...checker.runs.values()].findLast((other) => other.rollout === rollout && other.id !== id);
   if (last === undefined || reason !== undefined || last.target.digest !== target.digest) return;
+  // Content that has completed before may be tried with other values.
+  const hasCompleted = checker.completions.some((run) => run.rollout === rollout && run.digest === target.digest);
+  if (hasCompleted && last.target.values !== target.values) return;
   const { revert, abort, phase } = asBefore(last);
   // A file that went down and up again asks for the version.
   if ((revert === undefined || revert.because.kind === "file") && abort === undefined) return;

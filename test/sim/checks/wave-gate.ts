@@ -1,4 +1,5 @@
 import { exceeds, minCount } from "../../../hub/common/waves/percent.ts";
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { type Facts, hasAccepted, isCurrent, isWaiting, mayBeAhead, type ObservedRun, verdictOf } from "./facts.ts";
 import { mayBeAssigned } from "./readiness.ts";
@@ -81,7 +82,9 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     const heard = checker.heard.get(site);
     const report = heard?.report ?? null;
     const item = report?.body.items.find((reported) => reported.bundle === bundle);
-    if (mayBeAhead(report?.body, run) || isWaiting(checker, site, run)) {
+    // A site that the file no longer selects does not count. The hub may not have read its record.
+    const mayHaveLeft = checker.laterLabels.get(site)?.some((labels) => !matchesLabels(run.spec.sites, labels));
+    if (mayHaveLeft === true || mayBeAhead(report?.body, run) || isWaiting(checker, site, run)) {
       found.countedAtMost += 1;
       continue;
     }
