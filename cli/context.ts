@@ -3,38 +3,43 @@ import type { Progress } from "./output/progress.ts";
 import type { Cell, Terminal } from "./output/table.ts";
 
 export interface CliEnvironment {
-  /** The working directory. */
+  /** This is the working directory. */
   folder: string;
-  /** Milliseconds since 1970. */
+  /** This is the current time in milliseconds since 1970. */
   now: number;
   print(line: string): void;
   printError(line: string): void;
   journal?: Journal;
   env?: Readonly<Record<string, string | undefined>>;
-  /** Writes to a terminal, for the state of work that takes long; left out where there is none. */
+  /** Writes the progress of long work to a terminal. It is left out if there is no terminal. */
   writeStatus?(text: string): void;
-  /** Of standard output; left out where it is a file or a pipe. */
+  /**
+   * Describes the terminal of standard output. It is left out if the output is a file or a pipe.
+   */
   terminal?: Terminal;
-  /** Asks the person; empty without an answer. Left out where there is no person. */
+  /**
+   * Asks the person a question, and returns an empty string without an answer. It is left out if
+   * there is nobody to ask.
+   */
   readLine?(question: string): Promise<string>;
-  /** Standard input and standard error are a terminal, so a person can answer a question. */
+  /** Is true if standard input and standard error are a terminal, so that a person can answer. */
   isInteractive?: boolean;
-  /** All of standard input; in a terminal, one line that is not shown. */
+  /** Reads all of standard input. In a terminal, it reads one line without showing it. */
   readHidden?(question: string): Promise<Buffer>;
-  /** The reader of standard output has gone, so a command that never ends must end. */
+  /** Returns true if standard output was closed, so that an endless command knows to stop. */
   isOutputClosed?(): boolean;
 }
 
-/** Passed to every command. */
+/** Every command receives this context. */
 export interface CliContext extends Omit<CliEnvironment, "print"> {
   journal: Journal;
   env: Readonly<Record<string, string | undefined>>;
-  /** Each text becomes one line, without control characters. */
+  /** Prints each text as one line, without control characters. */
   print(...lines: (string | readonly string[])[]): void;
-  /** For text that is known to be safe. */
+  /** Prints text unchanged, so the text must be known to be safe. */
   printAsIs(text: string): void;
   printTable(rows: readonly (readonly Cell[])[]): void;
-  /** Names with their values. */
+  /** Prints rows that each consist of a name and its value. */
   printDetails(rows: readonly (readonly Cell[])[]): void;
   /** Prints the whole answer in the format of `-o`. Without that option, it prints JSON. */
   printData(value: unknown): void;
@@ -42,12 +47,12 @@ export interface CliContext extends Omit<CliEnvironment, "print"> {
   printRecord(value: object): void;
   /** Prints each note as `<kind>: <note>` to stderr. */
   printNotes(kind: "warning" | "left out" | "alarm" | "rights" | "column", notes: readonly string[]): void;
-  /** Shows in a terminal that work takes long. */
+  /** Shows the progress of long work in a terminal. */
   progress: Progress;
-  /** Exit code of a command that succeeds. */
+  /** Sets the exit code of a command that ends without an error. */
   setExitCode(code: number): void;
-  /** Absolute path of a file or folder that the user named. */
+  /** Returns the absolute path of a file or folder that the user named. */
   path(file: string): string;
-  /** The folder that `--repo` names. */
+  /** Returns the folder that `--repo` names. */
   repo(): string;
 }

@@ -1,6 +1,6 @@
 import { AppError } from "../shared/errors.ts";
 
-/** The same error with other details. Anything but an `AppError` is returned as it is. */
+/** Returns the same error with other details. Anything but an `AppError` is returned unchanged. */
 export function withDetails<T>(error: T, changes: { message?: string; where?: string; fix?: string }): T | AppError {
   if (!(error instanceof AppError)) return error;
   const { message = error.message, ...details } = changes;

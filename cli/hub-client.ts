@@ -53,7 +53,7 @@ const ANSWER_MAX_BYTES = 256 * 1024 * 1024;
 const PROBLEM_MAX_BYTES = 64 * 1024;
 const EVENTS_PER_PAGE = 500;
 const UNAUTHORIZED = [401, 403];
-/** How a hub answers at a path that it does not know. */
+/** Matches the answer of a hub to a path that it does not know. */
 const NO_ROUTE = /^there is (?:nothing at |no verb \S+ for a site)/;
 const UNTRUSTED =
   "run this in the fleet repository, and let --hub be the address in its root, which pins the certificate";
@@ -70,19 +70,21 @@ interface Connection {
   http: HttpClient;
   url: string;
   login: Credentials["kind"];
-  /** As for `HttpClient`. */
+  /** These are the pinned certificates, in the form that `HttpClient` takes. */
   pins: string;
 }
 
 /**
- * The API of the hub that `--hub` or SKERRY_HUB names, or else the root in the fleet repository.
- * The certificate that this root pins is trusted.
+ * Calls the API of the hub that `--hub` or SKERRY_HUB names, or else of the hub in the fleet
+ * repository's root. The client trusts the certificate that this root pins.
  */
 export class HubClient {
   readonly #context: CliContext;
   readonly #options: HubOptions;
   #connection: Promise<Connection> | undefined;
-  /** After the first answer: the end of the certificate of the hub or its proxy, ms. */
+  /**
+   * After the first answer, this is when the certificate of the hub or its proxy expires, in ms.
+   */
   certificateEndsAt: number | null = null;
 
   constructor(context: CliContext, options: HubOptions) {
@@ -90,37 +92,42 @@ export class HubClient {
     this.#options = options;
   }
 
-  /** Ends requests that have no answer yet. */
+  /** Aborts the requests that have no answer yet. */
   async close(): Promise<void> {
     (await this.#connection?.catch(() => undefined))?.http.close();
   }
 
-  /** With the certificate that the root in the fleet repository pins. */
+  /** Returns the hub's URL, with the certificate that the fleet repository's root pins. */
   async address(): Promise<{ url: string; pins: string }> {
     const { url, pins } = await this.#connect();
     return { url, pins };
   }
 
-  /** Whether the person has a login for the hub, or has named it. This sends no request. */
+  /**
+   * Returns true if the person has a login for the hub, or has named the hub. It sends no request.
+   */
   async isInUse(): Promise<boolean> {
     const { login } = await this.#connect();
     return login !== "none" || (this.#options.hub ?? this.#context.env["SKERRY_HUB"]) !== undefined;
   }
 
-  /** For routes that hubs of version 0.1.0 lack: there it throws `unsupported`. */
+  /** Throws `unsupported` if the hub is too old to have this route. */
   get<T>(schema: z.ZodMiniType<T>, path: string, query: Readonly<Record<string, string | undefined>> = {}): Promise<T> {
     const given = Object.entries(query).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
     return this.#request(schema, given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`);
   }
 
-  /** For a change that names no person. */
+  /** Sends a change whose request does not name a person. */
   async send<T>(schema: z.ZodMiniType<T>, path: string, request: Request): Promise<T> {
     const { login } = await this.#connect();
     if (login === "none") throw this.#loginError(login, "usage");
     return this.#request(schema, path, request);
   }
 
-  /** Null where the hub's mirror does not have it. The caller must read the body of a GET. */
+  /**
+   * Returns null if the hub's mirror does not have the file. The caller must read the body of a
+   * GET.
+   */
   async mirrorFile(method: "GET" | "HEAD", path: string, maxBytes: number): Promise<HttpResponse | null> {
     const { http, url: where, login } = await this.#connect();
     const url = `${where}/mirror/${path.split("/").map(encodeURIComponent).join("/")}`;
@@ -143,23 +150,23 @@ export class HubClient {
   }
 
   /**
-   * Newest first. `before`: the `next` of the last page. `since`: a time, which hubs of version
-   * 0.1.0 refuse with `usage`.
+   * Returns events, newest first. `before` is `next` from the previous page. Hubs of version 0.1.0
+   * refuse `since` with the error `usage`.
    */
   events({ site, since, before }: EventQuery): Promise<EventList> {
     const page = { limit: String(EVENTS_PER_PAGE), before: before?.toString() };
     return this.get(eventList, "/api/v1/events", { site, since, ...page });
   }
 
-  /** Newest first. `before`: the `next` of the last page. */
+  /** Returns audit entries, newest first. `before` is `next` from the previous page. */
   audit(before?: number): Promise<AuditList> {
     const query = before === undefined ? "" : `&before=${before}`;
     return this.#request(auditList, `/api/v1/audit?limit=1000${query}`);
   }
 
   /**
-   * With a `commit` of `main`, the answer tells whether the hub has read it. Hubs before 0.3.0
-   * ignore the rest of the query, and send all runs.
+   * With a `commit` of `main`, the answer says whether the hub has read that commit. Hubs before
+   * 0.3.0 ignore the rest of the query, and send all runs.
    */
   rollouts({
     last,
@@ -197,7 +204,7 @@ export class HubClient {
     return this.#post(fleetVerbAnswer, `/api/v1/fleet/${verb}`, body);
   }
 
-  /** For Prometheus; empty where the hub gives none. */
+  /** Returns the hub's Prometheus metrics, or an empty string if the hub gives none. */
   async metrics(): Promise<string> {
     const { status, text } = await this.#ask("/metrics", {});
     return status === 200 ? text : "";
@@ -217,7 +224,7 @@ export class HubClient {
     return this.#request(joinBatchView, `/api/v1/joins/${encodeURIComponent(name)}${query}`, { method: "DELETE" });
   }
 
-  /** The page where a person lets `skerry login` in. */
+  /** Returns the URL of the page on which a person allows `skerry login` to sign in. */
   async loginPage(asked: Readonly<Record<string, string>>): Promise<string> {
     const path = `/login/command?${new URLSearchParams(asked)}`;
     const answer = await this.#ask(path, {});
@@ -239,7 +246,9 @@ export class HubClient {
     return this.#request(schema, path, jsonRequest({ ...body, who: body.who ?? (await this.#ownName()) }));
   }
 
-  /** The shared token does not say who sends a command. */
+  /**
+   * Finds a name for the sender of a command, because the shared token does not identify anybody.
+   */
   async #ownName(): Promise<string | undefined> {
     if ((await this.#connect()).login !== "shared") return undefined;
     const { repo, env } = this.#context;
@@ -291,7 +300,7 @@ export class HubClient {
 
   async #open(): Promise<Connection> {
     const { env, repo } = this.#context;
-    // Commands that only ask the hub work outside of a fleet repository, too.
+    // Commands that only query the hub must also work outside a fleet repository.
     const root = await readRootChain(repo()).catch(() => null);
     const hubs = root?.newest.document.hubs ?? [];
     const named = this.#options.hub ?? env["SKERRY_HUB"];
@@ -319,7 +328,7 @@ export class HubClient {
 interface Answer {
   status: number;
   text: string;
-  /** The hub. */
+  /** This is the hub's URL. */
   where: string;
 }
 

@@ -1,7 +1,10 @@
 import { type ExecFileException, type ExecFileOptions, execFile } from "node:child_process";
 
 export interface ProcessResult {
-  /** Null after exit code 0. `code` is a text, such as ENOENT, if the program did not start. */
+  /**
+   * This is null after exit code 0. If the program did not start, `code` is a string such as
+   * ENOENT.
+   */
   error: ExecFileException | null;
   stdout: Buffer;
   stderr: string;
@@ -23,7 +26,7 @@ export function runProcess(
   });
 }
 
-/** The output of a program, for an error message. */
+/** Joins the output of a program into one line, for an error message. */
 export function inOneLine(text: string): string {
   return text.trim().replaceAll(/\s*\n\s*/g, " | ");
 }

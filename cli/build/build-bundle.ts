@@ -48,11 +48,11 @@ import { decodeSecretVariables } from "./secrets/secret-variables.ts";
 
 export interface BuiltBundle {
   manifest: BundleManifest;
-  /** The exact bytes of `bundle.json`. */
+  /** These are the exact bytes of `bundle.json`. */
   body: Uint8Array;
   digest: string;
   files: { path: string; bytes: Uint8Array }[];
-  /** Each begins with `file:line`. */
+  /** Each warning begins with `file:line`. */
   warnings: string[];
 }
 
@@ -75,7 +75,7 @@ export async function buildBundle(
   return built;
 }
 
-/** Finds all errors and warnings of a build in the work tree, committed or not. */
+/** Finds all errors and warnings of a build from the work tree, including uncommitted changes. */
 export async function checkBundle(
   repository: Repository,
   path: string,
@@ -88,13 +88,13 @@ export async function checkBundle(
 }
 
 interface BuildResult {
-  /** Null if there are errors. */
+  /** This is null if there are errors. */
   built: BuiltBundle | null;
   faults: AppError[];
   warnings: string[];
 }
 
-/** Builds any tree. `repository` has the commit that the manifest names. */
+/** Builds any Git tree. The manifest names the commit of `repository`. */
 export async function tryBuild(
   repository: Repository,
   folder: BundleFolder,
@@ -110,7 +110,7 @@ export async function tryBuild(
   const pinned = pinImages(bundle.files, await errors.attempt(() => readLock(folder), NO_LOCK));
   errors.add(pinned.faults);
   const { open, encrypted, minAgent } = await separateSecrets(folder, source, pinned.files, errors);
-  // The schemas of Kubernetes are large, and only a build needs them.
+  // The Kubernetes schemas are large, so they are loaded only for a build.
   const { Validator } = await import("./schema/validator.ts");
   const validator = new Validator(open.map(({ object }) => object));
   const reruns = markReruns(open, source, bundle.overlays);
@@ -163,7 +163,8 @@ export async function tryBuild(
     ...reruns.warnings,
     ...plainSecrets.warnings,
     ...marks.warnings,
-    // After an error, files may be missing only because of it.
+    // These warnings are dropped after an error, which may be the only reason why files are
+    // missing.
     ...(errors.sorted().length === 0 ? ciphertext.warnings : []),
     ...plaintextWarnings(encrypted),
     ...dataWarnings(policy, files),
@@ -190,7 +191,7 @@ export async function tryBuild(
     source: { repo: repositoryName(repository.origin), commit, path: folder.path, inputs: bundle.inputs },
     files: files.map(({ path, bytes }) => ({ path, sha256: sha256Hex(bytes), size: bytes.byteLength })),
   };
-  // Without this condition, a bundle whose files have errors would get one more: that it has no
+  // Without this condition, a bundle whose files have errors would also be reported as having no
   // files.
   if (files.length > 0 || source.policy.remove === true) errors.add(manifestErrors(manifest, source));
   const faults = errors.sorted();
@@ -200,13 +201,13 @@ export async function tryBuild(
   return { built: { manifest, body, digest: sha256Hex(body), files: content, warnings }, faults, warnings };
 }
 
-/** Results that stand in for a part with errors, so that the other parts can still be checked. */
+/** These results stand in for a part with errors, so that the other parts can still be checked. */
 const NOT_RENDERED = { images: [], faults: [], warnings: [], needed: null };
 const NO_DELEGATION = { pattern: "*", keys: [], threshold: 1, epoch: 1, namespaces: ["*"], kinds: [] };
 const NO_LOCK = { file: "lock.yaml", images: {}, charts: {}, where: () => "lock.yaml" };
 const NO_POSITION: ReturnType<typeof positionInHistory> = { epoch: 1, seq: 1, floor: [1, 1], prev: null };
 
-/** Encrypted Secrets come from `secrets` of bundle.yaml, and from the objects themselves. */
+/** Encrypted Secrets come from `secrets` in bundle.yaml, and from among the objects themselves. */
 async function separateSecrets(
   folder: BundleFolder,
   source: BundleSource,
@@ -231,17 +232,17 @@ function manifestErrors(manifest: BundleManifest, source: BundleSource): AppErro
 
 export interface ParsedBundle {
   source: BundleSource;
-  /** Objects, then the patches of overlays; images are not pinned yet. */
+  /** Holds the objects, followed by the patches of overlays. Images are not pinned yet. */
   files: ObjectFile[];
   faults: AppError[];
   overlays: NonNullable<BundleManifest["overlays"]>;
   variants?: readonly Variant[];
-  /** Tools that took part, with their versions. */
+  /** Lists the tools that the build used, with their versions. */
   inputs: Record<string, string>;
   warnings: string[];
 }
 
-/** Reads bundle.yaml and its files. `root` tells which custom kinds are cluster-wide. */
+/** Reads bundle.yaml and its files. `root` says which custom kinds are cluster-scoped. */
 export async function readBundle(folder: BundleFolder, root?: RootDocument): Promise<ParsedBundle> {
   const file = `${folder.path}/bundle.yaml`;
   const text = await readCommittedText(folder, file);

@@ -19,7 +19,7 @@ import { type CosignRule, cosignRule } from "./images/cosign-rules.ts";
 const { scope, logs, repair, requires, variables, phases, recreate, hold, checks, minAgent, health, drift, prune } =
   bundleManifest.shape;
 
-/** `monitoring.coreos.com/v1`, or one kind of it. */
+/** Matches an API such as `monitoring.coreos.com/v1`, optionally followed by one of its kinds. */
 const apiVersion = textPattern("must be an API as in monitoring.coreos.com/v1", /^[a-z0-9.-]+(?:\/[A-Za-z0-9]+){0,2}$/);
 const kubeVersion = textPattern('must be a version of Kubernetes as in "1.31"', /^v?1\.\d+(?:\.\d+)?$/);
 
@@ -42,19 +42,25 @@ function isRegExp(text: string): boolean {
   }
 }
 
-/** `bundles/<name>/bundle.yaml`. Keys that the manifest has too have the same schema there. */
+/**
+ * This is the schema of `bundles/<name>/bundle.yaml`. YAML keys that also appear in the manifest
+ * have the same schema there.
+ */
 export const bundleSource = z.strictObject({
   kind: z.literal("BundleSource/v1"),
   name: dnsLabel,
   version,
-  /** Not allowed if `remove` is true. */
+  /** The content must be left out if `remove` is true. */
   content: z.optional(
     z.strictObject({
       manifests: z.optional(z.string()),
       kustomize: z.optional(z.string()),
       ...z.partial(chartKeys).shape,
       charts: z.optional(z.array(chartKeys).check(z.minLength(1))),
-      /** `.Capabilities` of the chart: custom APIs, and the oldest Kubernetes of the sites. */
+      /**
+       * These two set the chart's `.Capabilities`: the custom APIs and the sites' oldest
+       * Kubernetes.
+       */
       apiVersions: z.optional(z.array(apiVersion)),
       kubeVersion: z.optional(kubeVersion),
     }),
@@ -63,12 +69,13 @@ export const bundleSource = z.strictObject({
   images: z.optional(z.array(imageRule)),
   cosign: z.optional(z.array(cosignRule)),
   /**
-   * A version is published with its images. `hub`: they go to the hub with a version for origin.
+   * Publishes a version's images with the version. `hub` says whether they go to the hub when the
+   * version is published to origin.
    */
   imageMirror: z.optional(
     z.strictObject({ platforms: z.array(platform).check(z.minLength(1)), hub: z.optional(z.boolean()) }),
   ),
-  /** The rollout files that `skerry release` changes. */
+  /** Names the rollout files that `skerry release` changes. */
   rollouts: z.optional(z.array(dnsLabel)),
   variables,
   secretVariables: bundleManifest.shape.secretVariables,
@@ -82,7 +89,7 @@ export const bundleSource = z.strictObject({
       }),
     ),
   ),
-  /** Paths of files that SOPS encrypted; `*` matches any part of a name. */
+  /** Lists the paths of files that SOPS encrypted. `*` matches any part of a name. */
   secrets: z.optional(
     z.array(
       textPattern(
@@ -109,13 +116,13 @@ export const bundleSource = z.strictObject({
   hold,
   logs,
   repair,
-  /** `previous`, `this`, or a version. */
+  /** The floor is `previous`, `this`, or a version. */
   floor: z.optional(version),
   from: z.optional(version),
   epoch: z.optional(positiveInteger),
   remove: z.optional(z.boolean()),
   minAgent,
-  /** `namespace/name`, or a name in any namespace. */
+  /** Each entry is `namespace/name`, or a name in any namespace. */
   plainSecrets: z.optional(
     z.array(textPattern("must be the name of a Secret as in shop/db or db", /^(?:[a-z0-9-]+\/)?[a-z0-9.-]+$/)),
   ),
@@ -124,7 +131,7 @@ export const bundleSource = z.strictObject({
 
 type BundleYaml = z.infer<typeof bundleSource>;
 
-/** Folders are relative to bundle.yaml. `nothing` is a version that removes the bundle. */
+/** Folders are relative to bundle.yaml. `nothing` stands for a version that removes the bundle. */
 export type ContentSource =
   | FolderContent
   | { by: "helm"; charts: readonly HelmContent[]; others: FolderContent | undefined }
@@ -138,9 +145,9 @@ export interface FolderContent {
 interface OverlayFile {
   sites: LabelSelector;
   file: string;
-  /** Where bundle.yaml names the file. */
+  /** Says where bundle.yaml names the file. */
   where: string;
-  /** The chart of a values file. */
+  /** Names the chart that a values file belongs to. */
   releaseName?: string;
 }
 
@@ -152,21 +159,21 @@ export interface BundleSource {
   cosign: readonly CosignRule[];
   imageMirror: BundleYaml["imageMirror"];
   rollouts: readonly string[] | undefined;
-  /** Patch files relative to bundle.yaml, in the order in which they are applied. */
+  /** Lists the patch files relative to bundle.yaml, in the order in which they are applied. */
   overlays: readonly OverlayFile[];
-  /** Files relative to bundle.yaml; `*` matches any part of a name. */
+  /** The paths are relative to bundle.yaml, and `*` matches any part of a name. */
   secrets: readonly string[];
   plainSecrets: readonly string[];
   restartOnChange: boolean;
-  /** By the name of a Job. */
+  /** The keys are the names of Jobs. */
   rerunOnSecretChange: Readonly<Record<string, boolean>>;
   floor: string;
   from: string | undefined;
-  /** Default: the epoch of the delegation. */
+  /** The default is the epoch of the delegation. */
   epoch: number | undefined;
-  /** Keys that go into the manifest unchanged. */
+  /** These settings go into the manifest unchanged. */
   policy: Policy;
-  /** `file:line /pointer`. */
+  /** Returns the location of a JSON pointer as `file:line /pointer`. */
   where(pointer: string): string;
 }
 

@@ -11,30 +11,30 @@ type Variables = NonNullable<BundleManifest["variables"]>;
 
 export interface CompiledVariables {
   files: ObjectFile[];
-  /** The variables of bundle.yaml, and constants that this function adds. */
+  /** Holds the variables of bundle.yaml, and the constants that `compileVariables` adds. */
   variables: Variables;
-  /** Set if older agents cannot render the files. */
+  /** This is set if older agents cannot render the files. */
   minAgent?: string;
-  /** Text that its author may have meant in another way. */
+  /** Warns about text that its author may have meant differently. */
   warnings: string[];
 }
 
-/** The type of a field: "any" if there are several, undefined if it is not known. */
+/** Returns the type of a field, "any" if it has several types, or undefined if it is unknown. */
 export type FieldType = (apiVersion: string, kind: string, path: readonly PropertyKey[]) => string | undefined;
 
 /** Older agents refuse a key that contains `${`. */
 const MIN_AGENT_FOR_KEYS = "0.2.0";
 
 /**
- * Rewrites the texts of objects so that every agent renders what their author meant.
+ * Rewrites the strings in objects so that every agent renders what their author meant.
  *
  * In the source, `${NAME}` is the value of a declared variable, `$${` means `${`, and everything
- * else is text. An agent is stricter: each `${...}` must be a declared variable. So other text of
- * that form is escaped as `$${...}`. That is not possible if a variable stands between `${` and
- * `}`; there the `$` comes from an added constant.
+ * else is text. An agent is stricter, and requires each `${...}` to be a declared variable. Other
+ * text of that form is therefore escaped as `$${...}`. That is impossible if a variable stands
+ * between `${` and `}`, so there the `$` comes from an added constant.
  *
- * A text that is nothing but a variable keeps the type of the variable, unless Kubernetes accepts
- * only text there. If the type of the field is not known, quotes around the variable make it text.
+ * A string that consists only of a variable keeps the variable's type, unless Kubernetes accepts
+ * only a string there. If the field's type is unknown, quotes around the variable make it a string.
  */
 export function compileVariables(
   files: readonly ObjectFile[],
@@ -73,7 +73,7 @@ export function compileVariables(
       const quoting = type === undefined ? file.quotingOf?.(jsonPointer(path)) : undefined;
       if (quoting === "quoted") warn(quotesHint(text));
       const isText = quoting !== undefined || type === "string";
-      // Next to another variable, even an empty one, the value becomes text.
+      // Next to another variable, even an empty one, the value becomes a string.
       return isText ? `${escaped}${constant("EMPTY", "")}` : escaped;
     }) as KubeObject;
     return object === file.object ? file : { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
@@ -124,7 +124,7 @@ function freeName(title: string, declared: Variables): string {
   return Object.hasOwn(declared, title) ? freeName(`${title}_`, declared) : title;
 }
 
-/** These fields stay as they are: agents refuse a variable there, with a clear error. */
+/** These fields are left unchanged, because agents refuse a variable there with a clear error. */
 function isIdentityField(path: readonly PropertyKey[]): boolean {
   return /^\/(?:apiVersion|kind|metadata\/name|metadata\/namespace)$/.test(jsonPointer(path));
 }
@@ -134,13 +134,16 @@ function isPatchInstruction(path: readonly PropertyKey[]): boolean {
   return path[0] === "patch" && path[2] !== "value";
 }
 
-/** True if the text is only a variable, and the variable is a number or a boolean. */
+/** Returns true if the text consists only of a variable that is a number or a boolean. */
 function isTyped(text: string, declared: Variables): boolean {
   const name = /^\$\{([^}]*)\}$/.exec(text)?.[1] ?? "";
   return Object.hasOwn(declared, name) && (declared[name]?.type ?? "string") !== "string";
 }
 
-/** The path in the patched object for a path below `/patch/<operation>/value` of a JSON patch. */
+/**
+ * Translates a path below `/patch/<operation>/value` of a JSON patch to the path in the patched
+ * object.
+ */
 function patchedPath(patch: KubeObject, [, operation, , ...below]: readonly PropertyKey[]): readonly PropertyKey[] {
   const to = objectsAt(patch, "patch")[Number(operation)]?.["path"];
   return [...parseJsonPointer(String(to)), ...below];

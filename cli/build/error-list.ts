@@ -20,14 +20,17 @@ export class ErrorList {
     }
   }
 
-  /** By file and line. An error that several forms of an object have is listed once. */
+  /**
+   * Sorts the errors by file and line. An error that several forms of an object share is listed
+   * once.
+   */
   sorted(): AppError[] {
     const distinct = new Map(this.#errors.map((error) => [`${error.message} ${error.where}`, error]));
     return [...distinct.values()].toSorted((a, b) => compareLocations(locationOf(a), locationOf(b)));
   }
 }
 
-/** A single error as it is, several as an `AggregateError`. */
+/** Returns a single error unchanged, and several errors as an `AggregateError`. */
 export function combineErrors(errors: readonly AppError[]): Error {
   const [first, ...others] = errors;
   return first !== undefined && others.length === 0 ? first : new AggregateError(errors, `${errors.length} errors`);

@@ -8,8 +8,8 @@ import type { BundleSource } from "./bundle-source.ts";
 type HistoryPosition = Pick<BundleManifest, "epoch" | "seq" | "floor" | "prev"> & { from?: VersionOrder };
 
 /**
- * A published version keeps its place, so that a new build gives the same bytes. A new one skips
- * the reserved numbers, but follows the newest version of origin, because most sites run that one.
+ * A published version keeps its number, so that a new build gives the same bytes. A new version
+ * skips the reserved numbers, but follows origin's newest version, because most sites run that one.
  */
 export function positionInHistory(
   source: BundleSource,

@@ -7,8 +7,8 @@ import type { Hook, ObjectFile } from "./content/manifests.ts";
 type Phase = NonNullable<BundleManifest["phases"]>[number];
 
 /**
- * The phases of bundle.yaml, and one for each hook that these do not select: Helm runs hooks one by
- * one. Undefined if the bundle has no hooks.
+ * Returns the phases of bundle.yaml, plus one phase for each hook that they do not select, because
+ * Helm runs hooks one by one. Returns undefined if the bundle has no hooks.
  */
 export function phasesWithHooks(
   { phases: own = [], overlays = [] }: Pick<BundleManifest, "phases" | "overlays">,
@@ -17,7 +17,8 @@ export function phasesWithHooks(
   const objects = files.filter(({ path }) => overlays.every(({ patch }) => patch !== path));
   const [pre, post] = [hooksInOrder(objects, "pre"), hooksInOrder(objects, "post")];
   if (pre.length + post.length === 0) return undefined;
-  // With Helm, a Secret that the values name exists before the chart is installed.
+  // These objects go before the hooks, because with Helm a Secret that the values name exists
+  // before the chart is installed.
   const inputs = objects.filter(
     ({ release, object }) => release === undefined && (isPassive(object) || object.kind === "PersistentVolumeClaim"),
   );
@@ -25,7 +26,7 @@ export function phasesWithHooks(
   const phases = needsRest ? [...own, { name: freeName("rest", own) }] : [...own];
   const indexOf = ({ object }: ObjectFile): number =>
     phases.findIndex((phase) => phase.objects !== undefined && matchesObject(phase.objects, refOf(object)));
-  // From the last to the first, so that each can be put before those that follow it.
+  // The hooks are inserted from last to first, so that each can be put before those that follow it.
   const rest = phases.findIndex((phase) => phase.objects === undefined);
   let next = rest === -1 ? phases.length : rest;
   for (const file of pre.length === 0 ? [] : [...inputs, ...pre].toReversed()) {
@@ -37,7 +38,7 @@ export function phasesWithHooks(
   return phases;
 }
 
-/** Chart by chart in Helm's order: by weight, then by name, then as Helm rendered them. */
+/** Sorts the hooks of each chart as Helm does: by weight, then by name, then in rendering order. */
 function hooksInOrder(files: readonly ObjectFile[], when: Hook["when"]): ObjectFile[] {
   const hooks = files.filter(({ hook }) => hook?.when === when);
   const compare = (a: ObjectFile, b: ObjectFile): number => {

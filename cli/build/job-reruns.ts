@@ -10,8 +10,9 @@ import type { BundleSource } from "./bundle-source.ts";
 import { locationIn, type ObjectFile } from "./content/manifests.ts";
 
 /**
- * Marks the Jobs that run again with a new value of a secret variable. Helm would run a hook again,
- * and a Job in a phase with `noReturn` is a migration. Of other Jobs, only the owner knows.
+ * Marks the Jobs that run again when a secret variable gets a new value. A hook runs again, as it
+ * would with Helm. A Job in a phase with `noReturn` is a migration, and does not. For other Jobs,
+ * only the bundle's owner can decide.
  */
 export function markReruns(
   files: readonly ObjectFile[],

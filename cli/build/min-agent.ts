@@ -3,7 +3,7 @@ import { removesObject } from "../../shared/render/overlays.ts";
 import { compareSemver, parseSemver } from "../../shared/semver.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 
-/** The highest of the agent versions that parts of a bundle require. */
+/** Returns the highest of the agent versions that parts of a bundle require. */
 export function highestMinAgent(...required: (string | undefined)[]): Pick<BundleManifest, "minAgent"> {
   const versions = required.flatMap((text) => {
     const version = text === undefined ? null : parseSemver(text);
@@ -13,7 +13,7 @@ export function highestMinAgent(...required: (string | undefined)[]): Pick<Bundl
   return highest === undefined ? {} : { minAgent: highest.text };
 }
 
-/** Older agents refuse a manifest with one of these keys. */
+/** Older agents refuse a manifest with one of these fields. */
 export function minAgentForKeys({
   health,
   logs,

@@ -7,15 +7,15 @@ import { formatYamlWarning, type ParsedManifests, readManifests } from "./conten
 
 export interface Overlays {
   overlays: NonNullable<BundleManifest["overlays"]>;
-  /** The patches, each a file of the bundle. */
+  /** Each patch becomes a file of the bundle. */
   files: ParsedManifests["files"];
   faults: AppError[];
   warnings: string[];
 }
 
 /**
- * Makes one overlay and one file `<patch file>/<document>.json` of each document of a patch file. A
- * document with a list `patch` is a JSON patch; any other is a strategic merge patch.
+ * Turns each document of a patch file into one overlay and one file `<patch file>/<document>.json`.
+ * A document with a list `patch` is a JSON patch, and any other is a strategic merge patch.
  */
 export async function readOverlays(bundle: BundleFolder, source: BundleSource): Promise<Overlays> {
   const patchFiles = new Map<string, ParsedManifests>();

@@ -1,6 +1,6 @@
 /**
- * A strategic merge patch finds a port by its number alone, in kubectl and in all agents. So where
- * a number has several protocols, the build writes a JSON patch for the entry that is meant.
+ * A strategic merge patch finds a port by its number alone, in kubectl and in all agents. If a
+ * number has several protocols, the build therefore writes a JSON patch for the intended entry.
  */
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { jsonPointer } from "../../shared/documents/validate.ts";
@@ -19,12 +19,12 @@ import type { Overlays } from "./overlays.ts";
 type Path = readonly PropertyKey[];
 
 interface Split {
-  /** For the JSON patch. */
+  /** These operations go into the JSON patch. */
   operations: JsonObject[];
   warnings: string[];
 }
 
-/** `targets`: the objects of the bundle. Other patches keep their bytes. */
+/** `targets` are the bundle's objects. Patches without an ambiguous port keep their bytes. */
 export function withPortPatches(read: Overlays, targets: readonly ObjectFile[]): Overlays {
   const strategic = new Set(read.overlays.filter(({ type }) => type === "strategic").map(({ patch }) => patch));
   const [added, warnings] = [new Map<string, string>(), [...read.warnings]];
@@ -52,7 +52,7 @@ export function withPortPatches(read: Overlays, targets: readonly ObjectFile[]):
   return { ...read, files, overlays, warnings };
 }
 
-/** `path` is that of `target` in its object. */
+/** `path` is the path of `target` within its object. */
 function withoutAmbiguousPorts(patch: JsonObject, target: JsonObject, path: Path, split: Split): JsonObject {
   if ("$patch" in patch) return patch;
   const entries = Object.entries(patch).map(([key, value]): [string, Json] => {
@@ -81,7 +81,10 @@ function inContainer(patch: JsonObject, containers: readonly JsonObject[], path:
   return rest;
 }
 
-/** Returns the items that a strategic merge patch applies to the right entry. */
+/**
+ * Returns the items that a strategic merge patch applies to the right entry. The other items become
+ * operations in `split`.
+ */
 function inPorts(
   items: readonly JsonObject[],
   ports: readonly JsonObject[],
@@ -106,13 +109,16 @@ function inPorts(
     else split.operations.push(...changes(item, meant, at));
     return false;
   });
-  // From the end, so that the indexes of the other entries stay.
+  // Entries are removed from the end, so that the indexes of the other entries stay valid.
   const indexes = [...new Set(removed)].toSorted((a, b) => b - a);
   split.operations.push(...indexes.map((index) => ({ op: "remove", path: jsonPointer([...path, index]) })));
   return rest;
 }
 
-/** An earlier overlay may move the entry. Then the build fails, and no other entry is changed. */
+/**
+ * An earlier overlay may move the entry. These tests then fail the build, instead of letting the
+ * patch change another entry.
+ */
 function tests(entry: JsonObject, keys: readonly string[], path: Path): JsonObject[] {
   return keys.flatMap((key) => {
     const value = entry[key];

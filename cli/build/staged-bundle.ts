@@ -12,11 +12,11 @@ import type { BuiltBundle } from "./build-bundle.ts";
 const STAGING_FOLDER = ".skerry";
 
 export interface StagedBundle {
-  /** Absolute path of `bundle.json`. */
+  /** This is the absolute path of `bundle.json`. */
   file: string;
   manifest: BundleManifest;
   document: SignedDocument;
-  /** In the order of the manifest. */
+  /** The files are in the order of the manifest. */
   files: { path: string; bytes: Uint8Array }[];
 }
 
@@ -24,7 +24,7 @@ function stagedManifest(repository: string, name: string, version: string): stri
   return join(repository, STAGING_FOLDER, name, version, "bundle.json");
 }
 
-/** Writes a built version atomically. The same content keeps its signatures. */
+/** Writes a built version atomically. If the content is unchanged, its signatures are kept. */
 export async function stageBundle(repository: string, built: BuiltBundle, journal: Journal): Promise<string> {
   const { name, version } = built.manifest;
   const file = stagedManifest(repository, name, version);

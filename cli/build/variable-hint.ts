@@ -2,9 +2,9 @@ import { editDistance } from "../../shared/closest-match.ts";
 import { parseReference, referencesIn } from "../../shared/render/encodings.ts";
 
 /**
- * A warning about the first `${...}` that is left as text but looks like a declared variable: it
- * has an operator, as in a shell or in Flux, or it is misspelt. Null if there is none. `$${` marks
- * text on purpose.
+ * Returns a warning about the first `${...}` that stays text but looks like a declared variable,
+ * because it is misspelt or has an operator as in a shell or in Flux. Returns null if there is
+ * none. `$${` marks text on purpose.
  */
 export function variableHint(text: string, declared: readonly string[]): string | null {
   for (const [whole, inner] of text.matchAll(/\$\$\{|\$\{([^{}]*)\}?/g)) {
@@ -26,12 +26,12 @@ export function variableHint(text: string, declared: readonly string[]): string 
   return null;
 }
 
-/** For a number or a boolean between quotes, in a field whose type is not known. */
+/** Returns the warning for a quoted number or boolean in a field whose type is unknown. */
 export function quotesHint(variable: string): string {
   return `\`"${variable}"\` becomes text because of its quotes, but Skerry 0.1.0 kept its type: for a number or a boolean, write \`${variable}\` without quotes, and not inside {} or []; for text, write \`!!str "${variable}"\``;
 }
 
-/** For the first declared variable between `$${` and the next `}`. Null if there is none. */
+/** Returns a warning about the first declared variable between `$${` and the next `}`, or null. */
 export function escapeHint(text: string, declared: readonly string[]): string | null {
   for (const [, inner = ""] of text.matchAll(/\$\$\{([^}]*\}?)/g)) {
     const [variable, name = ""] = /(?<!\$)\$\{(\w+)\}$/.exec(inner) ?? [];
@@ -41,7 +41,10 @@ export function escapeHint(text: string, declared: readonly string[]): string | 
   return null;
 }
 
-/** For the first declared variable inside base64, as a secretGenerator writes it. */
+/**
+ * Returns a warning about the first declared variable inside base64, as a secretGenerator writes
+ * it.
+ */
 export function base64Hint(encoded: string, declared: readonly string[]): string | null {
   const text = Buffer.from(encoded, "base64").toString("latin1");
   const name = referencesIn(text).find((each) => declared.includes(each.name))?.name;
@@ -49,7 +52,7 @@ export function base64Hint(encoded: string, declared: readonly string[]): string
   return `\`\${${name}}\` stays as text, because this value is in base64: write it under stringData of a Secret`;
 }
 
-/** The case may differ, and one letter in three. */
+/** The names may differ in case, and in one of every three letters. */
 function looksLike(name: string, declared: string): boolean {
   return editDistance(name.toUpperCase(), declared) * 3 <= declared.length;
 }

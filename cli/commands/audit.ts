@@ -10,7 +10,7 @@ import { HubClient, type HubOptions } from "../hub-client.ts";
 import { readText } from "../sign/signed-files.ts";
 import { type OutputOption, outputOption, wantsData } from "./options.ts";
 
-/** `skerry audit ls|export|verify`: who changed what. */
+/** `skerry audit ls|export|verify` shows who changed what. */
 export function auditCommand(context: CliContext): Command {
   const command = new Command("audit");
   withTokenOptions(command.command("ls"))
@@ -63,7 +63,7 @@ function withTokenOptions(command: Command): Command {
     );
 }
 
-/** Oldest first. */
+/** Returns the entries oldest first. */
 async function readAll(context: CliContext, options: HubOptions): Promise<AuditRow[]> {
   const hub = new HubClient(context, options);
   const pages: AuditRow[][] = [];

@@ -12,7 +12,7 @@ export function completionCommand(context: CliContext): Command {
     .action((shell: (typeof shells)[number]) => context.printAsIs(SHELL_SCRIPTS[shell].trimEnd()));
 }
 
-/** Called by the scripts of `skerry completion`. */
+/** The scripts of `skerry completion` call this command. */
 export function completeCommand(context: CliContext): Command {
   const command = new Command("__complete").argument("[words...]");
   return command.action(async (words: string[]) => {

@@ -15,7 +15,7 @@ import { runProcess } from "../run-process.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { type PersonOptions, wantsData, withPersonOptions } from "./options.ts";
 
-/** A hub of version 0.1.0 sends no more. */
+/** A hub of version 0.1.0 sends only these fields. */
 const ME = z.pick(meView, { name: true, roles: true });
 const GIT_TIMEOUT_MS = 20_000;
 

@@ -17,9 +17,10 @@ export function headCommand(context: CliContext): Command {
     .description("create head.json from the newest published versions and sign it; `skerry publish` publishes it");
   withSigningOptions(sign).action(async (options: SigningOptions) => {
     const { repository, newest } = await openFleet(context);
-    roleSigners(newest, "head"); // throws if the root has no such role
+    roleSigners(newest, "head"); // This throws if the root has no such role.
     const keys = roleKeys(newest.document, newest.document.roles.head);
-    await signingKeys(context, options, newest.document.fleet, keys); // without a key, write nothing
+    // Without a key, write nothing.
+    await signingKeys(context, options, newest.document.fleet, keys);
     if (repository.origin !== "") await fetchOrigin(repository);
     await readNewestRoots(repository.folder);
     const now = formatTimestamp(context.now);

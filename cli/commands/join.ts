@@ -27,7 +27,7 @@ interface CreateOptions extends PersonOptions {
   agent?: string;
 }
 
-/** The hub keeps a copy of the fleet repository for its sites. */
+/** By default, agents download from the hub's mirror of the fleet repository. */
 const DEFAULT_AGENT = { sources: [{ mirror: "hub" }] };
 const MOST_MACHINES = 10_000;
 

@@ -54,7 +54,8 @@ export function logoutCommand(context: CliContext): Command {
       const { url } = await client.address();
       const file = fileFor(url, context);
       if ((await readTextOrEmpty(file)) === "") return context.print(`you are not signed in to ${url}`);
-      // Without the file, the session is of no use, also if the hub cannot be reached now.
+      // The file is removed even if the hub cannot be reached, because the session is useless
+      // without it.
       await client.endSession().finally(() => rm(file, { force: true }));
       context.print(`signed out of ${url}`);
     } finally {
@@ -63,7 +64,7 @@ export function logoutCommand(context: CliContext): Command {
   });
 }
 
-/** The session counts also where the environment names a token. */
+/** Ignores any token in the environment, so that the command acts on the session. */
 function withoutToken({ env, ...context }: CliContext): CliContext {
   return { ...context, env: { ...env, SKERRY_TOKEN: undefined, SKERRY_TOKEN_FILE: undefined } };
 }
@@ -81,7 +82,7 @@ async function askForCode(context: CliContext, client: HubClient, asked: Asked):
   return code ?? typedCode(context, client, asked);
 }
 
-/** Null where no browser opens. */
+/** Returns null if no browser opens. */
 async function codeFromBrowser(context: CliContext, client: HubClient, asked: Asked): Promise<string | null> {
   const listener = await CodeListener.start(asked.challenge);
   const whenLate = (): never => {

@@ -2,7 +2,7 @@ import { type Command, Option } from "commander";
 import type { HubOptions } from "../hub-client.ts";
 import { OUTPUT_FORMATS, type OutputFormat } from "../output/formats.ts";
 
-/** Options that several commands share. */
+/** This file has the options that several commands share. */
 
 export interface OutputOption {
   output?: OutputFormat;
@@ -12,7 +12,7 @@ export function outputOption(): Option {
   return new Option("-o, --output <format>", "output format; wide cuts no text").choices(OUTPUT_FORMATS);
 }
 
-/** Whether the output is for a program, in which case the command calls `printData`. */
+/** Returns true if the output is for a program, in which case the command calls `printData`. */
 export function wantsData(output: OutputFormat | undefined): boolean {
   return output !== undefined && output !== "wide";
 }
@@ -29,7 +29,7 @@ export interface PersonOptions extends HubOptions, OutputOption {
   who?: string;
 }
 
-/** For commands that the hub accepts only from people with a role. */
+/** Adds the options of commands that the hub accepts only from people with a role. */
 export function withPersonOptions(command: Command): Command {
   return withHubOptions(
     command

@@ -27,7 +27,7 @@ export async function publishAndPrint(
   const staged = version === null ? null : await readStagedBundle(repository.folder, ...version);
   if (staged !== null) verifyStaged(staged, roots.newest);
   if (staged !== null) await verifyImagesOfVersion(context, repository, staged.manifest);
-  // First, so that no site sees the version without them.
+  // The images are published first, so that no site sees the version without them.
   if (staged !== null) await publishImagesOf(context, repository.folder, staged.manifest, options);
   const publish = () =>
     to === undefined

@@ -32,7 +32,7 @@ interface ReleaseOptions extends CommitOptions, WatchOptions {
 
 const collect = (text: string, before: readonly string[] = []): string[] => [...before, text];
 
-/** For commands that sign, commit, publish and push. */
+/** Adds the options of commands that sign, commit, publish and push. */
 export function withCommitOptions(command: Command): Command {
   return command
     .option("--key <file>", "key to sign with; repeat it for several (default: those of `skerry init`)", collect)

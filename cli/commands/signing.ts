@@ -5,7 +5,10 @@ import { signingKeys } from "../sign/local-keys.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { type SignatureRequest, signFiles } from "../sign/sign-file.ts";
 
-/** What the commands have in common that sign single documents of the fleet repository. */
+/**
+ * This file has what the commands that sign single documents of the fleet repository have in
+ * common.
+ */
 
 export interface SigningOptions {
   key?: string;
@@ -31,7 +34,7 @@ export async function signAndPrint(
   }
 }
 
-/** The fleet repository of `--repo`, with its chain of roots. */
+/** Opens the fleet repository that `--repo` names, with its chain of roots. */
 export async function openFleet(context: CliContext): Promise<RootChain & { repository: Repository }> {
   const repository = await openRepository(context.repo());
   return { repository, ...(await readRootChain(repository.folder)) };

@@ -50,7 +50,10 @@ export function whoCanCommand(context: CliContext): Command {
   );
 }
 
-/** Those who may do it at all, or for the target. */
+/**
+ * Returns the people and groups that may use the verb for the target, or at all if there is no
+ * target.
+ */
 export function whoCan({ people, groups }: PeopleList, verb: Action, { bundle, labels }: Target) {
   const all = [
     ...people.map(({ name, grants }) => ({ who: name, grants })),

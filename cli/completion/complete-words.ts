@@ -1,6 +1,6 @@
 import type { Argument, Command, Option } from "commander";
 
-/** Names that change from day to day, so the hub or the repository is asked for them. */
+/** These names change from day to day, so the hub or the repository is asked for them. */
 export type NameKind = "site" | "rollout" | "bundle" | "version" | "batch" | "run";
 
 export interface Candidate {
@@ -8,13 +8,15 @@ export interface Candidate {
   description?: string;
 }
 
-/** What can stand at the place of the last word. */
+/** Says what can complete the last word. */
 export type Completion =
   | { kind: "words"; candidates: Candidate[] }
   | { kind: "names"; of: NameKind; rollout: string | undefined; hub: string | undefined }
   | { kind: "files" };
 
-/** By the name of an argument or option. In `skerry rollout`, `<name>` is a rollout. */
+/**
+ * The keys are names of arguments or options. In `skerry rollout`, `<name>` is a rollout instead.
+ */
 const NAME_KINDS: Readonly<Record<string, NameKind>> = {
   site: "site",
   id: "site",
@@ -24,7 +26,10 @@ const NAME_KINDS: Readonly<Record<string, NameKind>> = {
   run: "run",
 };
 
-/** `words`: all that was typed after `skerry`. The last one is to be completed; it may be empty. */
+/**
+ * `words` is everything that was typed after `skerry`. The last word is the one to complete, and
+ * may be empty.
+ */
 export function completeWords(program: Command, words: readonly string[]): Completion {
   const current = words.at(-1) ?? "";
   const place = findPlace(program, words.slice(0, -1));
@@ -47,11 +52,11 @@ export function completeWords(program: Command, words: readonly string[]): Compl
 
 interface Place {
   command: Command;
-  /** Arguments before the current word. */
+  /** Holds the arguments before the current word. */
   given: string[];
-  /** Long names of the options before the current word, with their values. */
+  /** Maps the long names of the options before the current word to their values. */
   flags: Map<string, string>;
-  /** The option that waits for its value. */
+  /** This option is still waiting for its value. */
   open?: Option | undefined;
 }
 

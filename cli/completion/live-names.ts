@@ -8,13 +8,15 @@ import { querySites } from "../inspect/site-query.ts";
 import { listVersions } from "../inspect/versions.ts";
 import type { Candidate, NameKind } from "./complete-words.ts";
 
-/** A person waits with a finger on the Tab key. */
+/** The timeout is short, because a person has pressed the Tab key and is waiting. */
 const TIMEOUT_MS = 1_000;
 const MAX_SITES = 100;
-/** The characters of site ids, in their order. */
+/** These are the characters of site ids, in sort order. */
 const ID_CHARACTERS = "-0123456789abcdefghijklmnopqrstuvwxyz";
 
-/** The names that the hub or the repository has now; none where they do not answer in time. */
+/**
+ * Returns the current names from the hub or the repository, or none if they do not answer in time.
+ */
 export async function liveNames(context: CliContext, of: NameKind, options: NameOptions): Promise<Candidate[]> {
   const hub = new HubClient(context, options.hub === undefined ? {} : { hub: options.hub });
   try {
@@ -23,16 +25,16 @@ export async function liveNames(context: CliContext, of: NameKind, options: Name
   } catch {
     return [];
   } finally {
-    // Else an unfinished request would keep the process alive.
+    // Otherwise an unfinished request would keep the process alive.
     await hub.close();
   }
 }
 
 interface NameOptions {
   hub: string | undefined;
-  /** What was typed of the name. */
+  /** This is the part of the name that was typed. */
   typed: string;
-  /** Of a run. */
+  /** Names the rollout whose run ids are the candidates. */
   rollout?: string | undefined;
 }
 
@@ -71,7 +73,10 @@ const SOURCES: Readonly<Record<NameKind, NameSource>> = {
   },
 };
 
-/** An id that comes before all that begin with these characters: the hub skips those before it. */
+/**
+ * Returns an id that sorts just before all ids with this prefix, so that the hub skips earlier
+ * sites.
+ */
 function idBefore(typed: string): string | undefined {
   const place = ID_CHARACTERS.indexOf(typed.slice(-1));
   const start = typed.slice(0, -1);

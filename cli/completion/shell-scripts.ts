@@ -1,6 +1,6 @@
 /**
- * Each script asks `skerry __complete` at every press of the Tab key. Its first line says what
- * follows: `words`, with a description after a tab, or `files`.
+ * Each script calls `skerry __complete` at every press of the Tab key. The first line of the output
+ * is `files`, or `words` followed by the candidates, each with a description after a tab.
  */
 export const SHELL_SCRIPTS = {
   bash: `# skerry completion for bash

@@ -26,16 +26,19 @@ export interface VersionEntry {
   digest: string;
 }
 
-/** The branch of a bundle, as of the last fetch. Versions are sorted, the newest first. */
+/** Describes a bundle's branch as of the last fetch. The newest version comes first. */
 export interface BundleHistory {
   head: string | null;
   versions: PublishedVersion[];
-  /** Older versions whose content the branch no longer has. Their names stay taken. */
+  /**
+   * The branch does not have the content of these older versions any more, but their names stay
+   * taken.
+   */
   archived: VersionEntry[];
 }
 
 export interface SignedHistory extends BundleHistory {
-  /** Versions that were published to a folder before origin had them. */
+  /** These versions were published to a folder before origin had them. */
   reserved: VersionEntry[];
 }
 
@@ -43,7 +46,7 @@ export function versionOrder({ epoch, seq }: Pick<BundleManifest, "epoch" | "seq
   return [epoch, seq];
 }
 
-/** Every version that was ever published, the newest first. */
+/** Returns every version that was ever published, newest first. */
 export function allVersions({ versions, archived }: Omit<BundleHistory, "head">): VersionEntry[] {
   const present = versions.map(({ manifest, digest }) => {
     return { version: manifest.version, pair: versionOrder(manifest), digest };
@@ -66,10 +69,10 @@ export async function readHistory(repository: Repository, name: string): Promise
 }
 
 /**
- * The history that the owners signed. It starts with the newest version that is valid under one of
- * their roots, and follows the digest of the previous version in each manifest. All other commits
- * are ignored, because anyone who can push may have made them. `all` is the branch as it is, and
- * `leftOut` names the ignored versions that are newer, with the reason.
+ * Reads the history that the owners signed. It starts at the newest version that is valid under one
+ * of their roots, and follows the digest of the previous version in each manifest. All other
+ * commits are ignored, because anyone who can push may have made them. In the result, `all` is the
+ * unfiltered branch, and `leftOut` names the newer versions that were ignored, with the reason.
  */
 export async function readSignedHistory(
   repository: Repository,
@@ -80,7 +83,8 @@ export async function readSignedHistory(
   const leftOut: string[] = [];
   let next: string | null | undefined;
   const versions: PublishedVersion[] = [];
-  // After `git revert`, the last commit has an older version, whose signatures are valid, too.
+  // The versions are sorted by number, because after `git revert` the last commit has an older
+  // version whose signatures are valid too.
   for (const version of all.versions.toSorted((a, b) => b.manifest.seq - a.manifest.seq)) {
     const { digest, manifest, commit } = version;
     if (next === undefined) {
@@ -96,7 +100,7 @@ export async function readSignedHistory(
   return { signed: { ...all, versions, reserved: reserved.entries }, all, leftOut: [...leftOut, ...reserved.leftOut] };
 }
 
-/** Only what the owners signed can reserve a number. */
+/** Only a manifest that the owners signed can reserve a number. */
 async function readReserved(
   repository: Repository,
   name: string,
@@ -119,8 +123,8 @@ async function readReserved(
 }
 
 /**
- * Null if the manifest is valid under any root, since keys may have left the root later. Otherwise
- * the error under the newest root.
+ * Returns null if the manifest is valid under any root, because keys may have left the root later.
+ * Otherwise it returns the error under the newest root.
  */
 function verificationError(document: SignedDocument, name: string, chain: readonly TrustedRoot[]): AppError | null {
   let lastError: AppError | null = null;
@@ -136,7 +140,7 @@ function verificationError(document: SignedDocument, name: string, chain: readon
   return lastError;
 }
 
-/** The first commit of a restarted branch lists the versions that the branch no longer has. */
+/** The first commit of a restarted branch lists the versions that were dropped from the branch. */
 export function branchStartMessage(version: string, archived: readonly VersionEntry[]): string {
   if (archived.length === 0) return version;
   const lines = archived.map((entry) => `${entry.version} ${entry.pair.join(".")} ${entry.digest}`);
@@ -172,7 +176,7 @@ export async function readSignedManifest(folder: string, commit: string): Promis
   };
 }
 
-/** Names of all bundles that are published or were built here, sorted. */
+/** Returns the sorted names of all bundles that are published or were built here. */
 export async function listBundles({ folder, origin }: Repository): Promise<string[]> {
   const base = origin === "" ? "refs/heads/bundles/" : "refs/remotes/origin/bundles/";
   const refs = await gitText(folder, ["for-each-ref", "--format=%(refname)", base]);

@@ -5,8 +5,8 @@ import { missingUser } from "./write-commit.ts";
 const PATHS_FROM_INPUT = ["--pathspec-from-file=-", "--pathspec-file-nul"];
 
 /**
- * Commits these files and nothing else, with the operator's own name. Returns the commit, or null
- * if the files did not change. `author` counts only where Git knows no user, as in a pipeline.
+ * Commits only these files, under the operator's own name. Returns the commit, or null if the files
+ * did not change. `author` is used only if Git knows no user, as in a pipeline.
  */
 export async function commitFiles(
   { folder }: Pick<Repository, "folder">,

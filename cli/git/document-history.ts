@@ -1,4 +1,4 @@
-/** Reads signed documents from the commits of the fleet repository. */
+/** This file reads signed documents from the commits of the fleet repository. */
 import { signedDocuments } from "../../hub/common/repository/document-files.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { filesAt, findBlobs, readFiles } from "./repository.ts";
@@ -7,15 +7,15 @@ import { gitText, gitTextOrNull } from "./run-git.ts";
 /** Limits the memory that a long history needs. */
 const BLOBS_AT_ONCE = 500;
 
-/** A commit that wrote a document, or added a signature to it. */
+/** Describes a commit that wrote a document, or added a signature to it. */
 export interface DocumentChange {
   commit: string;
   path: string;
-  /** The id of the content; null if only a signature was added. */
+  /** This is the Git id of the content, or null if the commit only added a signature. */
   oid: string | null;
 }
 
-/** Those of the documents that the commit has, by path. They must be in one folder. */
+/** Returns those of the documents that the commit has, by path. All paths must be in one folder. */
 export async function documentsAt(
   folder: string,
   commit: string,
@@ -27,25 +27,26 @@ export async function documentsAt(
   return signedDocuments(await readFiles(folder, files));
 }
 
-/** Null if the commit has no such document. */
+/** Returns null if the commit has no such document. */
 export async function documentAt(folder: string, commit: string, path: string): Promise<SignedDocument | null> {
   return (await documentsAt(folder, commit, [path])).get(path) ?? null;
 }
 
-/** The path of the document that a file is, or is a signature of. */
+/** Maps the path of a signature to the path of its document. Other paths are returned unchanged. */
 function documentOf(file: string): string {
   return file.replace(/(?<=\.json)\.[^/.]+\.sig$/, "");
 }
 
-/** The commits that these branches have at their ends. Branches that do not exist are left out. */
+/** Returns the commits at the tips of these branches. Branches that do not exist are left out. */
 export async function commitsOf(folder: string, branches: readonly string[]): Promise<string[]> {
   const found = await gitTextOrNull(folder, ["cat-file", "--batch-check"], { input: `${branches.join("\n")}\n` });
   return found?.match(/^[0-9a-f]+(?= commit )/gm) ?? [];
 }
 
 /**
- * The changes of the documents whose paths begin with one of `prefixes`, the newest first. They are
- * from the history of `tips`, without that of `excluded`. Every side of a merge is read.
+ * Returns the changes of the documents whose paths begin with one of `prefixes`, newest first. It
+ * searches the history of `tips` without the history of `excluded`, and reads every side of a
+ * merge.
  */
 export async function documentChanges(
   folder: string,
@@ -74,7 +75,7 @@ export async function documentChanges(
   return [...changes.values()];
 }
 
-/** The content that each of these changes wrote, in their order. */
+/** Yields the content that each of these changes wrote, in the same order. */
 export async function* writtenContents(
   folder: string,
   changes: readonly DocumentChange[],
@@ -90,7 +91,10 @@ export async function* writtenContents(
   }
 }
 
-/** The number that a document claims. 0 if it has none: anyone who can push may have written it. */
+/**
+ * Returns the unverified number in a document, or 0 if it has none. Anyone who can push may have
+ * written the document, so it may be malformed.
+ */
 export function claimedNumber(body: Uint8Array): number {
   try {
     const { number } = JSON.parse(Buffer.from(body).toString()) as { number: unknown };

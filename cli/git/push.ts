@@ -7,7 +7,7 @@ const LOST_RACE = /\[rejected\]|cannot lock ref|incorrect old value/;
 
 /**
  * Throws `busy` if another push came first, `config` if a rule of the server refuses the push, and
- * `unreachable` otherwise. Only after `unreachable` can the server have the commits.
+ * `unreachable` otherwise. Only after `unreachable` may the server have received the commits.
  */
 export async function pushToOrigin(
   { folder, origin }: WorkTree,

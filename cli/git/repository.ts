@@ -2,18 +2,18 @@ import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import { gitText, gitTextOrNull, runGit, withoutCredentials } from "./run-git.ts";
 
-/** The fleet repository: a Git work tree on the operator's machine. */
+/** Describes the fleet repository, which is a Git work tree on the operator's machine. */
 export interface Repository {
-  /** Absolute path of the work tree. */
+  /** This is the absolute path of the work tree. */
   folder: string;
   commit: string;
-  /** Commit time, seconds since 1970. */
+  /** This is the commit time in seconds since 1970. */
   committedAt: number;
-  /** Address of `origin` without credentials; empty if there is none. */
+  /** This is the address of `origin` without credentials. It is empty if there is no origin. */
   origin: string;
 }
 
-/** A repository that may have no commit yet. */
+/** Describes a repository that may have no commit yet. */
 export type WorkTree = Pick<Repository, "folder" | "origin">;
 
 export async function openWorkTree(folder: string): Promise<WorkTree> {
@@ -40,7 +40,7 @@ export async function openRepository(folder: string): Promise<Repository> {
   return { folder: top, commit, committedAt: Number(seconds), origin };
 }
 
-/** The repository at the last commit of the current branch that changed a path. */
+/** Returns the repository at the current branch's last commit that changed the path. */
 export async function lastChange(repository: Repository, path: string): Promise<Repository> {
   const log = ["-c", "log.showSignature=false", "log", "-1", "--first-parent", "--format=%H %ct", "HEAD", "--", path];
   const [commit = "", seconds = ""] = (await gitText(repository.folder, log)).split(" ");
@@ -48,9 +48,9 @@ export async function lastChange(repository: Repository, path: string): Promise<
 }
 
 /**
- * The name of a repository in a manifest: host and path. `git@git.example.com:shops/fleet.git` and
- * `https://git.example.com/shops/fleet` give the same name, so that people who cloned in different
- * ways build the same bytes.
+ * Returns the repository's name for a manifest, which is its host and path.
+ * `git@git.example.com:shops/fleet.git` and `https://git.example.com/shops/fleet` give the same
+ * name, so that people who cloned in different ways build the same bytes.
  */
 export function repositoryName(origin: string): string {
   const [, host, path] =
@@ -61,16 +61,16 @@ export function repositoryName(origin: string): string {
   return name.replace(/\/+$/, "").replace(/\.git$/, "");
 }
 
-/** A bundle's folder in a commit or tree. */
+/** Identifies a bundle's folder in a commit or tree. */
 export interface BundleFolder {
-  /** Absolute path of the repository's work tree. */
+  /** This is the absolute path of the repository's work tree. */
   folder: string;
   treeish: string;
-  /** From the top of the repository. */
+  /** The path is relative to the top of the repository. */
   path: string;
 }
 
-/** Throws if files are not committed: a manifest names the commit of its sources. */
+/** Throws if files are not committed, because a manifest names the commit of its sources. */
 export async function requireClean({ folder }: Repository, path: string): Promise<void> {
   const status = await runGit(folder, ["status", "--porcelain", "-z", "--untracked-files=all", "--", path]);
   const [first = ""] = status.toString().split("\0");
@@ -82,14 +82,14 @@ export async function requireClean({ folder }: Repository, path: string): Promis
 }
 
 export interface CommittedFile {
-  /** From the top of the repository. */
+  /** The path is relative to the top of the repository. */
   path: string;
-  /** Git's mode: `100644`, `120000` for a symbolic link. */
+  /** This is Git's mode, such as `100644` for a file or `120000` for a symbolic link. */
   mode: string;
   oid: string;
 }
 
-/** Files below a folder at a commit or tree, sorted by path. */
+/** Lists the files below a folder at a commit or tree, sorted by path. */
 export async function filesAt(folder: string, treeish: string, path: string): Promise<CommittedFile[]> {
   const listing = (await runGit(folder, ["ls-tree", "-r", "-z", "--full-tree", treeish, "--", path])).toString();
   const files = listing.split("\0").flatMap((line) => {
@@ -99,7 +99,7 @@ export async function filesAt(folder: string, treeish: string, path: string): Pr
   return files.toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** Objects are named by id or as `<commit>:<path>`. Null if there is no such file. */
+/** Each name is an object id or `<commit>:<path>`. The result has null for each missing file. */
 export async function findBlobs(folder: string, names: readonly string[]): Promise<(Buffer | null)[]> {
   if (names.length === 0) return [];
   const output = await runGit(folder, ["cat-file", "--batch"], { input: names.map((name) => `${name}\n`).join("") });
@@ -138,7 +138,10 @@ export async function readTexts(
   return (await readFiles(folder, files)).map(({ path, bytes }) => ({ path, text: decodeText(bytes, path) }));
 }
 
-/** The text of one file, named from the top of the repository; null if it is not committed. */
+/**
+ * Returns the text of a file, or null if it is not committed. The path is relative to the top of
+ * the repository.
+ */
 export async function readCommittedText({ folder, treeish }: BundleFolder, path: string): Promise<string | null> {
   const [bytes = null] = await findBlobs(folder, [`${treeish}:${path}`]);
   return bytes === null ? null : decodeText(bytes, path);
@@ -152,7 +155,8 @@ export function missingPath(path: string, where: string): AppError {
 }
 
 /**
- * The commit of a branch of `origin` at the last fetch; without an `origin`, of the local branch.
+ * Returns the commit of a branch of `origin` as of the last fetch. Without an `origin`, it uses the
+ * local branch.
  */
 export function branchHead({ folder, origin }: Repository, branch: string): Promise<string | null> {
   const ref = origin === "" ? `refs/heads/${branch}` : `refs/remotes/origin/${branch}`;
@@ -173,13 +177,16 @@ export async function fetchOrigin({ folder, origin }: WorkTree): Promise<void> {
     });
   }
   const refspec = "+refs/heads/*:refs/remotes/origin/*";
-  // The number of a new version follows from the whole history of its branch.
+  // A shallow clone is completed, because a new version's number depends on its branch's whole
+  // history.
   const depth = (await isShallow(folder)) ? ["--unshallow"] : [];
   const fetch = ["fetch", "--quiet", "--no-tags", "--prune", ...depth, "origin", refspec];
   await gitText(folder, fetch, { failure: "unreachable" });
 }
 
-/** Whether the clone was made with `--depth` or `--single-branch`, so that it may lack versions. */
+/**
+ * Returns true if the clone was made with `--depth` or `--single-branch`, and so may lack versions.
+ */
 export async function isIncomplete({ folder, origin }: Repository): Promise<boolean> {
   if (origin === "") return false;
   const refspecs = await gitTextOrNull(folder, ["config", "--get-all", "remote.origin.fetch"]);

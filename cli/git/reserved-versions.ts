@@ -1,6 +1,7 @@
 /**
  * A version that is published only to a folder reserves its name and number. The branch
- * `reserved/<name>` has one file for each, with its signed manifest. No site reads this branch.
+ * `reserved/<name>` has the signed manifest of each such version in a file. No site reads this
+ * branch.
  */
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
@@ -11,10 +12,10 @@ import { gitText, gitTextOrNull } from "./run-git.ts";
 import { type BranchUpdate, writeBlobs, writeCommit, writeTree } from "./write-commit.ts";
 
 const branchOf = (name: string): string => `reserved/${name}`;
-/** This clone knows its own reservations, also while it cannot reach origin. */
+/** A local ref lets this clone know its own reservations, even while it cannot reach origin. */
 const localRefOf = (name: string): string => `refs/skerry/${branchOf(name)}`;
 
-/** Those of origin at the last fetch, and those of this clone. */
+/** Returns the reservations of origin as of the last fetch, and those of this clone. */
 export async function reservationFiles(repository: Repository, name: string): Promise<CommittedFile[]> {
   const { folder } = repository;
   const heads = await Promise.all([
@@ -25,7 +26,9 @@ export async function reservationFiles(repository: Repository, name: string): Pr
   return [...new Map(files.flat().map((file) => [file.path, file])).values()];
 }
 
-/** Reserves a version in this clone. Returns what to push; null if origin has all reservations. */
+/**
+ * Reserves a version in this clone. Returns what to push, or null if origin has all reservations.
+ */
 export async function writeReservation(
   repository: Repository,
   { manifest, document }: { manifest: BundleManifest; document: SignedDocument },

@@ -4,13 +4,14 @@ import { inOneLine, runProcess } from "../run-process.ts";
 export interface GitOptions {
   input?: string | Uint8Array;
   env?: Readonly<Record<string, string>>;
-  /** Error code if git fails. Default `storage`. */
+  /** This error code is thrown if git fails. The default is `storage`. */
   failure?: ErrorCode;
 }
 
 /**
  * Runs the operator's own git, with its credentials and settings. Only `git replace` is switched
- * off, so that a commit has the same content for everybody. Returns stdout; an error quotes stderr.
+ * off, so that a commit has the same content for everybody. Returns stdout, and quotes stderr in an
+ * error.
  */
 export async function runGit(folder: string, args: readonly string[], options: GitOptions = {}): Promise<Buffer> {
   const { input = "", failure = "storage" } = options;
@@ -24,12 +25,12 @@ export async function runGit(folder: string, args: readonly string[], options: G
   throw new AppError(failure, message, { where: folder });
 }
 
-/** Without white space at both ends. */
+/** Returns the output without leading and trailing white space. */
 export async function gitText(folder: string, args: readonly string[], options: GitOptions = {}): Promise<string> {
   return (await runGit(folder, args, options)).toString().trim();
 }
 
-/** Null if git fails, for example because a ref does not exist. */
+/** Returns null if git fails, for example because a ref does not exist. */
 export async function gitTextOrNull(
   folder: string,
   args: readonly string[],

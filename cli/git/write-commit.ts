@@ -1,4 +1,4 @@
-/** Writes trees and commits without touching the work tree or its index. */
+/** This file writes trees and commits without touching the work tree or its index. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,11 +10,13 @@ export interface TreeFile {
   oid: string;
 }
 
-/** A push of one branch of `origin`. */
+/** Describes the push of one branch to `origin`. */
 export interface BranchUpdate {
   branch: string;
   commit: string;
-  /** The commit that the branch must have before the push; null if it must not exist. */
+  /**
+   * The branch must be at this commit before the push. Null means that the branch must not exist.
+   */
   expected: string | null;
 }
 
@@ -32,13 +34,13 @@ export async function writeBlobs(
   return files.map(({ path }, index) => ({ path, oid: oids[index] ?? "" }));
 }
 
-/** The id of a tree with exactly these files. */
+/** Returns the id of a tree with exactly these files. */
 export function writeTree(folder: string, files: readonly TreeFile[]): Promise<string> {
   const input = files.map(({ path, oid }) => `100644 ${oid}\t${path}\0`).join("");
   return treeOfNewIndex(folder, (env) => runGit(folder, ["update-index", "-z", "--index-info"], { input, env }));
 }
 
-/** The id of the tree that a commit made now would have, with the changes below a path. */
+/** Returns the id of the tree that results from committing the current changes below a path. */
 export function writeWorkTree({ folder, commit }: Repository, path: string): Promise<string> {
   return treeOfNewIndex(folder, async (env) => {
     await runGit(folder, ["read-tree", commit], { env });
@@ -46,7 +48,10 @@ export function writeWorkTree({ folder, commit }: Repository, path: string): Pro
   });
 }
 
-/** The id of a tree in which one file has other content, or with null is deleted. */
+/**
+ * Returns the id of a tree in which one file has other content. If `content` is null, the file is
+ * deleted.
+ */
 export async function writeEditedTree(
   folder: string,
   tree: string,
@@ -75,7 +80,7 @@ async function treeOfNewIndex(
   }
 }
 
-/** For a machine whose Git knows no user, such as a pipeline. */
+/** This identity is used on a machine whose Git knows no user, such as a pipeline. */
 const NO_USER = {
   GIT_AUTHOR_NAME: "skerry",
   GIT_AUTHOR_EMAIL: "skerry@localhost",
@@ -83,7 +88,7 @@ const NO_USER = {
   GIT_COMMITTER_EMAIL: "skerry@localhost",
 };
 
-/** The environment that a commit needs if Git knows no user; otherwise null. */
+/** Returns the environment that a commit needs if Git knows no user, and otherwise null. */
 export async function missingUser(folder: string): Promise<Record<string, string> | null> {
   const idents = await Promise.all(
     ["GIT_AUTHOR_IDENT", "GIT_COMMITTER_IDENT"].map((name) =>
@@ -93,7 +98,10 @@ export async function missingUser(folder: string): Promise<Record<string, string
   return idents.includes(null) ? NO_USER : null;
 }
 
-/** With the user's name, and signed if their commits are: Git servers may refuse other commits. */
+/**
+ * The commit has the user's name, and is signed if the user's commits are, because Git servers may
+ * refuse other commits.
+ */
 export async function writeCommit(
   folder: string,
   commit: { tree: string; parent: string | null; message: string; at: string },

@@ -6,11 +6,13 @@ export interface Update {
   bundle: string;
   version: string;
   platforms: readonly string[];
-  /** How many sites run each version; the key undefined stands for none. */
+  /**
+   * Counts the sites that run each version. The key undefined stands for sites without a version.
+   */
   running: ReadonlyMap<string | undefined, number>;
 }
 
-/** How many bytes of layers the sites download, by their version and platform. */
+/** Describes how many bytes of layers the sites download, by their version and platform. */
 export async function downloadLines(
   mirror: ImageMirror,
   { bundle, version, platforms, running }: Update,
@@ -44,7 +46,7 @@ interface ImageLayers {
   layers: readonly Layer[];
 }
 
-/** `whole`: without deltas. */
+/** `whole` is the size without deltas. */
 async function downloadSize(
   mirror: ImageMirror,
   images: readonly ImageLayers[],

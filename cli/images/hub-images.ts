@@ -7,7 +7,7 @@ import type { ImageMirror } from "./image-mirror.ts";
 
 const IMAGES = "/api/v1/images";
 
-/** An upload that was interrupted goes on where the hub's copy ends. */
+/** An interrupted upload resumes where the hub's copy ends. */
 export function hubImages(hub: HubClient): ImageMirror {
   return {
     name: "the hub's mirror",

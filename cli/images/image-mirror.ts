@@ -20,14 +20,19 @@ import {
 import { PACKED_DOCUMENT_MAX_BYTES } from "../../shared/source/packed-document.ts";
 import type { OpenFile } from "../../shared/source/source.ts";
 
-/** A mirror that carries images: a folder, or that of the hub. Nothing in it is trusted. */
+/**
+ * Gives access to the images in a mirror folder or in the hub's mirror. Nothing in a mirror is
+ * trusted.
+ */
 export interface ImageMirror {
-  /** For people. */
+  /** Names the mirror in messages. */
   name: string;
   open: OpenFile;
-  /** Null where there is no such file. */
+  /** Returns null if there is no such file. */
   sizeOf(path: string): Promise<number | null>;
-  /** Readers see all of the file or nothing. `onSent`: the bytes so far. */
+  /**
+   * Readers see either the whole file or nothing. `onSent` gets the number of bytes sent so far.
+   */
   put(path: string, file: string, onSent: (bytes: number) => void): Promise<void>;
   list(): Promise<ImageFile[]>;
   remove(path: string): Promise<void>;
@@ -52,13 +57,13 @@ export async function readFileOf({ open }: ImageMirror, path: string, maxBytes: 
   return file === null ? null : await readAll(file);
 }
 
-/** An index, manifest or config; null where it is missing or damaged. */
+/** Reads an index, manifest or config. Returns null if it is missing or damaged. */
 export async function readDocument(mirror: ImageMirror, digest: string): Promise<Uint8Array | null> {
   const bytes = await readFileOf(mirror, imagePath.blob(digest), DOCUMENT_MAX_BYTES);
   return bytes !== null && `sha256:${sha256Hex(bytes)}` === digest ? bytes : null;
 }
 
-/** Null where the mirror does not have the image for this platform. */
+/** Returns null if the mirror does not have the image for this platform. */
 export async function findImage(mirror: ImageMirror, digest: string, platform: string): Promise<PlatformImage | null> {
   const read = async (part: string): Promise<Uint8Array> =>
     (await readDocument(mirror, part)) ?? Promise.reject(new AppError("image", "the mirror lacks it"));
@@ -68,14 +73,14 @@ export async function findImage(mirror: ImageMirror, digest: string, platform: s
   });
 }
 
-/** The newest first. */
+/** The newest version comes first. */
 export async function versionsIn(mirror: ImageMirror, bundle: string): Promise<VersionList> {
   const path = mirrorPath.versions(bundle);
   const list = await readFileOf(mirror, path, INDEX_MAX_BYTES);
   return list === null ? [] : readVersionList(list, path);
 }
 
-/** Not verified: they only choose deltas and what to keep. */
+/** The result is not verified, because it is only used to choose deltas and the files to keep. */
 export async function imagesOfVersion(
   mirror: ImageMirror,
   bundle: string,

@@ -5,18 +5,21 @@ import { partsOf } from "../../shared/images/oci.ts";
 import { INDEX_MAX_BYTES, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
 import { type ImageMirror, imagesOfVersion, readDocument, readFileOf, versionsIn } from "./image-mirror.ts";
 
-/** Images come before their version, so a younger file may belong to one that is on its way. */
+/**
+ * Images are published before their version, so a younger file may belong to a version that is
+ * still being published.
+ */
 const YOUNG_MS = 86_400_000;
 
 export interface PruneRule {
-  /** So many versions of each bundle keep their images. */
+  /** This many of each bundle's newest versions keep their images. */
   newest: number;
-  /** So do these: the digests of versions, or their starts. */
+  /** These versions keep their images too. Each entry is a version's digest, or a prefix of it. */
   inUse: readonly string[];
   now: number;
 }
 
-/** The files that no kept version needs. */
+/** Returns the files that no kept version needs. */
 export async function unusedImageFiles(mirror: ImageMirror, { newest, inUse, now }: PruneRule): Promise<ImageFile[]> {
   const index = await readFileOf(mirror, mirrorPath.index, INDEX_MAX_BYTES);
   if (index === null) throw new AppError("not-found", "there is no mirror here", { where: mirror.name });
@@ -35,7 +38,7 @@ export async function unusedImageFiles(mirror: ImageMirror, { newest, inUse, now
       for (const image of await imagesOfVersion(mirror, bundle, version)) await keep(image.digest);
     }
   }
-  // The name of a delta begins with the layer that it leads to.
+  // The name of a delta begins with the digest of the layer that it produces.
   const isKept = (path: string): boolean => kept.has(/^images\/(?:blobs\/sha256|deltas)\/(\w+)/.exec(path)?.[1] ?? "");
   return (await mirror.list()).filter(({ path, writtenAt }) => !isKept(path) && now - Date.parse(writtenAt) > YOUNG_MS);
 }

@@ -19,24 +19,25 @@ type Image = BundleManifest["images"][number];
 export interface ImagePublisherDeps {
   mirror: ImageMirror;
   registries: Pick<RegistryClient, "openPart">;
-  /** `done` and `total`: bytes of this step. */
+  /** `done` and `total` count the bytes of this step. */
   onProgress(step: string, done: number, total: number): void;
 }
 
 export interface PublishedImages {
-  /** Bytes of new layers, and of new deltas. */
+  /** These two fields count the bytes of new layers and of new deltas. */
   layers: number;
   deltas: number;
   warnings: string[];
 }
 
-/** As for bundles, deltas lead from this many versions before. */
+/** As for bundles, deltas are made from this many preceding versions. */
 const DELTA_VERSIONS = 3;
 
 /**
- * Copies the images of a version from their registries to a mirror, with deltas from the versions
- * before. Each document comes after all that it names, so a site sees a whole image or none, and a
- * second call goes on. Throws `image`, `digest`, and the errors of registry and mirror.
+ * Copies a version's images from their registries to a mirror, with deltas from the preceding
+ * versions. Each document is written after everything that it refers to, so a site sees a whole
+ * image or none, and a second call resumes the work. Throws `image`, `digest`, and the errors of
+ * the registry and the mirror.
  */
 export async function publishImages(
   version: Version,
@@ -70,7 +71,7 @@ class ImagePublisher {
   readonly #folder: string;
   readonly #deps: ImagePublisherDeps;
 
-  /** `folder`: for the files of one layer at a time. */
+  /** `folder` holds the temporary files of one layer at a time. */
   constructor(folder: string, deps: ImagePublisherDeps) {
     this.#folder = folder;
     this.#deps = deps;
@@ -92,7 +93,7 @@ class ImagePublisher {
       }
       const [first, ...parts] = found.documents;
       const manifest = found.documents.at(-2)?.digest ?? "";
-      // With its manifest, an image has all deltas that were worth it.
+      // If the mirror has the image's manifest, it already has all deltas that were worth making.
       const bases = (await readDocument(mirror, manifest)) === null ? older : [];
       await this.#putLayers(image, platform, found.layers, bases);
       for (const part of parts.toReversed()) await this.#putDocument(part);
@@ -162,7 +163,7 @@ class ImagePublisher {
     this.result.deltas += size;
   }
 
-  /** An image that the mirror has needs no registry. */
+  /** The registry is not asked for a document that the mirror already has. */
   async #document({ ref }: Image, digest: string, kind: "manifest" | "config"): Promise<Uint8Array> {
     const { mirror, registries } = this.#deps;
     const known = await readDocument(mirror, digest);
@@ -195,7 +196,7 @@ async function save(
   });
 }
 
-/** Ends after the chunk that passes `maxBytes`. */
+/** Stops after the chunk that exceeds `maxBytes`. */
 async function* counted(
   chunks: AsyncIterable<Uint8Array>,
   maxBytes: number,

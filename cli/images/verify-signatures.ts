@@ -1,4 +1,6 @@
-/** Checks the signatures of images with the user's cosign, by the rules of bundle.yaml. */
+/**
+ * This file checks the signatures of images with the user's cosign, by the rules in bundle.yaml.
+ */
 import * as z from "zod/mini";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -13,12 +15,12 @@ import { inOneLine, runProcess } from "../run-process.ts";
 
 const AT_ONCE = 4;
 const TIMEOUT_MS = 180_000;
-/** The key comes from a commit, so there is no file to name. */
+/** The key is passed in a variable, because it comes from a commit and there is no file to name. */
 const KEY_VARIABLE = "SKERRY_COSIGN_KEY";
-/** Cosign has no exit code of its own for each of these answers. */
+/** Cosign has no distinct exit code for each of these answers, so its message is matched. */
 const NOT_SIGNED = /no signatures found|no matching (?:signatures|attestations)/;
 const SIGN_FIX = "sign this digest with `cosign sign`, or use a signed image";
-/** The types of a signature, in the format of cosign 3 and in the older one. */
+/** Matches the types of a signature in the format of cosign 3 and in the older format. */
 const SIGNATURE_TYPE =
   /^(?:https:\/\/sigstore\.dev\/cosign\/sign\/v1|(?:cosign container image|atomic container) signature)$/;
 const verifiedClaims = z.array(z.object({ critical: z.object({ type: z.string() }) }));
@@ -26,14 +28,14 @@ const verifiedClaims = z.array(z.object({ critical: z.object({ type: z.string() 
 interface Check {
   image: BundleManifest["images"][number];
   rule: CosignRule;
-  /** The text of the public key, if the rule has one. */
+  /** This is the text of the public key, if the rule has one. */
   key: string | undefined;
   where: string;
 }
 
 /**
- * Does nothing for a bundle without `cosign`. Throws the errors of all images at once: `signature`,
- * or `unreachable` if cosign could not decide.
+ * Does nothing for a bundle without `cosign`. Throws the errors of all images at once, with the
+ * code `signature`, or `unreachable` if cosign could not decide.
  */
 export async function verifyImageSignatures(
   context: CliContext,
@@ -73,7 +75,9 @@ export async function verifyImageSignatures(
   );
 }
 
-/** With the rules of the version's commit; in a clone without it, with those of the last commit. */
+/**
+ * Uses the rules in the version's source commit. A clone without that commit uses its last commit.
+ */
 export async function verifyImagesOfVersion(
   context: CliContext,
   { folder, commit }: Repository,
@@ -117,7 +121,8 @@ async function requireSignature(context: CliContext, program: string, check: Che
   const isSignature = (type: string): boolean => SIGNATURE_TYPE.test(type);
   const types = await runCosign(context, program, check);
   if (types.some(isSignature)) return;
-  // Next to an attestation in the new format, cosign does not look for a signature in the old one.
+  // If there is an attestation in the new format, cosign does not look for a signature in the old
+  // format.
   const older = await runCosign(context, program, check, "--new-bundle-format=false").catch((error: unknown) => {
     if (error instanceof AppError && error.code === "signature") return [];
     throw error;
@@ -128,7 +133,7 @@ async function requireSignature(context: CliContext, program: string, check: Che
   throw new AppError("signature", message, { where, fix: SIGN_FIX });
 }
 
-/** Returns the type of each claim that cosign has verified. */
+/** Returns the type of each signature or attestation that cosign has verified. */
 async function runCosign(
   { env, folder }: CliContext,
   program: string,
@@ -142,7 +147,7 @@ async function runCosign(
     "certificate-oidc-issuer": rule.issuer,
     "insecure-ignore-tlog": rule.transparencyLog === false,
   }).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));
-  // By digest: the tag may name other content by now.
+  // The image is named by its digest, because the tag may point to other content by now.
   const args = [
     "verify",
     "--output=json",

@@ -11,11 +11,13 @@ import { folderImages, formatBytes, type ImageMirror } from "./image-mirror.ts";
 import { publishImages } from "./publish-images.ts";
 
 export interface MirrorOptions extends HubOptions {
-  /** A folder. Without it, the hub's mirror is meant. */
+  /** Names a mirror folder. Without it, the hub's mirror is used. */
   to?: string | undefined;
 }
 
-/** The key `imageMirror` in the work tree, so that it also counts for versions that exist. */
+/**
+ * Reads `imageMirror` from the work tree, so that the setting also applies to existing versions.
+ */
 export async function imageMirrorOf(
   repository: string,
   { source }: Pick<BundleManifest, "source">,

@@ -7,15 +7,18 @@ import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";
 import { type FleetSetup, rootYaml } from "./fleet-setup.ts";
 import { FLEET_FILES, type FleetFolders } from "./write-fleet.ts";
 
-/** Whether `main` of origin has a root, as of the last fetch. Pushing it is the last step. */
+/**
+ * Returns true if origin's `main` has a root as of the last fetch. Pushing the root is the last
+ * step of the set-up.
+ */
 export async function isSetUp(repository: string): Promise<boolean> {
   const [root = null] = await findBlobs(repository, ["refs/remotes/origin/main:root/1.json"]);
   return root !== null;
 }
 
 /**
- * Throws unless repository and private folder are empty, or have only what an earlier run with the
- * same set-up wrote.
+ * Throws unless the repository and the private folder are empty, or contain only what an earlier
+ * call with the same set-up wrote.
  */
 export async function requireFreshStart({ repository, secrets }: FleetFolders, setup: FleetSetup): Promise<void> {
   const root = await readBytesOrNull(join(repository, "root/1.json"));
@@ -56,7 +59,7 @@ async function requireNoKeyFiles(repository: string): Promise<void> {
   }
 }
 
-/** A branch without commits may have any name: it is renamed. */
+/** A branch without commits may have any name, because it is renamed later. */
 async function requireMain(repository: string): Promise<void> {
   const commitOf = (ref: string) => gitTextOrNull(repository, ["rev-parse", "--verify", "--quiet", ref]);
   const [head, remote] = [await commitOf("HEAD"), await commitOf("refs/remotes/origin/main")];

@@ -5,7 +5,7 @@ import { addressProblem, httpsAddressOf } from "../../shared/http/source-address
 import { combineErrors } from "../build/error-list.ts";
 import { repositoryName } from "../git/repository.ts";
 
-/** What people say about a new fleet. */
+/** Holds the options that people give for a new fleet. */
 export interface SetupOptions {
   hub?: string;
   fleet?: string;
@@ -13,12 +13,12 @@ export interface SetupOptions {
   git?: string;
 }
 
-/** All that is decided about a new fleet. */
+/** Holds all settings of a new fleet, with the defaults filled in. */
 export interface FleetSetup {
   fleet: string;
   hub: HubAddress;
   rights: AgentRights;
-  /** Where the hub reads the fleet repository. */
+  /** The hub reads the fleet repository at this address. */
   git: string;
 }
 
@@ -27,7 +27,7 @@ interface HubAddress {
   port: number;
 }
 
-/** Only root may listen on 443, and k3s takes it for its ingress. */
+/** The default is not 443, because only root may listen there and k3s uses it for its ingress. */
 const DEFAULT_PORT = 8443;
 
 export const RIGHTS_EXPLAINED: Readonly<Record<AgentRights, readonly string[]>> = {
@@ -41,7 +41,7 @@ export const RIGHTS_EXPLAINED: Readonly<Record<AgentRights, readonly string[]>> 
   ],
 };
 
-/** `origin`: of the fleet repository. Throws `usage` for all wrong options at once. */
+/** `origin` is the fleet repository's origin. Throws `usage` for all wrong options at once. */
 export function fleetSetup(options: SetupOptions, origin: string): FleetSetup {
   const { fleet = repositoryName(origin).split("/").at(-1)?.toLowerCase() ?? "", rights = "follow" } = options;
   const hub = parseHubAddress(options.hub ?? "");
@@ -67,19 +67,19 @@ export function fleetSetup(options: SetupOptions, origin: string): FleetSetup {
   return { fleet, hub, rights, git };
 }
 
-/** `HOST`, `HOST:PORT`, or an address as a browser shows it. Null for anything else. */
+/** Parses `HOST`, `HOST:PORT`, or a URL as a browser shows it. Returns null for anything else. */
 export function parseHubAddress(text: string): HubAddress | null {
   const [, scheme, host, port] = /^(https:\/\/)?([a-z0-9][a-z0-9.-]*)(?::(\d+))?\/?$/.exec(text.toLowerCase()) ?? [];
   const number = Number(port ?? (scheme === undefined ? DEFAULT_PORT : 443));
   return host === undefined || number < 1 || number > 65_535 ? null : { host, port: number };
 }
 
-/** As the root names it. */
+/** Returns the hub's URL in the form that the root uses. */
 export function hubUrl({ host, port }: HubAddress): string {
   return `mqtts://${host}:${port}`;
 }
 
-/** The draft of the first root. */
+/** Returns the draft of the first root. */
 export function rootYaml({ fleet, hub, rights }: FleetSetup): string {
   return `# Who may sign what. After a change: skerry root rotate --from root.yaml, skerry root sign, skerry publish
 fleet: ${JSON.stringify(fleet)}
@@ -101,7 +101,10 @@ bundles: []
 `;
 }
 
-/** `digest`: of the first root. With relative paths, the folder can move to another machine. */
+/**
+ * `digest` is the first root's digest. The paths are relative, so that the folder can move to
+ * another machine.
+ */
 export function hubYaml({ fleet, hub, git }: FleetSetup, digest: string, hasGitToken: boolean): string {
   return `fleet: ${JSON.stringify(fleet)}
 dataDir: data

@@ -1,4 +1,6 @@
-/** `skerry init --new-hub`: the folder of a hub in place of one that is lost, and a root for it. */
+/**
+ * `skerry init --new-hub` creates the folder of a hub that replaces a lost hub, and a root for it.
+ */
 import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import { isMap, parseDocument } from "yaml";
@@ -20,8 +22,8 @@ import { type HubIdentity, keepHubIdentity, writeHubConfig } from "./write-fleet
 const CERTIFICATE = "keys/hub.crt";
 
 /**
- * `secrets`: the fleet's private folder. The new files wait in `hub.new` until the root is signed,
- * so an interrupted call goes on with the same key. Returns false after a dry run.
+ * `secrets` is the fleet's private folder. The new files stay in `hub.new` until the root is
+ * signed, so an interrupted call continues with the same key. Returns false after a dry run.
  */
 export async function makeNewHub(
   signing: SigningContext,
@@ -59,7 +61,7 @@ export async function makeNewHub(
   }
   await publishToGit(checkout.repository, await readRootChain(folder), null, context.journal);
   context.print(`published root ${root.number}`);
-  // A token is only for the server that it was given for.
+  // The old token is reused only for the Git server that it was given for.
   const oldToken = setup.git === oldGit ? await readTextOrEmpty(join(hub, "git-token")) : "";
   await writeHubConfig(context, staged, setup, (chain[0] ?? newest).digest, gitToken ?? (oldToken || null));
   const replaced = `${hub}.before-root-${root.number}`;
@@ -86,7 +88,9 @@ function printEffects({ context }: SigningContext, current: RootDocument, { hub,
   ]);
 }
 
-/** From the signed root, because anyone who can push can change root.yaml. */
+/**
+ * The next root is derived from the signed root, because anyone who can push can change root.yaml.
+ */
 function withHub(current: RootDocument, { hub }: FleetSetup, identity: HubIdentity, now: number): RootDocument {
   const { assign, ...others } = current.roles;
   const inUse = new Set([...Object.values(others), ...current.bundles].flatMap((role) => role?.keys ?? []));
@@ -103,7 +107,7 @@ function withHub(current: RootDocument, { hub }: FleetSetup, identity: HubIdenti
   };
 }
 
-/** With its draft, or the next `skerry root rotate` would name the old hub again. */
+/** Also updates root.yaml, or the next `skerry root rotate` would name the old hub again. */
 async function writeNextRoot(
   { context: { journal }, checkout }: SigningContext,
   file: string,

@@ -1,4 +1,7 @@
-/** A pipeline for the fleet repository: it checks pull requests, and releases `main`. */
+/**
+ * This file writes a pipeline for the fleet repository that checks pull requests and releases
+ * `main`.
+ */
 import { join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { VERSION } from "../../shared/version.ts";
@@ -8,9 +11,12 @@ import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 export const PIPELINES = ["github", "gitlab"] as const;
 export type PipelineKind = (typeof PIPELINES)[number];
 
-/** Anybody may publish a name on npm, and this job has the key. So a person names the package. */
+/**
+ * A person must name the package, because anybody may publish a name on npm and this job has the
+ * signing key.
+ */
 const INSTALL = `npm install --global "\${SKERRY_PACKAGE:?set this variable to the address of the package}"`;
-/** Helm and cosign read only the file. */
+/** The login is written to a file, because Helm and cosign do not read the variable. */
 const LOGIN = `if [ -n "$DOCKER_AUTH_CONFIG" ]; then export DOCKER_CONFIG="$(mktemp -d)"; printf %s "$DOCKER_AUTH_CONFIG" > "$DOCKER_CONFIG/config.json"; fi`;
 const PLAN = `if [ -n "$SKERRY_TOKEN" ]; then for file in $(git ls-files 'rollouts/*.yaml'); do skerry rollout plan "$file"; done; fi`;
 
@@ -123,7 +129,9 @@ const TEMPLATES: Readonly<Record<PipelineKind, { file: string; text: string; tod
   },
 };
 
-/** Replaces no file. A person commits it, because the pipeline fails until its secrets are set. */
+/**
+ * Never replaces a file. A person commits the pipeline, because it fails until its secrets are set.
+ */
 export async function writePipeline(
   context: CliContext,
   repository: string,

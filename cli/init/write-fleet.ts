@@ -16,11 +16,14 @@ import { readBytesOrNull, readText, readTextOrEmpty, writeJournaled, writeWhole 
 import { writeRoot } from "../sign/write-root.ts";
 import { type FleetSetup, hubYaml, rootYaml } from "./fleet-setup.ts";
 
-/** The keys of people, by their names in the root and in `keys/` of the fleet's private folder. */
+/**
+ * These keys belong to people. They have the same names in the root and in `keys/` of the fleet's
+ * private folder.
+ */
 const KEYS = ["root", "site", "release"];
 const SECRET_BYTES = 32;
 
-/** What `writeFleet` puts into the fleet repository. */
+/** `writeFleet` puts these files into the fleet repository. */
 export const FLEET_FILES: readonly string[] = [
   ".gitattributes",
   "root.yaml",
@@ -32,13 +35,13 @@ export const FLEET_FILES: readonly string[] = [
 
 export interface FleetFolders {
   repository: string;
-  /** For keys and the hub's files. */
+  /** This private folder holds the keys and the hub's files. */
   secrets: string;
 }
 
 /**
- * Writes keys, certificate, signed root and the folder of the hub. A key, a token or a root that
- * exists is never replaced, so an interrupted call can be repeated.
+ * Writes the keys, the certificate, the signed root and the hub's folder. An existing key, token or
+ * root is never replaced, so an interrupted call can be repeated.
  */
 export async function writeFleet(
   context: CliContext,
@@ -66,14 +69,14 @@ export async function writeFleet(
   await writeHubConfig(context, join(secrets, "hub"), setup, digest, gitToken);
 }
 
-/** What a root says of a hub. */
+/** Holds what a root says about a hub. */
 export interface HubIdentity {
   assignKey: string;
-  /** PEM. */
+  /** The certificate is in PEM format. */
   certificate: string;
 }
 
-/** Makes the key and the certificate that the folder of the hub does not have yet. */
+/** Creates the key and the certificate, unless the hub's folder already has them. */
 export async function keepHubIdentity(
   { journal, now }: CliContext,
   folder: string,
@@ -87,7 +90,7 @@ export async function keepHubIdentity(
   return { assignKey, certificate: certificatesIn(tls).join("") };
 }
 
-/** The other files in the folder of the hub. `digest`: of the first root. */
+/** Writes the remaining files of the hub's folder. `digest` is the first root's digest. */
 export async function writeHubConfig(
   { env, journal }: CliContext,
   folder: string,

@@ -10,7 +10,7 @@ export type BundleVersion = VersionContent;
 const SIGNS = { create: "+", delete: "-", change: "~" } as const;
 const VALUE_MAX_LENGTH = 200;
 
-/** What a version with `remove: true` does. */
+/** These messages say what a version with `remove: true` does. */
 export const DELETES =
   "the sites delete the objects of the bundle; volumes and namespaces stay unless `prune.allow` names them";
 
@@ -19,19 +19,25 @@ const AGENTS_STAY =
 
 const AGENT_DEPLOYMENT = `${formatRef(agentDeploymentRef(FIRST_DEPLOYMENT))}-`;
 
-/** What a version with `remove: true` does at sites that run one of these versions. */
+/** Says what a version with `remove: true` does at sites that run one of these versions. */
 export function removalEffect(running: readonly BundleVersion[], removal: BundleVersion): string {
   const names = running.flatMap((version) => compareVersions(version, removal).changes.map(({ name }) => name));
   return names.some((name) => name.startsWith(AGENT_DEPLOYMENT)) ? AGENTS_STAY : DELETES;
 }
 
-/** The objects that a site creates, changes or deletes when it goes from one version to the other. */
+/**
+ * Returns the objects that a site creates, changes or deletes when it goes from `before` to
+ * `after`.
+ */
 export function changesBetween(before: BundleVersion, after: BundleVersion): ObjectChange[] {
   const stays = (name: string) => after.manifest.remove === true && name.startsWith(AGENT_DEPLOYMENT);
   return compareVersions(before, after).changes.filter(({ name }) => !stays(name));
 }
 
-/** One line per object: `+` added, `-` removed, `~` changed, followed by its changed fields. */
+/**
+ * Returns one line for each object, marked `+` if added, `-` if removed and `~` if changed. The
+ * changed fields follow below the object.
+ */
 export function diffBundles(before: BundleVersion, after: BundleVersion): string[] {
   return changesBetween(before, after).flatMap(({ name, action, fields }) => [
     `${SIGNS[action]} ${name}`,

@@ -4,10 +4,13 @@ import { diffLines, diff as diffSchema } from "../../shared/messages/diff.ts";
 import type { HubClient } from "../hub-client.ts";
 import { formatTable } from "../output/table.ts";
 
-/** A diff can have thousands of lines. */
+/** Only a few diffs are shown, because a diff can have thousands of lines. */
 const SHOWN_DIFFS = 5;
 
-/** One row for all sites with the same dry-run result, and then the differences of each row. */
+/**
+ * Returns a table with one row for all sites with the same dry-run result, followed by the rows'
+ * diffs.
+ */
 export async function dryRunResults(hub: HubClient, { rollout, id, preview }: RunView): Promise<string[]> {
   if (preview === null) return [];
   const { rows, more, sites, of } = preview;

@@ -2,7 +2,7 @@ import type { JoinBatchView } from "../../hub/common/contract/joins.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 
 const DAY_MS = 86_400_000;
-/** Long enough to publish a root with a new certificate, and for most sites to fetch it. */
+/** This is long enough to publish a root with a new certificate, and for most sites to fetch it. */
 export const SOON_MS = 21 * DAY_MS;
 const BACKUP_MS = 2 * DAY_MS;
 export const RENEW = "renew it; a pinned one needs a new root first";
@@ -10,14 +10,14 @@ const BACK_UP = "run `skerry-hub backup`, best each day";
 
 export interface EndingSoon {
   what: string;
-  /** When it ends, or has ended. */
+  /** Says when the item expires, or when it expired. */
   until: string;
   fix: string;
 }
 
 /**
- * What an operator has to renew soon. `metrics`: the hub's text for Prometheus; empty where it has
- * none. `shown`: the end of the certificate at the hub's address.
+ * Lists what an operator has to renew soon. `metrics` is the hub's Prometheus output, or empty if
+ * it has none. `shown` is the expiry of the certificate that is served at the hub's address.
  */
 export function endingSoon(
   now: number,
@@ -54,7 +54,7 @@ export function endingSoon(
   ].map(({ until, ...rest }) => ({ ...rest, until: formatTimestamp(until) }));
 }
 
-/** Milliseconds; null where the metric is not there. */
+/** Converts a metric from seconds to milliseconds. Returns null if the metric is missing. */
 function valueOf(metrics: string, name: string): number | null {
   const line = metrics.split("\n").find((each) => each.startsWith(`${name} `));
   const seconds = Number(line?.slice(name.length + 1).split(" ")[0]);

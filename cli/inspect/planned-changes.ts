@@ -13,8 +13,8 @@ import { type BundleVersion, DELETES, diffBundles, removalEffect } from "./diff-
 import { findVersion } from "./versions.ts";
 
 /**
- * What a rollout's version changes at these sites, for each version that they run. The content
- * comes from the fleet repository in `folder`; outside of one, there are no lines.
+ * Describes what a rollout's version changes at these sites, for each version that they run. The
+ * content comes from the fleet repository in `folder`. Outside a repository, the result is empty.
  */
 export async function plannedChanges(
   folder: string,
@@ -45,7 +45,7 @@ export async function plannedChanges(
   const { platforms, hub: isAtHub = true } = (await imageMirrorOf(repository.folder, target.manifest)) ?? {};
   if (hub === null || platforms === undefined || !isAtHub) return lines;
   const counts = new Map([...running].map(([from, { length }]) => [from, length]));
-  // A limited role cannot read the mirror.
+  // Errors are ignored, because a limited role cannot read the mirror.
   const downloads = await orNull(downloadLines(hubImages(hub), { bundle, version, platforms, running: counts }));
   return [...lines, ...(downloads ?? [])];
 }

@@ -3,14 +3,14 @@ import { AppError } from "../../shared/errors.ts";
 import type { HubClient } from "../hub-client.ts";
 
 interface Wanted {
-  /** Only of this site; an empty name stands for the hub itself. */
+  /** Selects only this site's events. An empty name stands for the hub itself. */
   site?: string | undefined;
-  /** A time; the hub then sends only newer ones. */
+  /** The hub sends only the events since this time. */
   since?: string | undefined;
   isNew(event: EventView): boolean;
 }
 
-/** Oldest first. */
+/** Returns the events oldest first. */
 export async function readEvents(hub: HubClient, { site, since, isNew }: Wanted): Promise<EventView[]> {
   const found: EventView[] = [];
   try {
@@ -22,7 +22,7 @@ export async function readEvents(hub: HubClient, { site, since, isNew }: Wanted)
       before = next;
     }
   } catch (error) {
-    // A hub of version 0.1.0 does not know the parameter.
+    // A hub of version 0.1.0 does not know the parameter `since`.
     if (since === undefined || !(error instanceof AppError) || error.code !== "usage") throw error;
     return readEvents(hub, { site, isNew });
   }

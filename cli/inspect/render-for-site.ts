@@ -10,9 +10,9 @@ import { readSignedDocument } from "../sign/signed-files.ts";
 import type { VersionContent } from "./versions.ts";
 
 /**
- * The objects that a site applies, by the same code as at the site, and with its signed record. The
- * values of a rollout are not known here, and encrypted values are shown as `sealed:<hash>`. A
- * version that is not published yet needs no signatures.
+ * Renders the objects that a site applies, with the site's signed record and the same code as at
+ * the site. A rollout's values are unknown here, and encrypted values are shown as `sealed:<hash>`.
+ * A version that is not published yet needs no signatures.
  */
 export async function renderForSite(
   folder: string,
@@ -27,7 +27,7 @@ export async function renderForSite(
     throw new AppError("not-found", `site ${site} has no record`, { where, fix });
   }
   const record = verifySiteRecord(signed, site, root);
-  // A site without any committed version, and without a synced clock.
+  // The view describes a site without any committed version, and without a synchronized clock.
   const view = { record, marks: null, known: [], now: 0, synced: false };
   const verified = verifyForSite(
     version.document,
@@ -42,7 +42,7 @@ export async function renderForSite(
   return render(verifyFiles(verified, new Map(files)), { record, hubValues: {} }).objects.map(({ object }) => object);
 }
 
-/** The same root, but bundles need no signature. */
+/** Returns a copy of the root under which bundles need no signature. */
 function withoutThresholds(root: TrustedRoot): TrustedRoot {
   const bundles = root.document.bundles.map((delegation) => ({ ...delegation, threshold: 0 }));
   return { ...root, document: { ...root.document, bundles } };

@@ -1,4 +1,7 @@
-/** What stops working with the next root, and the cure. People read it before they sign. */
+/**
+ * This file says what stops working with the next root, and how to fix it. People read these
+ * warnings before they sign.
+ */
 import { join } from "node:path";
 import { parseDocument } from "yaml";
 import type { RootDocument } from "../../shared/documents/root.ts";
@@ -16,7 +19,7 @@ import { readSignedDocument, readText } from "../sign/signed-files.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { querySites } from "./site-query.ts";
 
-/** `next`: not signed yet. */
+/** `next` is not signed yet. */
 export async function rootWarnings(context: CliContext, roots: RootChain, next: TrustedRoot): Promise<string[]> {
   const folder = context.repo();
   const sites = (await readSiteRecords(folder)).flatMap(({ id, retired }) => (retired === true ? [] : id));
@@ -40,7 +43,7 @@ function returningKeys({ chain, newest }: RootChain, next: RootDocument): string
   });
 }
 
-/** Whether a site with the root `known` finds a hub of `next`. */
+/** Returns true if a site with the root `known` can find one of the hubs in `next`. */
 export function sharesHub(known: RootDocument, next: RootDocument): boolean {
   return known.hubs.some(({ url }) => hasHub(next, url));
 }
@@ -75,7 +78,7 @@ async function lostAddresses(
   ];
 }
 
-/** The number of the root by site. Empty where the hub cannot be asked. */
+/** Returns the number of each site's root. The map is empty if the hub cannot be asked. */
 async function reportedRoots(context: CliContext): Promise<ReadonlyMap<string, number>> {
   const hub = new HubClient(context, {});
   try {
@@ -90,7 +93,7 @@ async function reportedRoots(context: CliContext): Promise<ReadonlyMap<string, n
   }
 }
 
-/** The versions that rollout files name, as they were published at the last fetch. */
+/** Checks the versions that rollout files name, as they were published at the last fetch. */
 async function endedVersions(folder: string, current: TrustedRoot, next: TrustedRoot): Promise<string[]> {
   const files = (await listFolder(join(folder, "rollouts"))).filter((name) => name.endsWith(".yaml"));
   const repository = files.length === 0 ? null : await openRepository(folder).catch(() => null);

@@ -7,20 +7,20 @@ import { parseRoot, type TrustedRoot } from "../../shared/verify/root.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { validSigners } from "../sign/signers.ts";
 
-/** The newest valid root, for `skerry root show`. */
+/** Describes the newest valid root for `skerry root show`. */
 export interface RootView {
   document: RootDocument;
-  /** SHA-256 of its bytes, hex. */
+  /** This is the SHA-256 of the root's bytes, in hexadecimal. */
   digest: string;
-  /** SHA-256 of root 1, hex: the digest that sites and the hub pin. */
+  /** This is the SHA-256 of root 1 in hexadecimal, which sites and the hub pin. */
   pinned: string;
   keys: Readonly<Record<string, { type: string; fingerprint: string }>>;
   signedBy: readonly string[];
-  /** The next root, and why it is not valid yet. */
+  /** Describes the next root, and why it is not valid yet. */
   waiting: { number: number; why: string; signedBy: readonly string[] } | null;
 }
 
-/** `next`: the document after the newest valid root. */
+/** `next` is the document after the newest valid root. */
 export function rootView({ newest, chain, documents, pending }: RootChain, next: SignedDocument | null): RootView {
   const document = documents.at(-1);
   const signers = new Map([...(chain.at(-2)?.keys ?? []), ...newest.keys]);
@@ -43,7 +43,7 @@ function pendingRoot(newest: TrustedRoot, next: SignedDocument | null, pending: 
   return { number: newest.document.number + 1, why: formatError(pending), signedBy };
 }
 
-/** Empty if the document is not a valid root. */
+/** Returns an empty map if the document is not a valid root. */
 function keysIn(document: SignedDocument): ReadonlyMap<string, PublicKey> {
   try {
     return parseRoot(document).keys;
@@ -53,7 +53,7 @@ function keysIn(document: SignedDocument): ReadonlyMap<string, PublicKey> {
   }
 }
 
-/** As `ssh-keygen -l` prints it. */
+/** Returns the fingerprint as `ssh-keygen -l` prints it. */
 function fingerprint({ wire }: PublicKey): string {
   return `SHA256:${createHash("sha256").update(wire).digest("base64").replace(/=+$/, "")}`;
 }

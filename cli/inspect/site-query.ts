@@ -5,25 +5,25 @@ import { parseSelector } from "../../shared/documents/parse-selector.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { HubClient } from "../hub-client.ts";
 
-/** What is left out matches every site. */
+/** A field that is left out matches every site. */
 export interface SiteQuery {
-  /** As for `kubectl get -l`. */
+  /** The syntax is that of `kubectl get -l`. */
   selector?: string | undefined;
   conditions?: readonly Condition[] | undefined;
-  /** Sites that run it, or should. */
+  /** Selects the sites that run this bundle or should run it. */
   bundle?: string | undefined;
-  /** Sites that run it now. */
+  /** Selects the sites that run this version. */
   version?: string | undefined;
-  /** Sites that run a version with it. */
+  /** Selects the sites that run a version with this image. */
   image?: string | undefined;
-  /** Sites whose ids come after this one. */
+  /** Selects the sites whose ids sort after this id. */
   after?: string | undefined;
   atMost?: number;
 }
 
 const PER_PAGE = 1000;
 
-/** By id. */
+/** Returns the sites sorted by id. */
 export async function querySites(hub: HubClient, query: SiteQuery): Promise<SiteRow[]> {
   const { selector, conditions, bundle, version, image, after, atMost = Number.POSITIVE_INFINITY } = query;
   const limit = String(Math.min(atMost, PER_PAGE));
@@ -38,7 +38,7 @@ export async function querySites(hub: HubClient, query: SiteQuery): Promise<Site
     }
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    // Older hubs refuse the parameter, and list those that they know.
+    // Older hubs refuse the parameter `image`, and list the parameters that they know in the fix.
     const isImageUnknown = error.code === "unsupported" || /^use selector,(?!.*image)/.test(error.fix ?? "");
     if (image !== undefined && isImageUnknown)
       throw new AppError("unsupported", "this hub is too old for --image", { fix: "upgrade the hub" });
@@ -47,7 +47,9 @@ export async function querySites(hub: HubClient, query: SiteQuery): Promise<Site
   }
 }
 
-/** For hubs of version 0.1.0, which cannot filter, and do not say why a site waits. */
+/**
+ * Filters locally for hubs of version 0.1.0, which cannot filter and do not say why a site waits.
+ */
 function filterSites(
   sites: readonly SiteView[],
   { selector = "", conditions = [], bundle, version }: SiteQuery,

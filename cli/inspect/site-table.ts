@@ -17,7 +17,7 @@ export function printSites(context: CliContext, sites: readonly SiteRow[], forma
   else context.printTable(withNames(format === "wide" ? wideRows(sites) : rowsOf(sites), sites));
 }
 
-/** Adds a second column where a site has a display name. */
+/** Inserts the display names as the second column if any site has one. */
 function withNames(rows: Cell[][], sites: readonly SiteRow[]): Cell[][] {
   if (sites.every(({ displayName }) => displayName === undefined)) return rows;
   const names = ["NAME", ...sites.map(({ displayName = "-" }) => displayName)];
@@ -34,7 +34,7 @@ function rowsOf(sites: readonly SiteRow[]): Cell[][] {
   return [["SITE", "CONDITION", "BUNDLES", "WHY NOT"], ...rows];
 }
 
-/** Like `Ready,SchedulingDisabled` of kubectl. */
+/** Joins the condition and its remarks, like kubectl's `Ready,SchedulingDisabled`. */
 export function conditionOf(site: SiteView): string {
   const remarks = [
     shownCondition(site) === "rolledBack" && "rolled-back",
@@ -75,8 +75,8 @@ function wideRows(sites: readonly SiteRow[]): Cell[][] {
 }
 
 /**
- * A column for each label and each bundle, so that a spreadsheet can filter by them. New columns
- * come last, because programs read the others by their place.
+ * Each label and each bundle gets a column, so that a spreadsheet can filter by them. Add new
+ * columns at the end, because programs read the others by position.
  */
 function csvRows(sites: readonly SiteRow[]): string[][] {
   const labels = [...new Set(sites.flatMap((site) => Object.keys(site.labels)))].toSorted();
@@ -97,7 +97,8 @@ function csvRows(sites: readonly SiteRow[]): string[][] {
   ]);
   const own = ["site", "condition", "connection", "last heard", "agent", ...details];
   const last = ["why not", ...facts.map(([title]) => title)];
-  // A reader that finds columns by name must never get a label or a bundle in place of another one.
+  // Clashing titles get a prefix, so that a reader that finds columns by name never gets the wrong
+  // one.
   const labelTitles = labels.map((name) => ([...own, ...last].includes(name) ? `label ${name}` : name));
   const taken = new Set([...own, ...last, ...labels]);
   const bundleTitles = bundles.map((name) => (taken.has(name) ? `bundle ${name}` : name));
@@ -114,7 +115,7 @@ function bundlesOf({ bundles }: SiteRow): string {
   return bundles.map(bundleText).join(", ") || "-";
 }
 
-/** `pos 1.0.0 -> 1.1.0` where the site should run another version. */
+/** Returns a text such as `pos 1.0.0 -> 1.1.0` if the site should run another version. */
 export function bundleText({ bundle, version, digest, wanted }: SiteRow["bundles"][number]): string {
   const current = version ?? digest?.slice(0, 12) ?? "-";
   const next = wanted === null || wanted.digest === digest ? "" : ` -> ${wanted.version ?? wanted.digest.slice(0, 12)}`;
@@ -128,7 +129,7 @@ function problemsOf(site: SiteRow): string {
   return [...warnings, reasons].filter(Boolean).join("; ") || "-";
 }
 
-/** With the name of the bundle where the site has several. */
+/** Each reason starts with its bundle's name if the site has several bundles. */
 function reasonsOf(site: SiteRow): string {
   const { bundles } = site;
   const ofBundles = bundles.flatMap(({ bundle, why }) =>
@@ -140,7 +141,10 @@ function reasonsOf(site: SiteRow): string {
   return [causeOf(site), ...ofBundles, ...suspensions].filter((reason) => reason !== null).join("; ");
 }
 
-/** Why the site is not healthy; null where it is, or where its bundles say why. */
+/**
+ * Says why the site is not healthy. Returns null if it is healthy, or if its bundles already say
+ * why.
+ */
 export function causeOf(site: SiteRow): string | null {
   const isSaid = ownCause(site) === null && site.bundles.some(({ why }) => why !== null);
   return isSaid ? null : (site.cause?.message ?? null);

@@ -16,7 +16,10 @@ import {
 import { filesAt, type Repository, readFiles } from "../git/repository.ts";
 import { validSigners } from "../sign/signers.ts";
 
-/** A version with its content: a published one as of the last fetch, or one that was built here. */
+/**
+ * Holds a version with its content. The version was published as of the last fetch, or was built
+ * here.
+ */
 export interface VersionContent {
   state: "published" | "built";
   digest: string;
@@ -30,7 +33,9 @@ export interface VersionSummary extends VersionEntry {
   state: "published" | "built" | "published, content no longer on the branch";
 }
 
-/** Versions that were built but not published, then the published ones, the newest first. */
+/**
+ * Lists the versions that were built but not published, and then the published ones, newest first.
+ */
 export async function listVersions(repository: Repository, name: string): Promise<VersionSummary[]> {
   const history = await readHistory(repository, name);
   const published = allVersions(history).map((entry, index): VersionSummary => {
@@ -50,7 +55,10 @@ export async function listVersions(repository: Repository, name: string): Promis
   return [...built.filter(({ digest }) => published.every((other) => other.digest !== digest)), ...published];
 }
 
-/** The published version, or else the one that was built here. Throws `not-found`. */
+/**
+ * Returns the published version, or else the one that was built here. Throws `not-found` without
+ * either.
+ */
 export async function findVersion(repository: Repository, name: string, version: string): Promise<VersionContent> {
   const { folder } = repository;
   const { versions } = await readHistory(repository, name);
@@ -66,7 +74,9 @@ export async function findVersion(repository: Repository, name: string, version:
   return { state: "published", digest, manifest, document: await readSignedManifest(folder, commit), files };
 }
 
-/** Names of the keys that signed a version and may do so, and how many the root requires. */
+/**
+ * Returns the names of the authorized keys that signed a version, and how many the root requires.
+ */
 export function readSigners(
   { manifest, document }: VersionContent,
   root: TrustedRoot,

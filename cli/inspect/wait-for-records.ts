@@ -11,12 +11,13 @@ import { branchHead, findBlobs, openRepository } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
 import type { HubClient } from "../hub-client.ts";
 
-/** Three times the default `poll` of a hub. */
+/** This is three times a hub's default `poll` interval. */
 const WAIT_SECONDS = 90;
 
 /**
- * A run that starts before the hub has polled would miss the records that were just published. They
- * are pushed together, so one of them stands for all. Outside of a checkout this does nothing.
+ * A run that starts before the hub has polled would miss the records that were just published. The
+ * records are pushed together, so waiting for one of them is enough. Outside a checkout this does
+ * nothing.
  */
 export async function waitForRecords(context: CliContext, hub: HubClient): Promise<void> {
   try {

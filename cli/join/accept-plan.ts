@@ -9,38 +9,38 @@ export interface AcceptedBox {
   box: JoiningBox;
 }
 
-/** What a machine asks for that the operator must look at. */
+/** Describes a machine's request that the operator must look at. */
 export interface Notice {
-  /** Undefined where it is not known. */
+  /** This is undefined if the site is not known. */
   site: string | undefined;
   message: string;
 }
 
 export interface AcceptPlan {
   accepted: readonly AcceptedBox[];
-  /** Somebody may be trying to get in. */
+  /** Each alarm means that somebody may be trying to break in. */
   alarms: readonly Notice[];
   waiting: readonly Notice[];
-  /** Sites for which no machine has asked, and that have no record or need a new one. */
+  /** Lists the sites for which no machine has asked, and that have no record or need a new one. */
   missing: readonly string[];
 }
 
 export interface AcceptOptions {
-  /** The present records, by site. */
+  /** Holds the current records, by site. */
   records: ReadonlyMap<string, SiteRecord>;
-  /** Only these sites; empty: all. */
+  /** Limits the plan to these sites. An empty set selects all sites. */
   only: ReadonlySet<string>;
-  /** Machines with a join file that others have, too, may get secrets. */
+  /** If this is true, machines may get secrets even if they used a shared join file. */
   withSecrets: boolean;
-  /** The secret variables that a machine would get. */
+  /** Returns the secret variables that a machine would get. */
   newValues?: (machine: AcceptedBox) => readonly string[];
-  /** Sites that have a record get new keys. */
+  /** If this is true, sites that have a record get new keys. */
   replace: boolean;
-  /** Report keys of machines that were replaced. They may be stolen. */
+  /** These report keys belong to machines that were replaced, and may have been stolen. */
   replaced?: ReadonlySet<string>;
 }
 
-/** Decides which machines become sites. Nothing of what the hub says is trusted. */
+/** Decides which machines become sites. Nothing that the hub says is trusted. */
 export function planAccept(
   { sites, isShared, boxes, rejected }: Candidates,
   { records, only, withSecrets, newValues, replace, replaced = new Set() }: AcceptOptions,
@@ -97,7 +97,7 @@ export function planAccept(
   };
 }
 
-/** The plans of several batches. One site in two of them is an alarm. */
+/** Merges the plans of several batches. A site that is accepted in two of them raises an alarm. */
 export function mergePlans(plans: readonly AcceptPlan[]): AcceptPlan {
   const accepted = plans.flatMap((plan) => plan.accepted);
   const bySite = Map.groupBy(accepted, ({ row }) => row.site);
@@ -116,9 +116,10 @@ export function mergePlans(plans: readonly AcceptPlan[]): AcceptPlan {
 }
 
 /**
- * 1 after an alarm. 3, as `rollout status` for "not yet", where nothing is accepted while a machine
- * or a site waits. `isRerun`: an earlier run has done some of the sites. It ended with 0 although
- * others were missing, and so does this one.
+ * Returns 1 after an alarm. Returns 3, which also means "not yet" in `rollout status`, if nothing
+ * is accepted while a machine or a site waits. `isRerun` says that an earlier call has accepted
+ * some of the sites. That call ended with 0 although other sites were missing, and so does this
+ * one.
  */
 export function exitCodeOf({ accepted, alarms, waiting, missing }: AcceptPlan, isRerun: boolean): number {
   if (alarms.length > 0) return 1;

@@ -5,8 +5,9 @@ import type { ListedSite } from "./site-list.ts";
 const BUNDLE = "agent";
 
 /**
- * Why no rollout can upgrade the agents of these sites; null where it can. An agent gets its rights
- * when it is installed, so later it takes a person at each site, unless it follows the root.
+ * Returns the reason why no rollout can upgrade the agents of these sites, or null if one can. An
+ * agent gets its rights when it is installed, so a later fix takes a person at each site, unless
+ * the agent follows the root.
  */
 export function upgradeProblem(root: RootDocument, sites: readonly Pick<ListedSite, "bundles">[]): string | null {
   if (root.rights !== "follow" && delegationFor(root, BUNDLE)?.namespaces.includes(AGENT_NAMESPACE) !== true) {

@@ -6,10 +6,10 @@ import { type CheckedRequests, checkRequests, type ListedRequest, requireOwnFlee
 import type { JoinBatch } from "./join-files.ts";
 import type { ListedSite } from "./site-list.ts";
 
-/** Sites, and the machines that may become them. */
+/** Holds the listed sites, and the machines that may become those sites. */
 export interface Candidates extends CheckedRequests {
   sites: readonly ListedSite[];
-  /** The machines used a join file that others have, too. */
+  /** Is true if the machines used a shared join file. */
   isShared: boolean;
 }
 
@@ -23,8 +23,9 @@ export function candidatesOfBatch(
 }
 
 /**
- * A machine without a join file. A person has read its eight words there, so nothing between the
- * machine and the operator has changed its keys. Throws `not-found`.
+ * Finds a machine without a join file. A person has read the eight words at the machine, which
+ * proves that nothing between the machine and the operator has changed its keys. Throws
+ * `not-found`.
  */
 export function candidateByWords(
   row: ListedSite,

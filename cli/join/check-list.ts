@@ -5,11 +5,17 @@ import { listFirst } from "../../shared/list-first.ts";
 import { combineErrors } from "../build/error-list.ts";
 import type { ListedSite } from "./site-list.ts";
 
-/** Mistakes in a list of sites that would show only when its machines are in the shops. */
+/**
+ * This file finds mistakes in a list of sites that would otherwise show only after the machines are
+ * in the shops.
+ */
 
 type Row = Pick<ListedSite, "site" | "bundles" | "serial" | "hostname">;
 
-/** Throws `undelegated` for names that the root lacks, one letter from one that it has. */
+/**
+ * Throws `undelegated` for a bundle name that the root lacks, if it differs by one letter from a
+ * name that the root has.
+ */
 export function refuseMisspelledBundles(sites: readonly Row[], root: RootDocument, where: string): void {
   const delegated = root.bundles.map(({ pattern }) => pattern.replace(/\*$/, "")).filter((name) => name.length > 2);
   const errors = bundleNames(sites).flatMap(([name, site]) => {
@@ -23,7 +29,10 @@ export function refuseMisspelledBundles(sites: readonly Row[], root: RootDocumen
   if (errors.length > 0) throw combineErrors(errors);
 }
 
-/** `published`: names of bundles. `isShared`: all machines get the same join file. */
+/**
+ * `published` has the names of the published bundles. `isShared` says that all machines get the
+ * same join file.
+ */
 export function listWarnings(sites: readonly Row[], published: readonly string[], isShared: boolean): string[] {
   const misspelled = bundleNames(sites).flatMap(([name, site]) => {
     const meant = published.includes(name) ? undefined : closestMatch(name, published);
@@ -43,7 +52,7 @@ export function listWarnings(sites: readonly Row[], published: readonly string[]
   ];
 }
 
-/** Each name that is no pattern, with one of its sites. */
+/** Returns each bundle name that is not a pattern, with one of its sites. */
 function bundleNames(sites: readonly Row[]): [name: string, site: string][] {
   const named = sites.toReversed().flatMap(({ site, bundles }) => bundles.map((name) => [name, site] as const));
   return [...new Map(named)].filter(([name]) => !name.endsWith("*"));

@@ -5,7 +5,7 @@ import type { TrustedRoot } from "../../shared/verify/root.ts";
 import type { JoinBatch } from "./join-files.ts";
 import type { JoiningBox } from "./match-boxes.ts";
 
-/** As the hub lists it. The hub could have changed it. */
+/** Holds a request as the hub lists it. The hub could have changed the request. */
 export interface ListedRequest {
   batch: string | null;
   request: JoinRequest;
@@ -14,11 +14,11 @@ export interface ListedRequest {
 
 export interface CheckedRequests {
   boxes: readonly JoiningBox[];
-  /** Not made with the operator's join files, or for another fleet. */
+  /** These requests were not made with the operator's join files, or are for another fleet. */
   rejected: readonly { request: ListedRequest; reason: string }[];
 }
 
-/** Checks the requests of a batch with its secrets, which the hub does not have. */
+/** Checks the requests of a batch with the batch's secrets, which the hub does not have. */
 export function checkRequests(
   batch: JoinBatch,
   requests: readonly ListedRequest[],
@@ -45,7 +45,10 @@ export function checkRequests(
   return { boxes, rejected };
 }
 
-/** Throws `fleet` or `root-chain`. */
+/**
+ * Throws `fleet` if the machine asks for another fleet or batch, and `root-chain` if it has an
+ * unknown root.
+ */
 export function requireOwnFleet(
   { fleet, batch, root }: JoinStatement,
   expectedBatch: string | undefined,

@@ -4,9 +4,9 @@ import { gitText } from "../git/run-git.ts";
 const PATCHES = ["log", "--format=", "--patch", "--text", "--no-color", "--no-ext-diff", "--no-textconv"];
 
 /**
- * The report keys that these sites had before, and have no more. They come from the operator's own
- * Git history, because the hub is not trusted to forget a machine. `commits`: read only so many
- * of the last commits that changed these records.
+ * Returns the former report keys of these sites. They come from the operator's own Git history,
+ * because the hub is not trusted to forget a machine. `commits` limits how many of the last commits
+ * that changed these records are read.
  */
 export async function formerKeys(folder: string, records: readonly SiteRecord[], commits = -1): Promise<Set<string>> {
   if (records.length === 0) return new Set();

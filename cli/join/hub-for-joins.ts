@@ -3,8 +3,8 @@ import { type RootDocument, webAddressOf } from "../../shared/documents/root.ts"
 type Hub = RootDocument["hubs"][number];
 
 /**
- * The entry of the root that new machines ask. The first one may be an MQTT cluster, so the one at
- * which the operator reaches the hub counts more.
+ * Chooses the hub in the root that new machines ask. The first entry may be an MQTT cluster, so the
+ * address at which the operator reaches the hub is preferred.
  */
 export function hubForJoins(hubs: readonly Hub[], reachedAt: string | undefined): Hub | undefined {
   const secure = hubs.filter((hub) => webAddressOf(hub) !== null);

@@ -14,10 +14,10 @@ import { type ListedSite, readSiteList, renamedColumns } from "./site-list.ts";
 import { readSheet } from "./spreadsheet.ts";
 
 /**
- * The operator needs the secrets and the list of a batch again when its machines ask. They stay in
- * `joins/` of the fleet repository, but never in Git: `<batch>.csv`, and either `<batch>.yaml` or
- * one `<batch>/<site>.yaml` for each row. The meaning of a column depends on the labels of the
- * fleet, so `<batch>.labels` keeps those that it had then.
+ * The operator needs a batch's secrets and list again when its machines ask to join. They are kept
+ * in `joins/` of the fleet repository, but never in Git. A batch has `<batch>.csv`, and either
+ * `<batch>.yaml` or one `<batch>/<site>.yaml` for each row. The meaning of a column depends on the
+ * fleet's labels, so `<batch>.labels` records the labels at the time of the batch's creation.
  */
 const FOLDER = "joins";
 const SECRET_BYTES = 32;
@@ -27,21 +27,21 @@ export interface JoinBatch {
   name: string;
   sites: readonly ListedSite[];
   files: readonly JoinFile[];
-  /** Where the join files are, in the fleet repository. */
+  /** Says where the join files are in the fleet repository. */
   path: string;
-  /** What the person should know about the columns of the list. */
+  /** These notes tell the person how the list's columns are read. */
   notes: readonly string[];
 }
 
 export interface NewJoinBatch extends Omit<JoinFile, "kind" | "secret" | "site" | "bundles"> {
-  /** The list as the operator wrote it, and its name for messages. */
+  /** `csv` is the list as the operator wrote it, and `from` names the list in messages. */
   csv: string;
   from: string;
-  /** One join file for each site. */
+  /** If this is true, each site gets its own join file. */
   each: boolean;
 }
 
-/** Join files that exist stay as they are, so an interrupted call can be repeated. */
+/** Existing join files are left unchanged, so an interrupted call can be repeated. */
 export async function createJoinFiles(repository: string, batch: NewJoinBatch): Promise<JoinBatch> {
   const { csv, from, each, ...common } = batch;
   const name = common.batch;
@@ -49,7 +49,7 @@ export async function createJoinFiles(repository: string, batch: NewJoinBatch): 
   const fleetLabels = await readFleetLabels(repository);
   const sites = readSiteList(csv, from, fleetLabels);
   for (const row of sites) {
-    // A machine that replaces another one needs the rights for all that its site runs.
+    // A machine that replaces another one needs the rights for everything that its site runs.
     const record = await readSiteRecord(join(repository, "sites", `${row.site}.json`));
     row.bundles = [...new Set([...row.bundles, ...(record?.bundles ?? [])])];
   }
@@ -75,7 +75,7 @@ export async function createJoinFiles(repository: string, batch: NewJoinBatch): 
   return readJoinBatch(repository, name);
 }
 
-/** Throws `not-found` where this checkout does not have the batch. */
+/** Throws `not-found` if this checkout does not have the batch. */
 export async function readJoinBatch(repository: string, name: string): Promise<JoinBatch> {
   const list = listPath(name);
   const csv = await readBytesOrNull(join(repository, list));
@@ -95,8 +95,8 @@ export async function readJoinBatch(repository: string, name: string): Promise<J
 }
 
 /**
- * A list as 0.2.0 read it: each column that is not one of its own is a label, exactly as written.
- * Null where the batch must be of 0.3.0, whose files look the same.
+ * Reads a list as 0.2.0 did, where every unknown column is a label with exactly its title. Returns
+ * null if the batch must come from 0.3.0, whose files look the same.
  */
 async function readAsBefore(
   repository: string,
@@ -108,7 +108,7 @@ async function readAsBefore(
   const root = (await readRootChain(repository)).chain.find(({ digest }) => digest === first?.root.digest);
   const titles = readSheet(text, list, countRequired)[0]?.cells ?? [];
   const literal = titles.filter((title) => !fleetLabels.has(title.toLowerCase()));
-  // 0.2.0 refused a root with this key, and had no such column.
+  // Version 0.2.0 refused a root with `rights`, and had no column `displayName`.
   if (root?.document.rights !== undefined || titles.includes("displayName")) return null;
   try {
     const sites = readSiteList(text, list, new Set([...fleetLabels, ...literal]));
@@ -124,7 +124,7 @@ async function readAsBefore(
   }
 }
 
-/** Names of the batches in this checkout. */
+/** Returns the names of the batches in this checkout. */
 export async function listJoinBatches(repository: string): Promise<string[]> {
   return (await listFolder(join(repository, FOLDER))).flatMap((file) => /^([^.]+)\.csv$/.exec(file)?.[1] ?? []);
 }

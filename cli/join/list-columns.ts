@@ -1,9 +1,9 @@
 import { editDistance } from "../../shared/closest-match.ts";
 import { labelKey } from "../../shared/documents/schema-types.ts";
 
-/** What the header of a list of sites means. */
+/** This file interprets the header of a list of sites. */
 
-/** With their other spellings, in lower case and without spaces or punctuation. */
+/** Each field lists its other spellings, in lower case and without spaces or punctuation. */
 const FIELDS = {
   site: ["siteid", "id"],
   bundles: ["bundle"],
@@ -13,25 +13,31 @@ const FIELDS = {
   displayName: ["shopname", "storename"],
   address: [],
 } as const satisfies Record<string, readonly string[]>;
-/** Labels that Skerry itself reads. */
+/** Skerry itself reads these labels. */
 const LABELS = { zone: ["timezone", "tz"], lat: ["latitude"], lon: ["longitude", "lng"] } as const;
 const SPELLINGS: Readonly<Record<string, readonly string[]>> = { ...FIELDS, ...LABELS };
-/** As labels, they would leave a machine unchecked, or a site without its secrets. */
+/**
+ * If a misspelling of these became a label, a machine would go unchecked, or a site would lack its
+ * secrets.
+ */
 const EASILY_MISSPELLED = ["serial", "hostname", "groups"];
 
 export type Field = keyof typeof FIELDS;
 export type Column = { field: Field; label?: never } | { field?: never; label: string };
 
-/** How many of the columns that each list needs are among these. */
+/** Counts how many of the required columns this header has. */
 export function countRequired(header: readonly string[]): number {
   return ["site", "bundles"].filter((field) => header.some((title) => meaningOf(title, header) === field)).length;
 }
 
-/** A text is why the column cannot be read. `fleetLabels`: the labels that sites have already. */
+/**
+ * Returns a string with the reason if the column cannot be read. `fleetLabels` are the labels that
+ * sites already have.
+ */
 export function columnOf(title: string, header: readonly string[], fleetLabels: ReadonlySet<string>): Column | string {
   const exact = /^label: ?(.*)$/i.exec(title)?.[1] ?? (fleetLabels.has(title) ? title : undefined);
   const meaning = meaningOf(title, header);
-  // These never were labels, whatever labels the fleet has.
+  // These columns are never labels, whatever labels the fleet has.
   const isReserved = ["site", "bundles", ...EASILY_MISSPELLED].includes(title.toLowerCase());
   const ofFleet = fleetLabels.has(title.toLowerCase())
     ? title.toLowerCase()
@@ -43,7 +49,7 @@ export function columnOf(title: string, header: readonly string[], fleetLabels: 
   if ((exact ?? ofFleet) === undefined && similar !== undefined) {
     return `the column ${title} is ambiguous: name it ${similar}, or label:${title.toLowerCase()} if it is a label`;
   }
-  // A capital inside of a name, as in `storeType`, is meant.
+  // A capital letter inside a name, as in `storeType`, is intentional and is kept.
   const label = exact ?? ofFleet ?? (/[a-z][A-Z]/.test(title) ? title : title.toLowerCase());
   if (label === "" || labelKey.safeParse(label).success) return { label };
   const example =
@@ -54,13 +60,13 @@ export function columnOf(title: string, header: readonly string[], fleetLabels: 
   return `the column ${title} cannot be a label: write a name such as ${example}, or delete the column`;
 }
 
-/** Says how a column is read; null if its title says that already. */
+/** Says how a column is read, or returns null if its title already says that. */
 export function describeColumn({ title, field, label }: Column & { title: string }): string | null {
   if (field !== undefined) return simplify(title) === simplify(field) ? null : `${title} is read as ${field}`;
   return title === label || /^label:/i.test(title) ? null : `${title} is read as the label ${label}`;
 }
 
-/** Another spelling counts only where the header does not have the name itself. */
+/** Another spelling counts only if the header does not have the name itself. */
 function meaningOf(title: string, header: readonly string[]): string | undefined {
   const word = simplify(title);
   return Object.entries(SPELLINGS).find(([name, others]) => {

@@ -1,20 +1,22 @@
 import type { JoinStatement } from "../../shared/messages/join.ts";
 import type { ListedSite } from "./site-list.ts";
 
-/** A machine that asks to join. Its statement is verified. */
+/** Describes a machine that asks to join, and whose statement is verified. */
 export interface JoiningBox {
   statement: JoinStatement;
   firstSeen: string;
 }
 
 export interface MatchedBoxes {
-  /** Exactly one machine for the row. */
+  /** Each of these rows has exactly one machine. */
   matched: readonly { row: ListedSite; box: JoiningBox }[];
-  /** Several machines for one row, or one key for several rows: none of them is accepted. */
+  /**
+   * These rows have several machines, or share one key with other rows. None of them is accepted.
+   */
   contested: readonly { row: ListedSite; boxes: readonly JoiningBox[]; reason: string }[];
-  /** Machines that are none of the listed sites. */
+  /** These machines match none of the listed sites. */
   unmatched: readonly { box: JoiningBox; reason: string }[];
-  /** Rows for which no machine has asked. */
+  /** No machine has asked to be the site of these rows. */
   missing: readonly ListedSite[];
 }
 
@@ -60,13 +62,15 @@ export function matchBoxes(rows: readonly ListedSite[], boxes: readonly JoiningB
   return { matched, contested, unmatched, missing: rows.filter((row) => !byRow.has(row)) };
 }
 
-/** A machine fits a row with which it has one of these in common. */
+/** A machine fits a row if they have one of these names in common. */
 function namesOf({ site, serial, hostname }: Pick<JoinStatement, "site" | "serial"> & { hostname?: string }): string[] {
   const names = { site, serial: serial?.toLowerCase(), hostname: hostname?.toLowerCase() };
   return Object.entries(names).flatMap(([kind, name]) => (name === undefined ? [] : [`${kind} ${name}`]));
 }
 
-/** The first thing in which a machine differs from its row; null if there is none. */
+/**
+ * Describes the first difference between a machine and its row, or returns null if there is none.
+ */
 function mismatch(row: ListedSite, { site, serial, hostname }: JoinStatement): string | null {
   if (site !== undefined && site !== row.site) return `it asks to be ${site}, but the list has it as ${row.site}`;
   if (row.serial !== undefined && !equalNames(row.serial, serial)) {

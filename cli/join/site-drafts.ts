@@ -7,7 +7,7 @@ import type { SiteDraft } from "../sign/write-site-records.ts";
 import type { AcceptedBox } from "./accept-plan.ts";
 import type { ListedSite } from "./site-list.ts";
 
-/** The draft that gives this record again. A draft has no secret values. */
+/** Returns the draft that produces this record again. A draft has no secret values. */
 export function draftOf({ id, labels, bundles, reportKeys, box, groups, floors, ...record }: SiteRecord): SiteDraft {
   const { displayName, address } = descriptionOf(record.values);
   const values = withDescription(withSecrets(record.values, NO_SECRETS), {
@@ -28,12 +28,12 @@ export function draftOf({ id, labels, bundles, reportKeys, box, groups, floors, 
   };
 }
 
-/** What the record says of a site, as a row of a list. */
+/** Converts a site record to a row of a list. */
 export function rowOf({ id: site, labels, bundles, groups }: SiteRecord): ListedSite {
   return { site, labels, bundles, groups: Object.keys(groups) };
 }
 
-/** A record that exists keeps what the list does not say. */
+/** An existing record keeps the settings that the list does not give. */
 export function draftFor({ row, box }: AcceptedBox, present: SiteRecord | undefined): SiteDraft {
   const { site: id, labels, bundles, groups } = row;
   const { reportKey, box: boxKey, hostname, serial } = box.statement;
@@ -55,8 +55,9 @@ export function draftFor({ row, box }: AcceptedBox, present: SiteRecord | undefi
 }
 
 /**
- * Floors for the empty disk of a new machine: what the old one had reached. They never go down, and
- * are not above the version that the site runs, which may have gone back.
+ * Returns the floors that the old machine had reached, for the empty disk of a new machine. The
+ * floors never go down, and never exceed the version that the site runs, which may have been rolled
+ * back.
  */
 export function reachedFloors({ id, floors }: SiteRecord, { sites, versions }: FleetExport): SiteRecord["floors"] {
   const reached = new Map(Object.entries(floors));

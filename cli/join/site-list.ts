@@ -7,10 +7,10 @@ import { combineErrors } from "../build/error-list.ts";
 import { type Column, columnOf, countRequired, describeColumn, type Field, labelValueOf } from "./list-columns.ts";
 import { isFormula, readSheet, type SheetRow } from "./spreadsheet.ts";
 
-/** One row of the operator's list of sites. */
+/** Holds one row of the operator's list of sites. */
 export interface ListedSite {
   site: string;
-  /** What the machine must report. Left out: anything. */
+  /** The machine must report this serial number and hostname. A missing field matches any value. */
   serial?: string;
   hostname?: string;
   displayName?: string;
@@ -20,10 +20,12 @@ export interface ListedSite {
   labels: Labels;
 }
 
-/** What vendors leave in the firmware of machines without a serial number. */
+/**
+ * Matches the placeholders that vendors leave in the firmware of machines without a serial number.
+ */
 const PLACEHOLDER_SERIAL =
   /^(?:to be filled by o\.?e\.?m\.?|default string|system serial number|not specified|not applicable|none|n\/a|unknown|invalid|oem|0+|1234567890?|123456789|x+|\.+|-+)$/i;
-/** Long numbers, as a spreadsheet saves them if their cells are not formatted as text. */
+/** Matches long numbers as a spreadsheet saves them if their cells are not formatted as text. */
 const SHORTENED_NUMBER = /^\d+(?:[.,]\d+)?e\+\d+$/i;
 
 const listedSite = z.strictObject({
@@ -55,14 +57,14 @@ export function readSiteList(text: string, file: string, fleetLabels: ReadonlySe
   return readRows(text, file, fleetLabels, ["site", "bundles"]).sites;
 }
 
-/** The columns that are read under another name, one sentence each. */
+/** Returns one sentence for each column that is read under another name. */
 export function renamedColumns(text: string, file: string, fleetLabels: ReadonlySet<string>): string[] {
   return readRows(text, file, fleetLabels, ["site"]).columns.flatMap((column) => describeColumn(column) ?? []);
 }
 
 /**
- * The label columns of a list, by site; null for an empty cell. It needs no column `bundles`.
- * `unread`: the titles of all other columns.
+ * Returns the label columns of a list by site, with null for an empty cell. The list needs no
+ * column `bundles`. `unread` has the titles of all other columns.
  */
 export function readLabelList(
   text: string,

@@ -4,19 +4,19 @@ import { AppError } from "../../shared/errors.ts";
 export interface SheetRow {
   cells: string[];
   line: number;
-  /** The columns of the cells that have lost spaces at their ends, because they have no quotes. */
+  /** Lists the columns whose unquoted cells have lost leading or trailing spaces. */
   trimmed: number[];
 }
 
 const DELIMITERS = [",", ";", "\t", "|"];
-/** So many lines are searched for the header. */
+/** This many lines are searched for the header. */
 const TITLE_LINES = 30;
 
 /**
- * Reads a CSV file as spreadsheets save it. Lines above the header, such as a title or `sep=;`, and
- * empty rows are left out. The header is the line and delimiter with the highest `rateHeader`, and
- * is the first row of the result. The result is empty if no line is rated above 0.
- * `clean` gives the text of a cell.
+ * Reads a CSV file as spreadsheets save it. Empty rows and lines above the header, such as a title
+ * or `sep=;`, are left out. The header is the line and delimiter that `rateHeader` rates highest,
+ * and becomes the first row of the result. The result is empty if no line is rated above 0. `clean`
+ * converts a cell to its text.
  */
 export function readSheet(
   text: string,
@@ -24,7 +24,7 @@ export function readSheet(
   rateHeader: (cells: string[]) => number,
   clean: (cell: string) => string = textOf,
 ): SheetRow[] {
-  // Each line keeps its end, which may be part of a quoted cell.
+  // Each line keeps its line ending, which may be part of a quoted cell.
   const lines = text.replace(/^\u{feff}/u, "").split(/(?<=\n|\r(?!\n))/);
   const [header] = lines
     .slice(0, TITLE_LINES)
@@ -36,7 +36,7 @@ export function readSheet(
     )
     .toSorted((a, b) => b.rating - a.rating);
   if (header === undefined || header.rating === 0) return [];
-  // Empty lines in place of the title keep the numbers of the others.
+  // The title lines are replaced with empty lines, so that the other lines keep their numbers.
   const table = lines.map((line, index) => (index < header.index ? "\n" : line)).join("");
   try {
     const rows = parse(table, {
@@ -69,12 +69,12 @@ function trimmedColumns(row: string, delimiter: string): number[] {
   return cells.flatMap(([, bare = ""], column) => (bare === bare.trim() ? [] : column));
 }
 
-/** A formula, or the error of one, such as `#N/A`. */
+/** Returns true for a formula, or for a formula's error such as `#N/A`. */
 export function isFormula(cell: string): boolean {
   return /^(?:=|#(?:N\/A|NV|[A-Z/0]+[!?])$)/.test(cell);
 }
 
-/** People write `="0047"` or `'0047` to keep the zeros of a number. */
+/** People write `="0047"` or `'0047` to keep the leading zeros of a number. */
 function textOf(cell: string): string {
   const text = cell.replaceAll(/\s+/g, " ").trim().normalize();
   return /^="([^"]*)"$/.exec(text)?.[1] ?? text.replace(/^'(?=[\d+=@-])/, "");

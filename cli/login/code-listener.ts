@@ -1,7 +1,7 @@
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 
-/** Waits on this machine until a browser brings a code: `GET /CHALLENGE?code=CODE`. */
+/** Listens on this machine until a browser delivers a code with `GET /CHALLENGE?code=CODE`. */
 export class CodeListener {
   readonly port: number;
   readonly code: Promise<string>;
@@ -13,7 +13,7 @@ export class CodeListener {
     this.code = code;
   }
 
-  /** Other pages can send requests here, too, but they do not know the challenge. */
+  /** Other web pages can send requests here too, but they do not know the challenge. */
   static async start(challenge: string): Promise<CodeListener> {
     const { promise, resolve } = Promise.withResolvers<string>();
     const server = createServer((request, response) => {

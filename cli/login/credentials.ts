@@ -5,12 +5,12 @@ import { fleetFolder, privatePath } from "../private-folder.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 
 /**
- * How a person is known to a hub: by the token that they name, or else by `skerry login`, or else
- * by the shared token that `skerry init` made.
+ * A person authenticates with the first of these that exists: a token that they name, the session
+ * of `skerry login`, or the shared token that `skerry init` made.
  */
 export type Credentials = { kind: "token" | "session" | "shared"; secret: string } | { kind: "none" };
 
-/** `namedBy`: the first root of the fleet whose newest root names this address. */
+/** `namedBy` is the first root of the fleet whose newest root names this address. */
 export async function readCredentials(
   url: string,
   tokenFile: string | undefined,
@@ -32,19 +32,25 @@ export async function readCredentials(
   return { kind: "none" };
 }
 
-/** Null unless `skerry init` on this machine has set up the fleet with this first root. */
+/**
+ * Returns the token's file only if `skerry init` on this machine set up the fleet with this first
+ * root.
+ */
 async function tokenOfInit({ document, digest }: TrustedRoot, env: CliContext["env"]): Promise<string | null> {
   const folder = fleetFolder(env, document.fleet);
   const isOwn = folder !== null && (await readTextOrEmpty(join(folder, "hub/hub.yaml"))).includes(digest);
   return isOwn ? join(folder, "hub/token") : null;
 }
 
-/** By the address of the hub, so that no other server gets the token. */
+/** The file is named after the hub's address, so that no other server gets the token. */
 export function sharedTokenFile(url: string, env: CliContext["env"]): string | null {
   return privatePath(env, "tokens", encodeURIComponent(new URL(url).href));
 }
 
-/** Where `skerry login` keeps its session at this hub. Null for a user without a home folder. */
+/**
+ * Returns the file in which `skerry login` keeps its session for this hub, or null for a user
+ * without a home folder.
+ */
 export function sessionFile(url: string, env: CliContext["env"]): string | null {
   return privatePath(env, "sessions", encodeURIComponent(new URL(url).href));
 }

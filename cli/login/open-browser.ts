@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import type { CliContext } from "../context.ts";
 
-/** Over SSH, a browser would open at another screen, or nowhere. */
+/** Over SSH, a browser would open on another screen, or not at all. */
 export function hasBrowser({
   SSH_CONNECTION: ssh,
   DISPLAY: x11,
@@ -10,11 +10,13 @@ export function hasBrowser({
   return !ssh && (process.platform === "darwin" || Boolean(x11 || wayland));
 }
 
-/** Opens the address. The answer may never come; false: there is no browser after all. */
+/**
+ * Opens the URL. The promise resolves to false if no browser could be opened, and otherwise never.
+ */
 export function openBrowser(url: string, env: CliContext["env"]): Promise<boolean> {
   return new Promise((resolve) => {
     const program = process.platform === "darwin" ? "open" : "xdg-open";
-    // The browser stays when this command ends.
+    // The browser is detached, so that it stays open when this command ends.
     const child = spawn(program, [url], { env, stdio: "ignore", detached: true });
     child.on("error", () => resolve(false));
     child.on("exit", (code) => code !== 0 && resolve(false));

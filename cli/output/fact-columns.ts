@@ -20,20 +20,20 @@ export const WIDE_FACTS: readonly FactColumn[] = [
   ["KUBERNETES", ofNodes("kubernetes")],
 ];
 
-/** Each title has a space, so that no label and no bundle can have the same. */
+/** Each title contains a space, so that it cannot clash with the name of a label or a bundle. */
 export const CSV_FACTS: readonly FactColumn[] = [
   ["node count", nodeCount],
   ["nodes not ready", notReady],
   ...NODE_TRAITS.map((trait): FactColumn => [`node ${trait}`, ofNodes(trait)]),
   ["disk free percent", leastFree],
   ["certificate ends", ({ certificateEnds = "" }) => certificateEnds],
-  // A spreadsheet would get a number with a minus as text.
+  // The sign is dropped, because a spreadsheet would receive a negative number as text.
   ["clock error seconds", ({ clockErrorSeconds }) => `${Math.abs(clockErrorSeconds)}`],
   ["root number", ({ root }) => `${root}`],
   ["machine warnings", ({ warnings }) => warnings.map(({ message }) => message).join("; ")],
 ];
 
-/** None where no site reports facts. */
+/** Returns no columns if no site reports facts. */
 export function factColumns(columns: readonly FactColumn[], sites: readonly SiteRow[]): readonly FactColumn[] {
   return sites.some(({ facts }) => facts !== undefined) ? columns : [];
 }

@@ -1,6 +1,6 @@
 import type { Journal } from "../../shared/ports.ts";
 
-/** Faster commands show nothing. */
+/** Commands that finish faster show no progress. */
 const SHOW_AFTER_MS = 1_000;
 const REDRAW_MS = 500;
 const BAR_WIDTH = 20;
@@ -8,36 +8,37 @@ const BAR_WIDTH = 20;
 const LINE_WIDTH = 79;
 const CLEAR_LINE = "\r\u001b[K";
 
-/** What people count, by the effect in the journal. */
+/** Maps the effects in the journal to the counts that people see. */
 const COUNTED: Readonly<Record<string, string>> = {
   "build.write": "files written",
   "sign.write": "signatures written",
 };
 
 /**
- * One line in a terminal about work that takes longer than a second, such as `building pos, 3 s` or
- * `signing, 12 s, signatures written: 340`. It disappears when the work is done.
+ * Shows one line in a terminal for work that takes longer than a second, such as
+ * `building pos, 3 s` or `signing, 12 s, signatures written: 340`. The line disappears when the
+ * work is done.
  */
 export class Progress {
   readonly #write: ((text: string) => void) | undefined;
   #label = "";
-  /** Replaces the rest of the line. */
+  /** If a bar is set, it replaces the label and the counts. */
   #bar = "";
-  /** Commands may do several things at once. */
+  /** This is a count, because commands may do several things at once. */
   #running = 0;
   #startedAt = 0;
   #counts = new Map<string, number>();
   #drawnAt = 0;
   #isShown = false;
 
-  /** `write`: to a terminal; left out where there is none. */
+  /** `write` writes to a terminal. It is undefined if there is no terminal. */
   constructor(write: ((text: string) => void) | undefined) {
     this.#write = write;
   }
 
   /**
-   * `mayPrompt`: Git or ssh-keygen may ask for a password during this work. Then the line is drawn
-   * only when something was counted, because a timer would draw over the question.
+   * `mayPrompt` says that Git or ssh-keygen may ask for a password during this work. The line is
+   * then drawn only when something was counted, because a timer would draw over the prompt.
    */
   async during<T>(label: string, work: () => Promise<T>, { mayPrompt = false } = {}): Promise<T> {
     if (this.#write === undefined) return work();
@@ -59,14 +60,14 @@ export class Progress {
     }
   }
 
-  /** Until the work of `during` ends. `share`: from 0 to 1. */
+  /** Shows a bar until the work of `during` ends. `share` ranges from 0 to 1. */
   showBar(share: number, words: string): void {
     const done = Math.min(1, share || 0);
     const bar = "#".repeat(Math.floor(done * BAR_WIDTH)).padEnd(BAR_WIDTH, ".");
     this.#bar = `[${bar}] ${Math.floor(done * 100)} % ${words}`.slice(0, LINE_WIDTH);
   }
 
-  /** Counts effects in addition to what `journal` does. */
+  /** Wraps the journal so that its effects are also counted for the progress line. */
   counting(journal: Journal): Journal {
     return (effect, place) => {
       const what = COUNTED[effect];
@@ -79,7 +80,7 @@ export class Progress {
     };
   }
 
-  /** Before other output. */
+  /** Call this before printing other output. */
   clear(): void {
     if (this.#isShown) this.#write?.(CLEAR_LINE);
     this.#isShown = false;

@@ -1,14 +1,14 @@
 import { styleText } from "node:util";
 import { plainText } from "../../shared/plain-text.ts";
 
-/** What standard output is connected to. */
+/** Describes the terminal that standard output is connected to. */
 export interface Terminal {
   columns: number;
   hasColour: boolean;
 }
 
 export type Tone = "good" | "bad" | "warn" | "moving" | "quiet";
-/** A cell that is coloured in a terminal. */
+/** A cell with a tone is coloured in a terminal. */
 export type Cell = string | { text: string; tone: Tone };
 
 const GAP = 2;
@@ -17,8 +17,9 @@ const MIN_WIDTH = 8;
 const COLOURS = { good: "green", bad: "red", warn: "yellow", moving: "cyan", quiet: "gray" } as const;
 
 /**
- * Rows as lines, with each column as wide as its widest cell. In a terminal the widest columns are
- * cut until a row fits on a line, but never the first, which names the row.
+ * Formats rows as lines, with each column as wide as its widest cell. In a terminal, the widest
+ * columns are truncated until a row fits on a line. The first column names the row, so it is never
+ * truncated.
  */
 export function formatTable(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
   const texts = rows.map((row) => row.map((cell) => plainText(textOf(cell))));
@@ -35,7 +36,7 @@ export function formatTable(rows: readonly (readonly Cell[])[], terminal?: Termi
   });
 }
 
-/** Names with their text. In a terminal, long texts continue below their first line. */
+/** Formats names with their texts. In a terminal, long texts continue below their first line. */
 export function formatDetails(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
   const names = rows.map(([name = ""]) => plainText(textOf(name)));
   const indent = Math.max(0, ...names.map(displayWidth)) + GAP;
@@ -49,9 +50,12 @@ export function formatDetails(rows: readonly (readonly Cell[])[], terminal?: Ter
   );
 }
 
-/** Columns of a text in a terminal: two for an ideograph or an emoji, none for an accent. */
+/**
+ * Returns the width of a text in terminal columns. An ideograph or an emoji takes two columns, and
+ * a combining accent takes none.
+ */
 export function displayWidth(text: string): number {
-  // The most frequent case.
+  // Plain ASCII is the most common case, so it has a fast path.
   if (/^[\x20-\x7e]*$/.test(text)) return text.length;
   return [...text].reduce((sum, char) => {
     if (/[\p{M}\u200b-\u200d]/u.test(char)) return sum;

@@ -10,7 +10,7 @@ const TONES: Readonly<Partial<Record<PageTone, Tone>>> = {
   unknown: "warn",
 };
 
-/** A cell with the colour that the hub's page gives it. */
+/** Returns a cell with the same colour that the web UI uses. */
 export function toned(text: string, tone: PageTone): Cell {
   const known = TONES[tone];
   return known === undefined ? text : { text, tone: known };

@@ -22,11 +22,11 @@ import { type BranchUpdate, writeBlobs, writeCommit, writeTree } from "../git/wr
 import { versionTaken } from "./trust-documents.ts";
 
 /**
- * After so many versions, the branch restarts with a new first commit, because a new site fetches
- * the whole history. The price: a site with an old history then fetches one version as a whole.
+ * After this many versions the branch restarts with a new first commit, because a new site fetches
+ * the whole history. In return, a site with the old history has to fetch one version in full.
  */
 const VERSIONS_PER_BRANCH = 100;
-/** Versions that a restarted branch keeps, for sites that are still assigned one of them. */
+/** A restarted branch keeps this many versions, for sites that are still assigned one of them. */
 const KEPT_VERSIONS = 3;
 
 /** Verifies and renders a built version as the sites do. Returns its digest. */
@@ -39,14 +39,18 @@ export function verifyStaged({ manifest, document, files }: StagedBundle, root: 
     throw new AppError("digest", "the file changed after the build", { where: `files/${path}`, fix });
   });
   const bundle = verifyFiles(verified, new Map(contents.map((file) => [file.sha256, file])));
-  // Some variables get their value from the site record only, and there is no site here.
+  // Some variables get their value only from a site record, so sample values stand in for them
+  // here.
   const variables = withSampleDefaults(allVariables(manifest.variables, manifest.secretVariables));
   const complete = { ...bundle, manifest: { ...bundle.manifest, variables, secretVariables: [] } };
   render(complete, { record: { id: "", labels: {}, values: {} }, hubValues: {} });
   return verified.digest;
 }
 
-/** The commit to push for a version; null if it is published. A restart needs a force push. */
+/**
+ * Returns the commit to push for a version, or null if the version is already published. A restart
+ * of the branch needs a force push.
+ */
 export async function prepareBundleBranch(
   repository: Repository,
   staged: StagedBundle,

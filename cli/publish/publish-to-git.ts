@@ -10,13 +10,13 @@ import { prepareTrustBranches } from "./trust-branches.ts";
 import type { LeftOut } from "./trust-documents.ts";
 
 export interface PublishResult {
-  /** Branches that changed. */
+  /** Lists the branches that changed. */
   branches: string[];
   leftOut: LeftOut;
   warnings?: string[];
 }
 
-/** Pushes the signed documents, and the version if there is one. Local branches stay. */
+/** Pushes the signed documents, and the version if there is one. Local branches are not changed. */
 export async function publishToGit(
   repository: Repository,
   roots: RootChain,

@@ -17,8 +17,8 @@ import { isAtOrigin, reserveNumber } from "./reserve-number.ts";
 import { compareWithPublished, readTrustDocuments, versionTaken } from "./trust-documents.ts";
 
 /**
- * Writes the signed documents, and a bundle version if there is one, to the folder of a mirror.
- * Readers start at the index, which is written last, so an interrupted run publishes nothing.
+ * Writes the signed documents, and a bundle version if there is one, to a mirror's folder. Readers
+ * start at the index, which is written last, so an interrupted call publishes nothing.
  */
 export async function publishToMirror(
   repository: Repository,
@@ -46,7 +46,7 @@ export async function publishToMirror(
   });
 }
 
-/** Documents that the mirror does not have yet, or with fewer signatures. */
+/** Returns the documents that the mirror does not have yet, or has with fewer signatures. */
 async function changedDocuments(mirror: MirrorFolder, documents: readonly TrustDocument[]): Promise<TrustDocument[]> {
   const changed: TrustDocument[] = [];
   for (const document of documents) {
@@ -56,7 +56,8 @@ async function changedDocuments(mirror: MirrorFolder, documents: readonly TrustD
     const result = compareWithPublished(document, published?.body ?? null);
     if (result === "stays") continue;
     const kept = result === "added" && published !== null ? published.signatures : [];
-    // Key names become parts of paths, and anyone may have written to the mirror.
+    // Key names are validated because they become parts of paths, and anyone may have written to
+    // the mirror.
     const named = [...kept].filter(([key]) => dnsLabel.safeParse(key).success);
     const merged: SignedDocument = { body: signed.body, signatures: new Map([...named, ...signed.signatures]) };
     if (published === null || !packDocument(merged).equals(packDocument(published))) {
@@ -66,7 +67,10 @@ async function changedDocuments(mirror: MirrorFolder, documents: readonly TrustD
   return changed;
 }
 
-/** Changed parts of the index, under the names of the Git branches with the same content. */
+/**
+ * Returns the changed parts of the index, under the names of the Git branches with the same
+ * content.
+ */
 function changedBranches(before: MirrorIndex, after: MirrorIndex): string[] {
   const entriesOf = ({ bundles, sites, trust }: MirrorIndex) =>
     new Map<string, string>([
@@ -78,7 +82,10 @@ function changedBranches(before: MirrorIndex, after: MirrorIndex): string[] {
   return [...entriesOf(after)].flatMap(([name, id]) => (old.get(name) === id ? [] : [name]));
 }
 
-/** Throws `equivocation` if the version does not belong to the history of the others. */
+/**
+ * Throws `equivocation` if the version does not fit into the history of the mirror's other
+ * versions.
+ */
 async function isListed(
   mirror: MirrorFolder,
   { manifest, document }: StagedBundle,

@@ -15,9 +15,9 @@ export function isAtOrigin(history: SignedHistory, { document }: StagedBundle): 
 }
 
 /**
- * Keeps other versions from getting the number of one that goes only to a folder: a site that has
- * seen one of them would refuse the other. A stick is often written without a network, so a failure
- * of origin is only a warning. Throws `equivocation` and `busy`.
+ * Reserves the number of a version that goes only to a folder, because a site that has seen one of
+ * two versions with the same number would refuse the other. A USB drive is often written without a
+ * network, so a failure to reach origin is only a warning. Throws `equivocation` and `busy`.
  */
 export async function reserveNumber(
   repository: Repository,

@@ -5,9 +5,7 @@ import { type BranchUpdate, writeBlobs, writeCommit, writeTree } from "../git/wr
 import type { RootChain } from "../sign/root-chain.ts";
 import { compareWithPublished, type LeftOut, readTrustDocuments } from "./trust-documents.ts";
 
-/**
- * New commits for the branches `trust` and `sites-<h>`. Documents that are not valid are left out.
- */
+/** Creates new commits for the branches `trust` and `sites-<h>`. Invalid documents are left out. */
 export async function prepareTrustBranches(
   repository: Repository,
   roots: RootChain,
@@ -19,7 +17,7 @@ export async function prepareTrustBranches(
   return { updates: updates.filter((update) => update !== null), leftOut };
 }
 
-/** The branches that `skerry publish` would change. */
+/** Returns the branches that `skerry publish` would change. */
 export async function unpublishedBranches(repository: Repository, roots: RootChain): Promise<string[]> {
   const branches = [...(await readTrustDocuments(repository.folder, roots)).branches];
   const trees = await Promise.all(branches.map(([branch, documents]) => nextTree(repository, branch, documents)));
@@ -38,7 +36,7 @@ async function prepareBranch(
   return { branch, commit, expected: next.parent };
 }
 
-/** Null if the branch is up to date. */
+/** Returns null if the branch is up to date. */
 async function nextTree(
   repository: Repository,
   branch: string,

@@ -10,10 +10,13 @@ import { claimedNumber } from "../git/document-history.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readSignedDocument } from "../sign/signed-files.ts";
 
-/** What was not published and why, one line each. */
+/** Each line says what was not published, and why. */
 export type LeftOut = string[];
 
-/** All valid roots, site records and the head, grouped by the branch that they are published to. */
+/**
+ * Reads all valid roots, site records and the head, grouped by the branch that they are published
+ * to.
+ */
 export async function readTrustDocuments(
   folder: string,
   roots: RootChain,
@@ -46,9 +49,9 @@ export async function readTrustDocuments(
 }
 
 /**
- * How a document changes the published one: `added` if it is new or has more signatures, `replaced`
- * if it is newer, `stays` if the published one is newer. Throws `equivocation` if the same number
- * is published with other content.
+ * Compares a document with the published one. The result is `added` if the document is new or only
+ * adds signatures, `replaced` if it is newer, and `stays` if the published document is newer.
+ * Throws `equivocation` if the same number is published with other content.
  */
 export function compareWithPublished(
   { path, signed }: TrustDocument,

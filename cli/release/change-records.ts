@@ -1,4 +1,4 @@
-/** Changes many site records at once, from what their signers have signed before. */
+/** This file changes many site records at once, starting from what their signers signed before. */
 
 import { join } from "node:path";
 import { parseDocument } from "yaml";
@@ -27,9 +27,11 @@ import type { SigningContext } from "./signing-context.ts";
 const NAMED_SITES = 10;
 
 export interface SignedSite {
-  /** The newest record with enough signatures. */
+  /** This is the newest record with enough signatures. */
   record: SiteRecord;
-  /** What the site has. It is older than `record` after an interrupted command. */
+  /**
+   * This is the record that the site has. After an interrupted command it is older than `record`.
+   */
   published: SiteRecord;
 }
 
@@ -38,12 +40,12 @@ export interface RecordChange extends SignedSite {
 }
 
 export interface DraftChange {
-  /** Undefined for a new site. */
+  /** This is undefined for a new site. */
   record: SiteRecord | undefined;
   draft: SiteDraft;
 }
 
-/** Sites that are not retired. */
+/** Returns the sites that are not retired. */
 export async function readSignedSites({ context, checkout }: SigningContext, root: TrustedRoot): Promise<SignedSite[]> {
   const { sites, faults } = await readSites(checkout.repository, root);
   const lost = [...faults.values()].filter(({ code }) => code === "record");
@@ -56,7 +58,8 @@ export async function readSignedSites({ context, checkout }: SigningContext, roo
 
 /**
  * Anyone who can push can change the files in `sites/`, so only the newest signed content is signed
- * again. `faults`: why a site cannot get a new record here, by site. `ids`: read only these.
+ * again. `faults` says for each site why it cannot get a new record here. If `ids` is given, only
+ * those sites are read.
  */
 export async function readSites(
   repository: Repository,
@@ -106,14 +109,14 @@ async function readPublishedRecords(repository: Repository): Promise<ReadonlyMap
   return signedDocuments((await Promise.all(branches)).flat());
 }
 
-/** Those that the sites do not have yet. */
+/** Returns the changes that the sites do not have yet. */
 export function pendingChanges(changes: readonly RecordChange[]): RecordChange[] {
   return changes.filter(
     ({ record, published, next }) => !equalJson(next, record) || record.number !== published.number,
   );
 }
 
-/** `s-1, s-2 and 798 more` */
+/** Returns a text such as `s-1, s-2 and 798 more`. */
 export function nameSites(changes: readonly SignedSite[]): string {
   return listFirst(
     changes.map(({ record }) => record.id),
@@ -121,7 +124,7 @@ export function nameSites(changes: readonly SignedSite[]): string {
   );
 }
 
-/** The drafts are written again from the records, so other edits of them would be lost. */
+/** The drafts are rewritten from the records, so uncommitted edits of them would be lost. */
 export async function requireNoDraftEdits(
   { checkout }: SigningContext,
   changes: readonly (RecordChange | DraftChange)[],
@@ -132,7 +135,7 @@ export async function requireNoDraftEdits(
     const where = `sites/${next.id}.yaml`;
     if (!edited.has(where)) continue;
     const draft: unknown = parseDocument(await readTextOrEmpty(join(checkout.repository.folder, where))).toJS();
-    // An interrupted command leaves this draft.
+    // An interrupted command leaves exactly this draft behind.
     if (equalJson(draft, next)) continue;
     throw new AppError("usage", "the file has changes that are not committed, and would be replaced", {
       where,
@@ -142,8 +145,8 @@ export async function requireNoDraftEdits(
 }
 
 /**
- * A new record takes its number and its group keys from the file. So the file must have the signed
- * record, or the next one, which another signer has begun to sign.
+ * A new record takes its number and its group keys from the record's file. The file must therefore
+ * hold the signed record, or the next record that another signer has begun to sign.
  */
 async function restoreRecords({ context, checkout }: SigningContext, changes: readonly DraftChange[], root: number) {
   for (const { record, draft } of changes) {
@@ -156,7 +159,9 @@ async function restoreRecords({ context, checkout }: SigningContext, changes: re
   }
 }
 
-/** As `publishDrafts`, for records that keep their keys. Other signers run `command`. */
+/**
+ * Calls `publishDrafts` for records that keep their keys. `command` is what other signers must run.
+ */
 export function publishRecords(
   signing: SigningContext,
   changes: readonly RecordChange[],
@@ -174,17 +179,17 @@ export function publishRecords(
 }
 
 export interface DraftOptions extends RecordSecrets {
-  /** Of the commit. */
+  /** This is the subject of the Git commit. */
   subject: string;
-  /** The line that the next signer runs. */
+  /** This is the command line that the next signer runs. */
   nextSigner: string;
-  /** The name of the key, where it is not that in the root. */
+  /** Names the key, if its name differs from the one in the root. */
   as?: string | undefined;
 }
 
 /**
- * Signs, commits, pushes and publishes the records. Throws `threshold` after the push if others
- * must sign them, too. Each step leaves what is done, so an interrupted call can be repeated.
+ * Signs, commits, pushes and publishes the records. Throws `threshold` after the push if other
+ * people must sign them too. Each step is idempotent, so an interrupted call can be repeated.
  */
 export async function publishDrafts(
   signing: SigningContext,
@@ -202,7 +207,7 @@ export async function publishDrafts(
   const sign = () => signSites(context, repository.folder, roots.newest, drafts, { ...options, keyFiles });
   const incomplete = await context.progress.during("signing", sign, { mayPrompt: true });
   const ids = new Set(drafts.map(({ id }) => id));
-  // Also the signatures of the records before, which are deleted now.
+  // This includes the deleted signatures of the previous records.
   const files = (await checkout.changedFiles(["sites"])).filter((file) => ids.has(file.split(/[/.]/)[1] ?? ""));
   await checkout.commit(files, subject);
   await checkout.push();
@@ -216,7 +221,7 @@ export async function publishDrafts(
   context.printNotes("left out", leftOut);
 }
 
-/** A command line that a shell reads as these words. */
+/** Quotes these words so that a shell reads the command line as exactly these words. */
 export function shellLine(words: readonly string[]): string {
   return words.map((word) => (/^[\w./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
 }

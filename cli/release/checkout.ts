@@ -6,23 +6,26 @@ import { branchHead, fetchOrigin, openRepository, type Repository } from "../git
 import { gitText, gitTextOrNull, runGit } from "../git/run-git.ts";
 
 const MAIN = "main";
-/** A clone of an empty repository has the default branch of Git, whatever the server calls it. */
+/** A clone of an empty repository has Git's default branch, whatever the server calls its own. */
 const NAMES_OF_MAIN: ReadonlySet<string> = new Set([MAIN, "master"]);
 /** Marks the commits that may be replaced on a branch for review. */
 const TRAILER = "Committed-with: skerry";
 const OWN_BRANCHES = /^(?:main|trust|sites-[0-9a-f]|(?:bundles|reserved)(?:\/.*)?)$/;
 
 export interface CheckoutOptions {
-  /** Push to this branch instead of `main`. */
+  /** Names a branch to push to instead of `main`. */
   branch?: string | undefined;
   dryRun?: boolean | undefined;
-  /** False: the person pushes later, so the checkout may be on any branch, or behind origin. */
+  /**
+   * If this is false, the person pushes later, so the checkout may be on any branch or behind
+   * origin.
+   */
   push?: boolean | undefined;
 }
 
 /**
- * Fetches, and checks that the checkout can be pushed. It never pulls: people must not sign commits
- * that they have not seen.
+ * Fetches, and checks that the checkout can be pushed. It never pulls, because people must not sign
+ * commits that they have not seen.
  */
 export async function openCheckout(context: CliContext, options: CheckoutOptions): Promise<Checkout> {
   const { branch, dryRun } = options;
@@ -57,14 +60,14 @@ async function requireReviewBranch(folder: string, branch: string): Promise<void
 
 /** Commits in the operator's checkout, and pushes to `main` or to a branch for review. */
 export class Checkout {
-  /** As it was before the first commit. */
+  /** Describes the repository as it was before this command's first commit. */
   readonly repository: Repository;
-  /** `main` of origin before the first push; null if it has none. */
+  /** This is origin's `main` before the first push, or null if origin has no `main`. */
   readonly main: string | null;
   readonly review: string | undefined;
   readonly #context: CliContext;
   readonly #pushes: boolean;
-  /** The commits of this command that origin lacks. */
+  /** Counts this command's commits that origin lacks. */
   #unpushed = 0;
 
   constructor(
@@ -81,18 +84,18 @@ export class Checkout {
     this.review = review;
   }
 
-  /** The line that gives another person the commits. */
+  /** Returns the command line with which another person gets the commits. */
   get pullLine(): string {
     const { review } = this;
     return review === undefined ? "git pull" : `git fetch && git switch -C ${review} origin/${review}`;
   }
 
-  /** The line that another person runs to go on with `command`. */
+  /** Returns the command line that another person runs to continue `command`. */
   continuation(command: string): string {
     return `${this.pullLine} && ${command}${this.review === undefined ? "" : ` --branch ${this.review}`}`;
   }
 
-  /** Files below these paths that differ from the last commit. */
+  /** Returns the files below these paths that differ from the last commit. */
   async changedFiles(paths: readonly string[]): Promise<string[]> {
     const status = ["status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"];
     const files = (await runGit(this.repository.folder, status)).toString().split("\0");
@@ -102,7 +105,7 @@ export class Checkout {
     return files.map((line) => line.slice(3)).filter(isWanted);
   }
 
-  /** Commits the changes below these paths, if there are any. `author`: as for `commitFiles`. */
+  /** Commits the changes below these paths, if there are any. `commitFiles` explains `author`. */
   async commit(paths: readonly string[], subject: string, author?: string): Promise<void> {
     const files = await this.changedFiles(paths);
     if (files.length === 0) return;
@@ -115,7 +118,9 @@ export class Checkout {
     this.#context.print(`committed ${commit}: ${subject}`);
   }
 
-  /** If origin refuses, the commits are taken back, and their changes stay in the work tree. */
+  /**
+   * If origin refuses the push, the commits are undone, and their changes stay in the work tree.
+   */
   async push(): Promise<void> {
     if (!this.#pushes) return this.#context.print("not pushed: run `git push`, or add --push the next time");
     const { repository, review } = this;
@@ -141,12 +146,15 @@ export class Checkout {
       }
       throw error;
     });
-    // A clone of a single branch does not do this for other branches.
+    // A single-branch clone does not update the remote refs of other branches by itself.
     await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);
     this.#context.print(`pushed ${branch}`);
   }
 
-  /** A pipeline makes the same commits again at each run, until they are merged. */
+  /**
+   * A branch for review is compared by content, because a pipeline makes the same commits again at
+   * each run until they are merged.
+   */
   async #isPushed(remote: string): Promise<boolean> {
     const part = this.review === undefined ? "" : "^{tree}";
     const ids = await gitText(this.repository.folder, ["rev-parse", `${remote}${part}`, `HEAD${part}`]);

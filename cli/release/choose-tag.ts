@@ -5,13 +5,13 @@ import { compareSemver, parseBundleVersion } from "../../shared/semver.ts";
 import type { ImageRule } from "../build/bundle-source.ts";
 
 const NATURAL = new Intl.Collator("en", { numeric: true });
-/** For each batch of tags. An ordinary pattern needs less than a millisecond. */
+/** This limit applies to each batch of tags. An ordinary pattern needs less than a millisecond. */
 const MATCH_LIMIT_MS = 3000;
 const TAGS_PER_BATCH = 1000;
 
 /**
- * The highest tag that the rule allows; null if there is none. Numbers are compared as numbers.
- * Throws `schema` if the pattern is too slow.
+ * Returns the highest tag that the rule allows, or null if there is none. Digits are compared as
+ * numbers. Throws `schema` if the pattern is too slow.
  */
 export function chooseTag(tags: readonly string[], { semver, pattern }: ImageRule): string | null {
   const parts = pattern === undefined ? tags : comparedParts(tags, pattern);
@@ -30,7 +30,10 @@ export function chooseTag(tags: readonly string[], { semver, pattern }: ImageRul
   return sorted.at(-1)?.tag ?? null;
 }
 
-/** For each tag, the first group or else the whole tag; null if it does not match. */
+/**
+ * Returns for each tag the pattern's first group, or the whole tag without a group, or null if the
+ * tag does not match.
+ */
 function comparedParts(tags: readonly string[], pattern: string): (string | null)[] {
   const expression = new RegExp(pattern);
   const parts: (string | null)[] = [];

@@ -2,21 +2,21 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 
-/** These say when and where a version was built, and not what it contains. */
+/** These fields say when and where a version was built, not what it contains. */
 const PROVENANCE = ["version", "seq", "prev", "createdAt", "source"];
-/** These depend on the place of a version in the history. */
+/** These fields depend on the version's position in the history. */
 const POSITION = ["floor", "from"];
 
 export interface KnownVersions {
-  /** Names that are published or reserved, the newest first. */
+  /** Lists the version names that are published or reserved, newest first. */
   taken: readonly string[];
-  /** Published versions that can be used again, the preferred one first. */
+  /** Lists the published versions that can be reused, with the preferred one first. */
   reusable: readonly BundleManifest[];
 }
 
 /**
- * The version for a build: the one that a person named, else a published one with the same content,
- * else the next one. `wanted` is the version of `--version`.
+ * Chooses the version for a build. This is the version that a person named, or else a published
+ * version with the same content, or else the next version. `wanted` is the value of `--version`.
  */
 export function chooseVersion(built: BundleManifest, { taken, reusable }: KnownVersions, wanted?: string): string {
   const named = wanted ?? built.version;

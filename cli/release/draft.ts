@@ -7,11 +7,11 @@ import { writeEditedTree, writeWorkTree } from "../git/write-commit.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 
 /**
- * A bundle's folder with changes that are not on disk yet. So a release is built and checked before
- * it changes a file.
+ * A draft is a bundle's folder with changes that are not on disk yet. It lets a release be built
+ * and checked before any file changes.
  */
 export interface Draft extends BundleFolder {
-  /** By path from the top of the repository; null deletes the file. */
+  /** The keys are paths from the top of the repository. A null value deletes the file. */
   edits: ReadonlyMap<string, string | Uint8Array | null>;
 }
 

@@ -1,14 +1,14 @@
-/** Changes files that people wrote. Their comments stay. */
+/** This file edits YAML files that people wrote, and keeps their comments. */
 import { type Document, isScalar, parseDocument } from "yaml";
 
-/** Quotes what YAML 1.1 reads as another type, because Skerry refuses it without quotes. */
+/** The output quotes strings that YAML 1.1 reads as another type, which Skerry refuses unquoted. */
 export function editYaml(text: string, edit: (document: Document) => void): string {
   const document: Document = parseDocument(text, { compat: "yaml-1.1" });
   edit(document);
   return document.toString({ lineWidth: 0 });
 }
 
-/** Changes no other byte of the file. */
+/** Replaces the version without changing any other byte of the file. */
 export function withVersion(text: string, version: string): string {
   const node = parseDocument(text).get("version", true);
   if (!isScalar(node) || node.range == null || node.value === version) return text;

@@ -1,4 +1,7 @@
-/** The next root for a bundle that needs a delegation, or more rights in it. */
+/**
+ * This file creates the next root for a bundle that needs a delegation, or more rights in its
+ * delegation.
+ */
 import { join } from "node:path";
 import { isMap, isSeq } from "yaml";
 import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
@@ -28,12 +31,12 @@ import { missingSigners, waitsForSigner } from "./own-keys.ts";
 import { keyPath } from "./second-key.ts";
 import type { SigningContext } from "./signing-context.ts";
 
-/** The key that `skerry init` makes for bundles. */
+/** `skerry init` makes a key with this name for signing bundles. */
 const RELEASE_KEY = "release";
 export const AGENT_BUNDLE = "agent";
 export const ROOT_PATHS = ["root", "root.yaml"];
 
-/** The files that a next root with this delegation changes. */
+/** Returns the files that change when the next root gets this delegation. */
 export function rootPaths(delegation: Delegation | undefined): string[] {
   return [...ROOT_PATHS, ...(delegation?.keys.map(keyPath) ?? [])];
 }
@@ -46,8 +49,9 @@ export function namespacesOf(files: readonly ObjectFile[]): string[] {
 }
 
 /**
- * The delegation that allows a bundle these namespaces; null if the root has it already. It never
- * allows more kinds than `*`, which has none that give power over the cluster.
+ * Returns the delegation that allows a bundle these namespaces, or null if the root already allows
+ * them. It never adds more kinds than `*`, which excludes the kinds that give power over the
+ * cluster.
  */
 export function delegationToAdd(
   root: RootDocument,
@@ -73,7 +77,9 @@ export function delegationToAdd(
   return { ...delegation, ...(isRestricted && { podSecurity: "restricted" }) };
 }
 
-/** Without `--delegate`, a new bundle gets its own namespaces, but none of Kubernetes itself. */
+/**
+ * Without `--delegate`, a new bundle gets its own namespaces, but none that belong to Kubernetes.
+ */
 export function firstDelegation(root: RootDocument, bundle: string, namespaces: readonly string[]): Delegation | null {
   return delegationToAdd(
     root,
@@ -82,7 +88,10 @@ export function firstDelegation(root: RootDocument, bundle: string, namespaces: 
   );
 }
 
-/** For the check of a new bundle: the root as its first release would leave it. */
+/**
+ * Returns the root as a new bundle's first release would leave it, so that the bundle can be
+ * checked.
+ */
 export async function rootForCheck(root: RootDocument, folder: BundleFolder, now: number): Promise<RootDocument> {
   const file = `${folder.path}/bundle.yaml`;
   const find = async (): Promise<Delegation | null> => {
@@ -95,7 +104,9 @@ export async function rootForCheck(root: RootDocument, folder: BundleFolder, now
   return delegation === null ? root : withDelegation(root, delegation, now);
 }
 
-/** Unlike other delegations, it does not follow from objects, which anyone may have pushed. */
+/**
+ * Unlike other delegations, the agent's is not derived from objects, which anyone may have pushed.
+ */
 export function agentDelegation(root: RootDocument): Delegation {
   const keys = RELEASE_KEY in root.keys ? [RELEASE_KEY] : signersFor(root, undefined).keys;
   const rights = { namespaces: [AGENT_NAMESPACE], kinds: ["Deployment.apps"] };
@@ -148,8 +159,9 @@ function newKeys(current: RootDocument, next: RootDocument): [name: string, line
 }
 
 /**
- * Writes, signs and commits the next root. Throws `threshold` after a push if others must sign it,
- * too: they run `command`. `secondKey`: the name of a key that the delegation gains.
+ * Writes, signs and commits the next root. If other people must sign it too, it pushes and throws
+ * `threshold`, which tells them to run `command`. `secondKey` names a key that the delegation
+ * gains.
  */
 export async function signNextRoot(
   { context, checkout, keys }: SigningContext,
@@ -187,7 +199,10 @@ export async function signNextRoot(
   throw waitsForSigner(`root ${root.number}`, missing, checkout.continuation(command));
 }
 
-/** Otherwise the next `skerry root rotate` would drop the delegation. Other edits of it stay. */
+/**
+ * Updates root.yaml, or the next `skerry root rotate` would drop the delegation. Other edits of the
+ * file are kept.
+ */
 async function updateRootDraft(
   file: string,
   { delegation, before, keyNames }: { delegation: Delegation; before: Delegation | undefined; keyNames: string[] },

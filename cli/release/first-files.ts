@@ -1,4 +1,6 @@
-/** The files that the first release of a bundle writes. People change them later. */
+/**
+ * This file has the templates that a bundle's first release writes. People edit the results later.
+ */
 import { parseAllDocuments } from "yaml";
 import { variableName } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -7,7 +9,7 @@ import { versionInYaml } from "./edit-yaml.ts";
 /** In a smaller fleet, people try things out and do not want to wait. */
 const SOAK_FROM_SITES = 10;
 
-/** `files`: those in the bundle's folder `path`, relative to it. */
+/** `files` lists the files in the bundle's folder `path`, relative to that folder. */
 export function firstBundleYaml(name: string, path: string, files: readonly string[]): string {
   return `kind: BundleSource/v1
 name: ${name}

@@ -5,7 +5,7 @@ import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { nameSites } from "./change-records.ts";
 
-/** Only a warning: an overlay may remove the Secret at these sites. */
+/** A missing value is only a warning, because an overlay may remove the Secret at these sites. */
 export async function missingValueWarnings(folder: string, manifest: BundleManifest): Promise<string[]> {
   const { name: bundle, scope, secretVariables = [] } = manifest;
   const records = (secretVariables.length === 0 ? [] : await readSiteRecords(folder)).filter(

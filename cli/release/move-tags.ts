@@ -1,6 +1,6 @@
 /**
- * Decides which uses of an image get a new tag. A bundle can run one image in several lines, such
- * as db:15.4.0 next to db:17.1.0, or a variant such as cache:6.2.6-alpine.
+ * This file decides which uses of an image get a new tag. A bundle can run several release lines of
+ * one image, such as db:15.4.0 next to db:17.1.0, or a variant such as cache:6.2.6-alpine.
  */
 import { AppError } from "../../shared/errors.ts";
 import type { ImageRule } from "../build/bundle-source.ts";
@@ -8,14 +8,14 @@ import { splitImage } from "../build/images/image-name.ts";
 import { chooseTag } from "./choose-tag.ts";
 
 export interface TagMoves {
-  /** The new `tag` or `tag@sha256:...`, by the image as the bundle writes it. */
+  /** Maps each image, as the bundle writes it, to its new `tag` or `tag@sha256:...`. */
   moves: ReadonlyMap<string, string>;
   warnings: string[];
 }
 
-/** A longer number is a date or the number of a build. */
+/** A number with more than three digits is a date or a build number, not a major version. */
 const MAJOR = /^v?(\d{1,3})(?:[.-]|$)/;
-/** The suffix after a version and its pre-release. */
+/** Captures the suffix after a version and its pre-release. */
 const VARIANT =
   /^v?\d+(?:\.\d+)*(?:-(?:alpha|beta|rc|pre|preview|dev|snapshot|next|canary|nightly)?[.\d]*(?=-|$))?(-.+)?$/i;
 
@@ -25,17 +25,17 @@ const variantOf = (tag: string): string => VARIANT.exec(tag)?.[1] ?? "";
 const countOf = (uses: readonly string[], part: (tag: string) => string): number =>
   new Set(uses.map((use) => part(tagOf(use)))).size;
 
-/** Major version and variant. */
+/** A release line is the major version together with the variant. */
 export function lineOf(tag: string): string {
   return majorOf(tag) + variantOf(tag);
 }
 
-/** `1.4.2`, or `1.4.2@sha256:...`. */
+/** Returns the rest of the image, such as `1.4.2` or `1.4.2@sha256:...`. */
 export function withoutName(image: string): string {
   return image.slice(splitImage(image).name.length + 1);
 }
 
-/** For `--image`. Of several lines, it changes only that of the new tag. */
+/** Handles `--image`. If the bundle uses several release lines, only the new tag's line changes. */
 export function movesToImage(uses: readonly string[], image: string): TagMoves {
   const { name, tag } = splitImage(image);
   const chosen = countOf(uses, lineOf) === 1 ? uses : uses.filter((use) => lineOf(tagOf(use)) === lineOf(tag));
@@ -47,7 +47,7 @@ export function movesToImage(uses: readonly string[], image: string): TagMoves {
   return { moves: new Map(chosen.map((use) => [use, withoutName(image)])), warnings: [] };
 }
 
-/** `tags`: those of the registry. `others`: the other policies for the same image. */
+/** `tags` are the registry's tags, and `others` are the other policies for the same image. */
 export function movesByPolicy(
   uses: readonly string[],
   tags: readonly string[],
@@ -82,8 +82,8 @@ export function movesByPolicy(
 }
 
 /**
- * Those that the policy allows. If there is none, a person has changed the policy to move the
- * image. Throws `image` where that would bring several major versions to one.
+ * Returns the uses that the policy allows. If there are none, a person has changed the policy in
+ * order to move the image. Throws `image` if that would merge several major versions into one.
  */
 function usesOfPolicy(
   uses: readonly string[],

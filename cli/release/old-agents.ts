@@ -10,19 +10,22 @@ export const ANSWER_MS = 5_000;
 const LISTED_SITES = 20;
 
 export interface AgentNeed {
-  /** The oldest agent that will do. */
+  /** This is the oldest agent version that is new enough. */
   needed: string;
   isConcerned(site: SiteView): boolean | Promise<boolean>;
-  /** What happens at sites with an older one: `they keep their present version`. */
+  /** Says what happens at sites with an older agent, as in `they keep their present version`. */
   effect: string;
 }
 
-/** Names the sites whose agent is too old. Only the hub knows them; without it, this says so. */
+/**
+ * Names the sites whose agent is too old. Only the hub knows them, so without the hub the warning
+ * says that they cannot be named.
+ */
 export async function warnOfOldAgents(context: CliContext, need: AgentNeed): Promise<void> {
   const hub = new HubClient(context, {});
   const timer = setTimeout(() => void hub.close(), ANSWER_MS);
   try {
-    // A machine that only signs may have no way to the hub.
+    // A machine that only signs may be unable to reach the hub.
     if (!(await hub.isInUse())) throw new AppError("usage", "run `skerry login`, or set SKERRY_HUB");
     context.printNotes("warning", await oldAgentWarnings((await hub.sites()).sites, need));
   } catch (error) {

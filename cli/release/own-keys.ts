@@ -10,22 +10,25 @@ import { roleKeys, signFiles } from "../sign/sign-file.ts";
 import { readSignedDocument, readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import { validSigners } from "../sign/signers.ts";
 
-/** A kind of document, and who must sign it. */
+/** Describes a kind of document, and who must sign it. */
 export interface SigningRule {
   root: RootDocument;
   role: SigningRole;
   namespace: string;
 }
 
-/** One command can sign several kinds of documents. Each gets the keys that may sign it. */
+/**
+ * One command can sign several kinds of documents. This class picks the user's keys that may sign
+ * each kind.
+ */
 export class OwnKeys {
   readonly #context: CliContext;
   readonly #named: readonly string[];
   readonly #second: readonly string[];
 
   /**
-   * `named`: the files of `--key`. Without any, the keys of `skerry init` are used. `second` signs
-   * in addition, unless it is a public key: that belongs to another person.
+   * `named` are the files of `--key`. Without any, the keys of `skerry init` are used. `second`
+   * signs in addition, unless it is a public key, which belongs to another person.
    */
   constructor(context: CliContext, named: readonly string[] = [], second?: string) {
     this.#context = context;
@@ -43,7 +46,10 @@ export class OwnKeys {
     return [...new Set([...local, ...fitting])];
   }
 
-  /** Throws `code` if the user has no key of the role. `what` needs the signature. */
+  /**
+   * Throws `code` if the user has no key of the role. `what` names the document that needs the
+   * signature.
+   */
   async require(rule: Omit<SigningRule, "namespace">, what: string, code: ErrorCode = "usage"): Promise<void> {
     if ((await this.filesFor(rule)).length > 0) return;
     throw new AppError(code, `${what} must be signed by ${rule.role.keys.join(" or ")}`, {
@@ -51,7 +57,7 @@ export class OwnKeys {
     });
   }
 
-  /** Signs a document unless it has enough signatures. Returns it with all of them. */
+  /** Signs a document unless it has enough signatures, and returns it with all its signatures. */
   async sign(file: string, rule: SigningRule): Promise<SignedDocument> {
     const read = async () => (await readSignedDocument(file)) ?? { body: new Uint8Array(), signatures: new Map() };
     const before = await read();
@@ -62,7 +68,9 @@ export class OwnKeys {
   }
 }
 
-/** Null for a key with a passphrase and without a `.pub` file: it is checked when it signs. */
+/**
+ * Returns null for a key with a passphrase and no `.pub` file. Such a key is checked when it signs.
+ */
 export async function publicKeyOf(file: string): Promise<PublicKey | null> {
   const text = await readText(file);
   if (!text.startsWith("-----BEGIN ")) return parsePublicKeyFile(text);
@@ -83,11 +91,11 @@ export function signersOf(document: SignedDocument, { root, role, namespace }: S
 export interface MissingSigners {
   has: number;
   needs: number;
-  /** Keys that have not signed yet. */
+  /** Names the keys that have not signed yet. */
   others: string[];
 }
 
-/** Null if the document has enough signatures. */
+/** Returns null if the document has enough signatures. */
 export function missingSigners(document: SignedDocument, rule: SigningRule): MissingSigners | null {
   const signers = signersOf(document, rule);
   const { keys, threshold } = rule.role;
@@ -95,7 +103,7 @@ export function missingSigners(document: SignedDocument, rule: SigningRule): Mis
   return { has: signers.length, needs: threshold, others: keys.filter((name) => !signers.includes(name)) };
 }
 
-/** `commands`: what the next signer must run. */
+/** `commands` is what the next signer must run. */
 export function waitsForSigner(what: string, { has, needs, others }: MissingSigners, commands: string): AppError {
   return new AppError("threshold", `${what} has ${has} of ${needs} required signatures`, {
     fix: `${others.join(" or ")} runs \`${commands}\``,

@@ -2,7 +2,7 @@ import { AppError } from "../../shared/errors.ts";
 import { gitTextOrNull, runGit } from "../git/run-git.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 
-/** In the configuration of the clone, which no push can change. */
+/** The pin is kept in the clone's Git configuration, which no push can change. */
 const SETTING = "skerry.root";
 
 async function firstDigest(folder: string): Promise<string> {
@@ -15,8 +15,8 @@ export async function pinRoot(folder: string): Promise<void> {
 }
 
 /**
- * Anyone who can push can replace `root/` by roots of their own. A root or a site record that is
- * derived from those would be valid at the sites, once the owner has signed it.
+ * Anyone who can push can replace `root/` with roots of their own. A root or a site record derived
+ * from those roots would be valid at the sites once the owner has signed it.
  */
 export async function requirePinnedRoot(folder: string, dryRun: boolean): Promise<void> {
   const pinned = await gitTextOrNull(folder, ["config", "--local", SETTING]);

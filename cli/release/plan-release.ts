@@ -26,44 +26,47 @@ import { lockCharts, setChartVersions } from "./update-charts.ts";
 import { updateImages } from "./update-images.ts";
 
 export interface ReleaseRequest {
-  /** The name of the folder in `bundles/`. */
+  /** Names the bundle's folder in `bundles/`. */
   folder: string;
   images: readonly string[];
-  /** `NAME:VERSION` for charts of repositories. */
+  /** Each entry is `NAME:VERSION` for a chart from a repository. */
   charts?: readonly string[] | undefined;
   version?: string | undefined;
-  /** Release a version that removes the bundle from its sites. */
+  /** If this is true, the released version removes the bundle from its sites. */
   remove?: boolean;
-  /** Widen the delegation to what the objects need. */
+  /** If this is true, the delegation is widened to what the objects need. */
   delegate?: boolean | undefined;
-  /** The file of a key, for a delegation that needs two. */
+  /** Names the file of a second key, for a delegation that needs two signatures. */
   secondKey?: string | undefined;
 }
 
 export interface ReleasePlan {
   name: string;
   version: string;
-  /** With the version in its bundle.yaml. */
+  /** The draft's bundle.yaml already has the chosen version. */
   draft: Draft;
-  /** The content of the version. Its number and source commit are not final. */
+  /** Holds the version's content. Its number and source commit are not final. */
   built: BuiltBundle;
   isPublished: boolean;
-  /** The version that it replaces, for a diff. */
+  /** This is the version that the release replaces, which the diff is based on. */
   before: VersionContent | null;
-  /** The root that the version needs, and the delegation that is new in it. */
+  /**
+   * `root` is the root that the version needs, and `newDelegation` is the delegation that is new in
+   * it.
+   */
   root: RootDocument;
   newDelegation: Delegation | null;
   delegates: boolean;
-  /** The name of the key that `--second-key` adds to the delegation. */
+  /** Names the key that `--second-key` adds to the delegation. */
   secondKey: string | undefined;
   rollouts: RolloutOfBundle[];
-  /** Those of `rollouts` that must get the version. */
+  /** These are the `rollouts` that must get the version. */
   outdated: RolloutOfBundle[];
-  /** Those that people took back from this version. */
+  /** People have changed these rollouts back from this version. */
   wentBack: RolloutOfBundle[];
 }
 
-/** Builds and checks everything that a release needs, and changes no file. */
+/** Builds and checks everything that a release needs, without changing any file. */
 export async function planRelease(
   context: CliContext,
   checkout: Checkout,
@@ -112,7 +115,7 @@ export async function planRelease(
     });
   }
   const taken = [...new Set([...published, ...[...allVersions(all), ...signed.reserved].map((each) => each.version)])];
-  // Content that is deployed needs no release, even if a newer version exists.
+  // Content that is already deployed needs no release, even if a newer version exists.
   const preferred = [request.version, ...rollouts.map(({ deployed }) => deployed), published[0]];
   const known = [...new Set(preferred)].filter((each): each is string => published.includes(each ?? ""));
   const contents = await Promise.all(known.map((each) => findVersion(repository, name, each)));
@@ -144,7 +147,9 @@ export async function planRelease(
   };
 }
 
-/** Errors of images go to `errors`, because the build can still find all others. */
+/**
+ * Errors about images are collected in `errors`, so that the build can still find all other errors.
+ */
 async function updateSources(
   context: CliContext,
   opened: Draft,
@@ -156,7 +161,7 @@ async function updateSources(
   return await errors.attempt(() => updateImages(draft, images, context), draft);
 }
 
-/** The folder as it is in the work tree, with a bundle.yaml if it has none. */
+/** Opens the folder as it is in the work tree, and adds a bundle.yaml if it has none. */
 export async function openBundle(context: CliContext, repository: Repository, name: string): Promise<Draft> {
   const path = `bundles/${name}`;
   const folders = await listFolder(join(repository.folder, "bundles"));
@@ -177,7 +182,7 @@ export async function openBundle(context: CliContext, repository: Repository, na
   return withFile(draft, `${path}/bundle.yaml`, text + (await repairLines(context)));
 }
 
-/** What still means something in a version without objects. */
+/** These settings still mean something in a version without objects. */
 const KEPT_IN_REMOVAL: ReadonlySet<string> = new Set(["kind", "name", "version", "scope", "prune", "hold", "epoch"]);
 
 async function asRemoval(draft: Draft): Promise<Draft> {
@@ -191,7 +196,7 @@ async function asRemoval(draft: Draft): Promise<Draft> {
   return withFile(await withFile(draft, file, text), `${draft.path}/lock.yaml`, null);
 }
 
-/** What `--delegate` grants. Null if a second key is missing. */
+/** Returns what `--delegate` grants, or null if a required second key is missing. */
 async function widerRights(
   { path }: CliContext,
   needed: Delegation,

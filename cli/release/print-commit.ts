@@ -5,12 +5,12 @@ import { findBlobs } from "../git/repository.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import type { SigningContext } from "./signing-context.ts";
 
-/** A private key of SSH, TLS or age, or a join file. */
+/** Matches a private SSH, TLS or age key, or a join file. */
 const SECRET = /PRIVATE KEY-----(?:\s|\\n)+[\w+/]{40}|AGE-SECRET-KEY-1\w{58}|^kind: Join\/v1/m;
 
 /**
- * Names the changed files below `paths`, and the `planned` ones, which the command commits. Throws
- * if a change adds a secret, because a push cannot be taken back.
+ * Prints the files that the command will commit, which are the changed files below `paths` and the
+ * `planned` ones. Throws if a change adds a secret, because a push cannot be taken back.
  */
 export async function printCommit(
   { context, checkout }: SigningContext,

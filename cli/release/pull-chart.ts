@@ -1,4 +1,6 @@
-/** Downloads a chart with the user's Helm, and so with their logins, proxy and certificates. */
+/**
+ * This file downloads a chart with the user's Helm, which has their logins, proxy and certificates.
+ */
 import { mkdir, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,7 +25,7 @@ interface PulledChart {
   archive: Buffer;
 }
 
-/** Exactly the version that is named, or the highest one that the repository has in the range. */
+/** Downloads exactly the named version, or the repository's highest version in the range. */
 export async function pullChart(chart: RepositoryChart, env: CliContext["env"], where: string): Promise<PulledChart> {
   const pulled = await pullClosest(chart, env, where);
   if (!isOtherVersion(chart, pulled.version)) return pulled;
@@ -59,7 +61,7 @@ async function pullClosest(chart: RepositoryChart, env: CliContext["env"], where
   }
 }
 
-/** Helm uses the login of `helm repo add` only if the repository is called by its name. */
+/** Helm uses the login from `helm repo add` only if the repository is referred to by its name. */
 async function referenceOf({ repository, name }: RepositoryChart, helm: RunHelm): Promise<string[]> {
   if (repository.startsWith("oci:")) {
     return [`${repository}/${name}`, ...(LOCAL_REGISTRY.test(repository) ? ["--plain-http"] : [])];

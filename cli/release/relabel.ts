@@ -4,10 +4,13 @@ import { type Labels, labelKey, labels as labelsSchema } from "../../shared/docu
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 
-/** Null removes the label. */
+/** A null value removes the label. */
 export type LabelChanges = Readonly<Record<string, string | null>>;
 
-/** The words of `site label`, as for kubectl: sites, `region=east` and `ring-`. */
+/**
+ * Parses the arguments of `site label`. As in kubectl, they are names, settings such as
+ * `region=east`, and removals such as `ring-`.
+ */
 export function parseLabelWords(words: readonly string[]): { sites: string[]; changes: LabelChanges } {
   const isChange = (word: string) => word.includes("=") || word.endsWith("-");
   const changes = words.filter(isChange).map((word): [string, string | null] => {
@@ -26,7 +29,7 @@ export function applyLabels(labels: Labels, changes: LabelChanges): Labels {
   return Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== null));
 }
 
-/** `region: south -> east, ring: lab -> (none)` */
+/** Returns a text such as `region: south -> east, ring: lab -> (none)`. */
 export function describeLabelChange(before: Labels, after: Labels): string {
   const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].toSorted();
   const changed = keys.filter((key) => ownValue(before, key) !== ownValue(after, key));
@@ -34,7 +37,7 @@ export function describeLabelChange(before: Labels, after: Labels): string {
   return changed.map((key) => `${key}: ${shown(before, key)} -> ${shown(after, key)}`).join(", ");
 }
 
-/** Whether a version has other objects with the new labels. */
+/** Returns true if a version renders different objects with the new labels. */
 export function rendersDifferently(
   { variables = {}, overlays = [] }: Pick<BundleManifest, "variables" | "overlays">,
   before: Labels,

@@ -10,7 +10,10 @@ import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
 import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
 
-/** The first agent that restarts Pods. Releases that older ones can run never ask the hub. */
+/**
+ * This is the first agent that restarts Pods. A release that older agents run just as well never
+ * asks the hub.
+ */
 const RESTARTING_AGENT = "0.4.0";
 const RERUNNING_AGENT = "0.5.0";
 

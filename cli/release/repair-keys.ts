@@ -5,11 +5,11 @@ import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
 import { ANSWER_MS } from "./old-agents.ts";
 
-/** Older hubs and agents refuse a version that has the key `repair`. */
+/** Older hubs and agents refuse a version that has the setting `repair`. */
 const REPAIR_SINCE = "0.4.0";
 const apiDocument = z.object({ info: z.object({ version: z.string() }) });
 
-/** The lines of a new bundle.yaml about what the hub may ask of sites. */
+/** Returns the lines of a new bundle.yaml that say what the hub may ask of sites. */
 export async function repairLines(context: CliContext): Promise<string> {
   const repair = "repair: { sites: {}, restart: true, suspendAtMost: 4h }";
   return `# Allows \`skerry site restart\` and \`skerry site suspend\`. Hub and agents must be ${REPAIR_SINCE} or newer.
@@ -19,7 +19,10 @@ ${(await isRepairKnown(context)) ? repair : `# ${repair}`}
 `;
 }
 
-/** False where the hub cannot tell. A new bundle may go to any site, so all of them count. */
+/**
+ * Returns false if the hub cannot be asked. A new bundle may go to any site, so every site's agent
+ * must be new enough.
+ */
 async function isRepairKnown(context: CliContext): Promise<boolean> {
   const hub = new HubClient(context, {});
   const timer = setTimeout(() => void hub.close(), ANSWER_MS);

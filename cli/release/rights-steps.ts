@@ -1,4 +1,4 @@
-/** Tells people which rights a bundle lacks, and all steps that grant them. */
+/** This file tells people which rights a bundle lacks, and all the steps that grant them. */
 import { join } from "node:path";
 import { Document } from "yaml";
 import type { Delegation } from "../../shared/documents/root.ts";
@@ -7,14 +7,14 @@ import type { CliContext } from "../context.ts";
 import { fleetFolder } from "../private-folder.ts";
 import { shellLine } from "./change-records.ts";
 
-/** The lines below the error. Commands begin with `$`. */
+/** Returns the lines that are printed below the error. Commands begin with `$`. */
 export function rightsSteps(missing: MissingRights, env: CliContext["env"]): string[] {
   const { needed, lacksKey, root } = missing;
   const reasons = [...missing.reasons].map(([right, refusals]) => {
     const [first, ...others] = new Set(refusals.map(({ where }) => where));
     return `- ${right} (${first}${others.length === 0 ? "" : `, and ${others.length} more`})`;
   });
-  // A key `second` of the root may belong to another person.
+  // If the root already has a key `second`, it may belong to another person.
   const second = Object.hasOwn(root.keys, "second") ? `second-${root.number}` : "second";
   const hasFixedRights = root.rights !== "follow" && needed.kinds.some((kind) => kind.includes("Role.rbac."));
   return [
@@ -36,7 +36,7 @@ function commands({ where = "", lacksKey, root }: MissingRights, second: string,
   const release = shellLine(["skerry", "release", folder, "--delegate"]);
   const effect = "writes the delegation, signs the next root with your root key, and releases";
   if (!lacksKey) return [`This command ${effect}:`, `  $ ${release}`];
-  // There, later releases find the key.
+  // Later releases find the key in this folder.
   const keys = join(fleetFolder(env, root.fleet) ?? "..", "keys");
   const file = shellLine([join(keys, second)]);
   return [

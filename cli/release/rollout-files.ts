@@ -12,16 +12,21 @@ import type { Checkout } from "./checkout.ts";
 
 export interface RolloutOfBundle {
   name: string;
-  /** From the top of the repository. */
+  /** The path is relative to the top of the repository. */
   file: string;
-  /** In the work tree; null for a file that the release creates. */
+  /** This is the text in the work tree, or null for a file that the release creates. */
   text: string | null;
-  /** The version that the hub reads on `main` of origin; null if the file is not there. */
+  /**
+   * This is the version that the hub reads on origin's `main`, or null if the file is not there.
+   */
   deployed: string | null;
   sites: LabelSelector;
 }
 
-/** All rollout files of the work tree that name a bundle. Throws if one of them is not valid. */
+/**
+ * Returns all rollout files in the work tree that name the bundle. Throws if one of them is
+ * invalid.
+ */
 export async function rolloutsOf({ repository, main }: Checkout, bundle: string): Promise<RolloutOfBundle[]> {
   const { folder } = repository;
   const rollouts: RolloutOfBundle[] = [];
@@ -43,8 +48,8 @@ function valueIn(text: string, key: string): string {
 }
 
 /**
- * The rollouts that get a new version. Of several files, some may be meant to stay behind, so
- * bundle.yaml must name those that follow.
+ * Returns the rollouts that get a new version. If a bundle has several rollout files, some may be
+ * meant to stay behind, so bundle.yaml must name the ones to update.
  */
 export async function rolloutsToRelease(checkout: Checkout, source: BundleSource): Promise<RolloutOfBundle[]> {
   const all = await rolloutsOf(checkout, source.name);
@@ -74,7 +79,7 @@ export async function rolloutsToRelease(checkout: Checkout, source: BundleSource
   return [{ name: source.name, file, text: null, deployed: null, sites: {} }];
 }
 
-/** Whether the file on `main` has ever named this version. */
+/** Returns true if the file on `main` has ever named this version. */
 export async function hasNamed({ repository, main }: Checkout, file: string, version: string): Promise<boolean> {
   if (main === null) return false;
   const line = `(^|[{, ])version: *["']?${version.replaceAll(/[.+]/g, "[$&]")}($|[^0-9A-Za-z.+-])`;

@@ -39,8 +39,8 @@ import { keyPath } from "./second-key.ts";
 import type { SigningContext } from "./signing-context.ts";
 
 /**
- * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step
- * leaves what is done already, so a call after an interruption or by a second signer goes on.
+ * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step is
+ * idempotent, so the same call continues after an interruption, or for a second signer.
  */
 export async function release(
   signing: SigningContext,
@@ -82,7 +82,7 @@ export async function release(
   await checkout.commit([draft.path], `${request.remove ? "Remove" : "Release"} ${name} ${version}`, author);
   if (newDelegation !== null)
     await signNextRoot(signing, root, newDelegation, withRights(command, plan), plan.secondKey);
-  // An interrupted release may have left its root.
+  // An interrupted release may have left its root uncommitted.
   else await checkout.commit(rootFilesOf(plan), `Delegate ${name} in root ${root.number}`);
   if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
   const unsigned = await writeRollouts(signing, plan, toSign, sites);
@@ -95,12 +95,12 @@ export async function release(
   return plan;
 }
 
-/** Only a release that can sign a root commits the files of one. */
+/** Only a release that can sign a root commits the root's files. */
 function rootFilesOf({ root, name, newDelegation, before, delegates }: ReleasePlan): string[] {
   return newDelegation !== null || before === null || delegates ? rootPaths(delegationFor(root, name)) : [];
 }
 
-/** The command by which the next signer comes to the same root. */
+/** Returns the command with which the next signer arrives at the same root. */
 function withRights(command: string, { delegates, secondKey }: ReleasePlan): string {
   if (!delegates) return command;
   return `${command} --delegate${secondKey === undefined ? "" : ` --second-key ${keyPath(secondKey)}`}`;
@@ -122,7 +122,7 @@ async function printPlan({ context }: SigningContext, plan: ReleasePlan): Promis
   if (manifest.remove === true) context.print(`  ${removalEffect([base], built)}`);
 }
 
-/** Anyone who can push can change a rollout file, so its signers see all of it. */
+/** Anyone who can push can change a rollout file, so its signers are shown the whole file. */
 async function printRollouts(
   signing: SigningContext,
   plan: ReleasePlan,
@@ -143,7 +143,9 @@ async function printRollouts(
   }
 }
 
-/** The last signer rolls out, and would do so without the changes that only this checkout has. */
+/**
+ * The last signer performs the rollout, and would miss changes that exist only in this checkout.
+ */
 async function requireRolloutsForOthers({ checkout, keys }: SigningContext, plan: ReleasePlan): Promise<void> {
   const { root, name } = plan;
   const [where] = await checkout.changedFiles(plan.outdated.map(({ file }) => file));
@@ -158,8 +160,8 @@ async function requireRolloutsForOthers({ checkout, keys }: SigningContext, plan
 }
 
 /**
- * The sites of a first rollout. Throws if the fleet has sites and no record lists the bundle: the
- * hub would refuse the rollout.
+ * Counts the sites of a first rollout. Throws if the fleet has sites but no record lists the
+ * bundle, because the hub would refuse the rollout.
  */
 async function countSites(
   { checkout, context }: SigningContext,
@@ -181,7 +183,10 @@ async function countSites(
   });
 }
 
-/** The author of a rollout's commit cannot approve it, so a pipeline keeps the person. */
+/**
+ * The author of a rollout's commit cannot approve the rollout, so a pipeline keeps the person as
+ * author.
+ */
 async function authorOfChange({ repository }: Checkout, { before, draft }: ReleasePlan): Promise<string | undefined> {
   const range = before === null ? "HEAD" : `${before.manifest.source.commit}..HEAD`;
   const log = ["-c", "log.showSignature=false", "log", "-1", "--no-merges", "--format=%an <%ae>"];
@@ -192,7 +197,7 @@ function bundleRule(root: RootDocument, name: string): SigningRule {
   return { root, role: requireDelegation(root, name, `root/${root.number}.json`), namespace: BUNDLE_NAMESPACE };
 }
 
-/** Signatures of a version wait here, in Git, until there are enough. */
+/** A version's signatures are collected in this folder in Git until there are enough. */
 function signaturesPath(bundle: string): string {
   return `signatures/${bundle}`;
 }
@@ -222,13 +227,14 @@ async function publishVersion(signing: SigningContext, plan: ReleasePlan, comman
       await writeJournaled(join(shared, `${signer}.sig`), text, journal);
     await checkout.commit([signaturesPath(name)], `Sign ${name} ${version}`);
   }
-  // The version names its source commit, so origin gets that first.
+  // The version names its source commit, so origin must get that commit first.
   await checkout.push();
   if (missing !== null) throw waitsForSigner(`${name}@${version}`, missing, checkout.continuation(command));
   const staged = { file, manifest: built.manifest, document, files: built.files };
   verifyStaged(staged, roots.newest);
   await publishImagesOf(context, folder, staged.manifest, mirror);
-  // Roots and site records go with the version, so the hub has them before it reads the rollout.
+  // Roots and site records are published with the version, so the hub has them before it reads the
+  // rollout.
   const publish = () => publishToGit(repository, roots, staged, journal);
   const { leftOut, warnings = [] } = await context.progress.during("publishing", publish, { mayPrompt: true });
   context.print(`published ${name}@${version} sha256:${built.digest}`);
@@ -253,7 +259,10 @@ function rolloutRule(root: RootDocument): SigningRule | null {
   return role === undefined ? null : { root, role, namespace: ROLLOUT_AUTHORIZATION_NAMESPACE };
 }
 
-/** Rollouts that name the version, and whose authorization another person has begun to sign. */
+/**
+ * Returns the rollouts that name the version, and whose authorization another person has begun to
+ * sign.
+ */
 async function halfSigned({ repository }: Checkout, { root, rollouts, version }: ReleasePlan) {
   const rule = rolloutRule(root);
   const found: RolloutOfBundle[] = [];
@@ -267,12 +276,12 @@ async function halfSigned({ repository }: Checkout, { root, rollouts, version }:
 
 function nextRollout({ name, version, built }: ReleasePlan, { text }: RolloutOfBundle, sites: number): string {
   const next = text === null ? firstRolloutYaml(name, version, sites) : withVersion(text, version);
-  // A removal has no variables, and the hub refuses values without one.
+  // A removal has no variables, and the hub refuses values for variables that do not exist.
   const dropsValues = built.manifest.remove === true && /^values:/m.test(next);
   return dropsValues ? editYaml(next, (yaml) => yaml.delete("values")) : next;
 }
 
-/** Returns a file that others must sign, too; null if there is none. */
+/** Returns a file that other people must sign too, or null if there is none. */
 async function writeRollouts(
   { context: { journal }, keys }: SigningContext,
   plan: ReleasePlan,

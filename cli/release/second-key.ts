@@ -1,4 +1,4 @@
-/** The key of `--second-key`, for a delegation that needs two signatures. */
+/** This file handles `--second-key`, for a delegation that needs two signatures. */
 import { basename, join } from "node:path";
 import { formatPublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { parsePublicKeyFile } from "../../shared/crypto/ssh-public-key-file.ts";
@@ -9,17 +9,17 @@ import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { publicKeyOf } from "./own-keys.ts";
 
 export interface SecondKey {
-  /** Its name in the root, or else that of its file. */
+  /** This is the key's name in the root, or else the name of its file. */
   name: string;
   line: string;
 }
 
-/** Where root.yaml finds a key that a command added. */
+/** Returns the path at which root.yaml finds a key that a command added. */
 export function keyPath(name: string): string {
   return `keys/${name}.pub`;
 }
 
-/** `file`: a private or a public key. `folder`: the fleet repository. */
+/** `file` holds a private or a public key, and `folder` is the fleet repository. */
 export async function readSecondKey(file: string, root: RootDocument, folder: string): Promise<SecondKey> {
   const refuse = (message: string, fix: string): AppError => new AppError("key", message, { where: file, fix });
   const key = await publicKeyOf(file);
@@ -43,7 +43,7 @@ export async function readSecondKey(file: string, root: RootDocument, folder: st
   );
 }
 
-/** Throws `threshold` if the key is the only one that the delegation has already. */
+/** Throws `threshold` if the delegation's only key is the same as the second key. */
 export function withSecondKey(
   root: RootDocument,
   delegation: Delegation,

@@ -4,7 +4,7 @@ import { type Checkout, type CheckoutOptions, openCheckout } from "./checkout.ts
 import { OwnKeys } from "./own-keys.ts";
 import { requirePinnedRoot } from "./pinned-root.ts";
 
-/** What a command needs that signs, commits, publishes and pushes. */
+/** Holds what a command needs in order to sign, commit, publish and push. */
 export interface SigningContext {
   context: CliContext;
   checkout: Checkout;

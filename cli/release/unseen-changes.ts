@@ -14,17 +14,17 @@ import { rerunAnnotationOf } from "../../shared/render/job-reruns.ts";
 import { applyOverlays } from "../../shared/render/overlays.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 
-/** Each of their runs has new Pods. */
+/** These kinds create new Pods at each run, and so see new configuration. */
 const RUN_AGAIN: ReadonlySet<string> = new Set(["Job", "CronJob"]);
 
-/** A version as the sites of one overlay have it, before their values are filled in. */
+/** Describes a version as the sites of one overlay get it, before their values are filled in. */
 interface Content {
   objects: ReadonlyMap<string, KubeObject>;
-  /** Differs where a value differs, or the default of a variable in it. */
+  /** The returned text differs if the value differs, or if the default of a variable in it does. */
   textOf(value: Json): string;
 }
 
-/** Warnings about workloads whose Pods go on with configuration that `after` has changed. */
+/** Warns about workloads whose Pods keep running with configuration that `after` has changed. */
 export function unseenChanges(before: BundleVersion, after: BundleVersion): string[] {
   const selectors = [before, after].flatMap(({ manifest }) => (manifest.overlays ?? []).map(({ sites }) => sites));
   const distinct = new Map([{}, ...selectors].map((sites) => [stringifySorted(sites), sites]));
@@ -35,7 +35,7 @@ export function unseenChanges(before: BundleVersion, after: BundleVersion): stri
   return [...new Set(warnings)];
 }
 
-/** Whether a workload of the version restarts for its configuration, at some site. */
+/** Returns true if a workload of the version restarts when its configuration changes. */
 export function hasRestarts(version: BundleVersion): boolean {
   const { objects } = contentOf(version, {});
   return [...objects.values()].some(
@@ -91,7 +91,7 @@ function contentOf({ manifest, files }: BundleVersion, selector: LabelSelector):
     const patched = applyOverlays(parsed, overlays, selected);
     return { objects: new Map(patched.map(({ object }) => [formatRef(refOf(object)), object])), textOf };
   } catch (error) {
-    // A patch may need another overlay that its sites always have.
+    // A patch may depend on another overlay that its sites always have.
     if (error instanceof AppError) return { objects: new Map(), textOf };
     throw error;
   }

@@ -21,14 +21,14 @@ import { editYaml } from "./edit-yaml.ts";
 import { pullChart } from "./pull-chart.ts";
 
 /**
- * Which locked charts are asked for again. With `ranges`, a locked version keeps its archive, so
- * that a version that was published twice does not change a release.
+ * Says which locked charts are downloaded again. With `ranges`, a locked version keeps its archive,
+ * so that a chart version that was published twice does not change a release.
  */
 export type Refresh = "none" | "ranges" | "all";
 
 interface NamedChart {
   chart: RepositoryChart;
-  /** The pointer to it in bundle.yaml. */
+  /** This is the JSON pointer to the chart in bundle.yaml. */
   pointer: string;
   where: string;
 }
@@ -92,7 +92,7 @@ export async function lockCharts(
   return { draft, changes: [...changes] };
 }
 
-/** A lock with errors is reported by the build, with all other errors. */
+/** An invalid lock file is ignored here, because the build reports it with all other errors. */
 async function hasLockedCharts(draft: Draft): Promise<boolean> {
   const lock = await new ErrorList().attempt(() => readLock(draft), null);
   return Object.keys(lock?.charts ?? {}).length > 0;

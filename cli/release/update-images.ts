@@ -15,12 +15,12 @@ import { resolveAll } from "./update-lock.ts";
 type Env = CliContext["env"];
 type Moves = TagMoves["moves"];
 
-/** The value of a key `image`, in YAML or JSON. */
+/** Matches the value of a field `image` in YAML or JSON. */
 const IMAGE_VALUE = /(?<=(?:^|[\s{,"'])image["']?:\s*["']?)[^\s"',{}]+/gm;
 
 /**
  * Sets the images of `--image` and of the tag policies, and adds missing digests to the lock. Other
- * digests stay, so that a tag that was moved does not change a release.
+ * digests are kept, so that a moved tag does not change a release.
  */
 export async function updateImages(
   start: Draft,
@@ -96,7 +96,9 @@ async function movesOfPolicies(
   return found;
 }
 
-/** Charts and kustomizations stay as they are: they are often copies of other people's files. */
+/**
+ * Charts and kustomizations are not edited, because they are often copies of other people's files.
+ */
 async function replaceInManifests(start: Draft, bundle: ParsedBundle, image: string, moves: Moves): Promise<Draft> {
   const { source } = bundle;
   const hasTag = source.images.some(({ name, tag }) => tag !== undefined && isSameRepository(name, image));
@@ -104,7 +106,8 @@ async function replaceInManifests(start: Draft, bundle: ParsedBundle, image: str
   const files = await filesAt(start.folder, start.treeish, `${start.path}/`);
   const manifests = files.filter(({ path }) => /\.(?:ya?ml|json)$/.test(path));
   const uses = usesOf(bundle, image);
-  // The image may also stand where no container is, as in a ConfigMap. There it follows its line.
+  // The image may also appear outside a container, as in a ConfigMap. There it follows its release
+  // line.
   const byLine = new Map([...moves].map(([used, tag]) => [lineOf(splitImage(used).tag), tag]));
   let draft = start;
   for (const { path, text } of await readTexts(start.folder, manifests)) {

@@ -11,9 +11,9 @@ import { openDraft, saveDraft } from "./draft.ts";
 import { lockCharts } from "./update-charts.ts";
 
 /**
- * Downloads the charts, resolves every image without a digest, and writes `lock.yaml`. If one of
- * them fails, nothing is written. Reads uncommitted manifests too, so that one commit can contain
- * manifests and lock. Returns a line for each change.
+ * Downloads the charts, resolves every image without a digest, and writes `lock.yaml`. If a chart
+ * or an image fails, nothing is written. Uncommitted manifests are read too, so that one commit can
+ * contain both the manifests and the lock. Returns a line for each change.
  */
 export async function updateLock(
   repository: Repository,
@@ -33,7 +33,7 @@ export async function updateLock(
   return [...changes, ...changesBetween(before.images, images)];
 }
 
-/** Digests by image. Throws the errors of all images at once. */
+/** Returns the digest of each image. Throws the errors of all images at once. */
 export async function resolveAll(
   locations: ReadonlyMap<string, string>,
   env: Readonly<Record<string, string | undefined>>,

@@ -1,4 +1,4 @@
-/** Signs a change of `sealed/values.json`, and the site records that follow from it. */
+/** This file signs a change of `sealed/values.json`, and the site records that follow from it. */
 import { join } from "node:path";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -18,7 +18,10 @@ export function nextDocument(file: ValuesFile): SignedDocument {
   return { body: Buffer.from(canonicalJson(file)), signatures: new Map() };
 }
 
-/** Adds the user's signatures, and commits. Returns the error to throw if others must sign, too. */
+/**
+ * Adds the user's signatures, and commits. Returns the error to throw if other people must sign
+ * too.
+ */
 async function commitValues(
   { context, checkout, keys }: SigningContext,
   { newest }: RootChain,
@@ -44,7 +47,7 @@ async function commitValues(
   return missing && waitsForSigner(VALUES_PATH, missing, checkout.continuation(SIGN_COMMAND));
 }
 
-/** Each step leaves what is done, so `secret sign` goes on after an interruption. */
+/** Each step is idempotent, so `secret sign` can continue after an interruption. */
 export async function publishValues(
   signing: SigningContext,
   roots: RootChain,

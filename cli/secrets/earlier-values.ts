@@ -1,4 +1,4 @@
-/** The values that sites had before, or still run, from the history of Git. */
+/** This file reads from the Git history the values that sites had before, or still run. */
 import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
 import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -21,7 +21,7 @@ function parseJson(body: Buffer): unknown {
   }
 }
 
-/** All records of a site on any branch. Their signatures are not checked. */
+/** Returns all records of a site on any branch, without checking their signatures. */
 export async function earlierRecords(folder: string, site: string): Promise<SiteRecord[]> {
   const records: SiteRecord[] = [];
   for await (const [, body] of writtenContents(
@@ -36,11 +36,11 @@ export async function earlierRecords(folder: string, site: string): Promise<Site
 
 export interface EarlierFile {
   file: ValuesFile;
-  /** Whether the present keys of the role `site` have signed it. */
+  /** Returns true if the current keys of the role `site` have signed this content. */
   isSigned: () => Promise<boolean>;
 }
 
-/** Each content that `sealed/values.json` had on any branch, the newest first. */
+/** Yields each content that `sealed/values.json` has had on any branch, newest first. */
 export async function* earlierFiles(folder: string, { newest }: RootChain): AsyncGenerator<EarlierFile> {
   const changes = await documentChanges(folder, ["--all"], [VALUES_PATH]);
   for await (const [change, body] of writtenContents(folder, changes)) {
@@ -61,7 +61,7 @@ export async function* earlierFiles(folder: string, { newest }: RootChain): Asyn
   }
 }
 
-/** By site and name: the id of the entry that the site uses. */
+/** Gives the id of the entry that a site uses, by site and then by variable name. */
 export type RunningEntries = Map<string, Record<string, string>>;
 
 /** The hub says which record each site uses, and the signed record names the entries. */

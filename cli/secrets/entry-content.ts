@@ -1,4 +1,4 @@
-/** The encrypted part of an entry of `sealed/values.json`. */
+/** This is the encrypted part of an entry in `sealed/values.json`. */
 import { createHmac } from "node:crypto";
 import * as z from "zod/mini";
 import { ageDecrypt, ageEncrypt } from "../../shared/crypto/age-file.ts";
@@ -11,11 +11,13 @@ import { withDetails } from "../error-details.ts";
 import { type Entry, VALUES_PATH, type ValuesFile, variableOf } from "./values-file.ts";
 
 const entryContent = z.strictObject({
-  /** Random, in hexadecimal. Random values and the keys of `sealValue` derive from it. */
+  /**
+   * The seed is random, in hexadecimal. Random values and the keys of `sealValue` derive from it.
+   */
   seed: z.string(),
-  /** Of a shared entry. */
+  /** A shared entry has this one value. */
   value: z.optional(z.string()),
-  /** Of a list, by site. */
+  /** A list entry has a value for each site. */
   values: z.optional(z.record(z.string(), z.string())),
 });
 
@@ -26,7 +28,9 @@ export interface OpenEntry {
   content: EntryContent;
 }
 
-/** The first line of the plaintext. With it, a ciphertext is of no use in another entry. */
+/**
+ * Returns the first line of the plaintext, which makes the ciphertext useless in any other entry.
+ */
 function placeOf(entry: Entry): string {
   const { id, bundle, name, kind } = entry;
   return `${JSON.stringify([id, bundle, name, kind, entry.kind === "list" ? "" : stringifySorted(entry.selector)])}\n`;
@@ -56,7 +60,10 @@ export function decryptEntry(entry: Entry, keys: readonly AgeIdentity[]): EntryC
 
 const RANDOM_LENGTH = 32;
 
-/** Letters and digits only, so that it needs no quoting in an address or a configuration file. */
+/**
+ * The value has only letters and digits, so that it needs no quoting in a URL or a configuration
+ * file.
+ */
 export function randomValue(seed: string, site: string): string {
   const text = createHmac("sha512", Buffer.from(seed, "hex")).update(`value ${site}`).digest("base64");
   return text.replaceAll(/[^A-Za-z0-9]/g, "").slice(0, RANDOM_LENGTH);

@@ -3,20 +3,25 @@ import { secretsOf } from "../../shared/documents/site-secrets.ts";
 import { type OpenEntry, valueAt } from "./entry-content.ts";
 import { type Entry, entriesFor, type ValuesFile, type Variable, variableOf } from "./values-file.ts";
 
-/** A variable of which a site has had one value or more. */
+/** Describes a variable of which a site has had at least one value. */
 export interface Exposure extends Variable {
-  /** The sites for which Git still has one of these values: the site itself, or others. */
+  /**
+   * Lists the sites for which Git still has one of these values, which may include the site itself.
+   */
   stillAt: string[];
 }
 
-/** The sites that get each entry. */
+/** Returns the sites that get each entry. */
 export function sitesByEntry(file: ValuesFile, records: readonly SiteRecord[]): Map<Entry, string[]> {
   const sites = new Map(file.entries.map((entry): [Entry, string[]] => [entry, []]));
   for (const record of records) for (const entry of entriesFor(file, record)) sites.get(entry)?.push(record.id);
   return sites;
 }
 
-/** A box key opens each record that was signed for it, so `history` has all those of a site. */
+/**
+ * A box key opens every record that was signed for it, so `history` must have all records of the
+ * site.
+ */
 export function entriesInRecords(history: readonly Pick<SiteRecord, "values">[]): (Variable & { id: string })[] {
   return history.flatMap((record) =>
     Object.entries(secretsOf(record).bundles).flatMap(([bundle, { values }]) =>
@@ -27,13 +32,13 @@ export function entriesInRecords(history: readonly Pick<SiteRecord, "values">[])
 
 export interface KnownToSite {
   had: ReturnType<typeof entriesInRecords>;
-  /** The values of those entries at the site, as far as the user can decrypt them. */
+  /** Holds the site's values from those entries, as far as the user can decrypt them. */
   values: ReadonlySet<string>;
 }
 
 /**
- * Compares values, because the same value can be set again, or for another variable. Where the user
- * cannot decrypt an entry, it compares ids. `records`: the present ones of the fleet.
+ * Compares values, because the same value can be set again, or for another variable. If the user
+ * cannot decrypt an entry, its id is compared instead. `records` are the fleet's current records.
  */
 export function exposureOf(
   site: string,

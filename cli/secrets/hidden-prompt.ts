@@ -2,12 +2,12 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { AppError } from "../../shared/errors.ts";
 
-/** A paste arrives in parts. What is not read here goes to the shell, and into its history. */
+/** A paste arrives in parts. Whatever is not read here goes to the shell and into its history. */
 const QUIET_MS = 300;
 
 /**
- * Reads one line from a terminal without showing it. Throws `usage` if more was pasted: a terminal
- * changes line ends, so such a text would not arrive exactly.
+ * Reads one line from a terminal without showing it. Throws `usage` if several lines were pasted,
+ * because a terminal changes line endings and the text would not arrive exactly.
  */
 export async function readHiddenLine(input: Readable, ask: () => void): Promise<string> {
   // Without an output, nothing is echoed.

@@ -1,4 +1,4 @@
-/** The values that `site accept` and `site replace` give to new machines. */
+/** This file finds the secret values that `site accept` and `site replace` give to new machines. */
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import type { CliContext } from "../context.ts";
 import type { AcceptedBox } from "../join/accept-plan.ts";
@@ -9,7 +9,10 @@ import { sealerOf, signedRecords } from "./seal-records.ts";
 import { entriesFor, variableOf } from "./values-file.ts";
 
 export interface JoiningSecrets {
-  /** The variables that a machine would get, and that its signed record does not give it yet. */
+  /**
+   * Returns the variables that a machine would get, and that its signed record does not give it
+   * yet.
+   */
   newValues: (machine: AcceptedBox) => string[];
   secretsOf: SecretsOfDraft;
 }

@@ -1,14 +1,14 @@
-/** Values as an operator gives them. No message quotes any part of the input. */
+/** This file parses the values that an operator enters. No message quotes any part of the input. */
 import { isUtf8 } from "node:buffer";
 import { siteId } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { combineErrors } from "../build/error-list.ts";
 import { isFormula, readSheet, type SheetRow } from "../join/spreadsheet.ts";
 
-/** Enough for a private key with its chain of certificates. */
+/** This is enough for a private key with its certificate chain. */
 const VALUE_MAX_BYTES = 16 * 1024;
 const SITE_COLUMN = /^(?:site|site[ _-]?id|id)$/i;
-/** Such as `1.23457E+15`. */
+/** Matches a rounded number such as `1.23457E+15`. */
 const ROUNDED_NUMBER = /^-?\d(?:[.,]\d+)?E[+-]\d+$/;
 
 function problemOf(value: string): string | null {
@@ -18,7 +18,10 @@ function problemOf(value: string): string | null {
   return Buffer.byteLength(value) > VALUE_MAX_BYTES ? `the value has more than ${VALUE_MAX_BYTES} bytes` : null;
 }
 
-/** The line end of `echo` or an editor is no part of a password. Several lines keep theirs. */
+/**
+ * The line ending that `echo` or an editor adds is not part of a password, so it is removed. A
+ * value with several lines keeps its line endings.
+ */
 export function parseValue(bytes: Buffer, where: string): string {
   if (!isUtf8(bytes)) {
     throw new AppError("malformed", "the value is not text in UTF-8", {
@@ -33,7 +36,7 @@ export function parseValue(bytes: Buffer, where: string): string {
   throw new AppError("usage", problem, { where, fix: "type or pipe a value, or use --from-file, --from or --random" });
 }
 
-/** By site. The column of the values has the name of the variable, or `value`. */
+/** Returns the values by site. Their column has the name of the variable, or `value`. */
 export function parseValueList(text: string, file: string, name: string): Map<string, string> {
   const columnsOf = (cells: readonly string[]): number[] => {
     const titles = cells.map((cell) => cell.trim().toUpperCase());
@@ -74,7 +77,7 @@ function readRows(text: string, file: string, rateHeader: (cells: string[]) => n
     return readSheet(text, file, rateHeader, (cell) => cell);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    // The message of the parser quotes the cell.
+    // The parser's message is left out, because it quotes the cell.
     throw new AppError("malformed", "not a valid CSV file", {
       where: error.where,
       fix: "check the quotes in this line",

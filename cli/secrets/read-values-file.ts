@@ -1,4 +1,7 @@
-/** Anyone who can push can change `sealed/`, and anyone can encrypt for an age key. */
+/**
+ * This file verifies the values file, because anyone who can push can change `sealed/`, and anyone
+ * can encrypt for an age key.
+ */
 import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
 import type { RootDocument } from "../../shared/documents/root.ts";
 import { validate } from "../../shared/documents/validate.ts";
@@ -23,7 +26,10 @@ export function siteRule(root: RootDocument, namespace = VALUES_NAMESPACE): Sign
   return { root, role: root.roles.site, namespace };
 }
 
-/** Whether a key has signed it that has the role `site`, or had it in an earlier root. */
+/**
+ * Returns true if the document is signed by a key that has the role `site`, or had it in an earlier
+ * root.
+ */
 export function hasSiteSigner(document: SignedDocument, namespace: string, roots: RootChain): boolean {
   return lastRootOfSigners(document, namespace, roots) !== undefined;
 }
@@ -32,7 +38,10 @@ function lastRootOfSigners(document: SignedDocument, namespace: string, { chain 
   return chain.findLast((root) => signersOf(document, siteRule(root.document, namespace)).length > 0)?.document.number;
 }
 
-/** A key that has left the role may be stolen, so it counts only for what was committed before. */
+/**
+ * A key that has left the role may be stolen, so it counts only for what was committed before it
+ * left.
+ */
 async function isSignedInRole(folder: string, document: SignedDocument, roots: RootChain): Promise<boolean> {
   const last = lastRootOfSigners(document, VALUES_NAMESPACE, roots);
   if (last === undefined || last === roots.newest.document.number) return last !== undefined;
@@ -43,8 +52,8 @@ async function isSignedInRole(folder: string, document: SignedDocument, roots: R
 }
 
 /**
- * The file with all signatures that it needs. An empty one where the fleet has none. `branches`:
- * those whose history must not have a newer file.
+ * Returns the file if it has all required signatures, or an empty file if the fleet has none. The
+ * history of `branches` must not have a newer file.
  */
 export async function readValuesFile(
   folder: string,
@@ -79,7 +88,7 @@ export async function readPartlySigned(
   const kind = { prefix: where, branches: [branches], verify };
   const newer = (await newerInHistory(folder, newest, kind, new Map([[where, file.number]]), "all")).get(where);
   if (newer === undefined) return { file, document };
-  // An older file is signed, too. It would bring back a leaked value, or a former reader.
+  // An older file has valid signatures too, but would bring back a leaked value or a former reader.
   const message = `the file is missing or too old: commit ${newer.commit.slice(0, 8)} has a newer one`;
   throw new AppError("rollback", message, { where, fix: howToRestore(newer) });
 }

@@ -1,4 +1,4 @@
-/** The age key with which an operator decrypts `sealed/values.json`. */
+/** This file manages the age key with which an operator decrypts `sealed/values.json`. */
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
@@ -42,7 +42,10 @@ export async function readOrCreateKey(context: CliContext, fleet: string, dryRun
   return key;
 }
 
-/** The key before it stays in another file, because only that one opens the history of Git. */
+/**
+ * The previous key is kept in another file, because only that key decrypts the values in the Git
+ * history.
+ */
 export async function storeKey(context: CliContext, fleet: string, key: AgeIdentity): Promise<void> {
   const file = keyFileOf(context, fleet);
   const before = await readKey(file);
@@ -58,7 +61,7 @@ export async function storeKey(context: CliContext, fleet: string, key: AgeIdent
   context.print(`created your key ${file}: back it up, no other key opens the values`);
 }
 
-/** The user's key, and those that it has replaced. */
+/** Returns the user's key, and the keys that it has replaced. */
 export async function ownKeys(context: CliContext, fleet: string): Promise<AgeIdentity[]> {
   const file = keyFileOf(context, fleet);
   const former = (await listFolder(dirname(file))).filter((name) => /^secrets\.age\.\w+\.old$/.test(name));
@@ -66,7 +69,7 @@ export async function ownKeys(context: CliContext, fleet: string): Promise<AgeId
   return keys.filter((key) => key !== null);
 }
 
-/** Undefined if none of the keys is that of a reader. */
+/** Returns the reader's name, or undefined if none of the keys belongs to a reader. */
 export function readerOf({ readers }: ValuesFile, keys: readonly AgeIdentity[]): string | undefined {
   return Object.entries(readers).find(([, line]) => keys.some(({ recipient }) => recipient === line))?.[0];
 }
@@ -82,7 +85,7 @@ export async function requireReaderKeys(context: CliContext, file: ValuesFile): 
   });
 }
 
-/** The address that Git knows of the user. */
+/** Returns the user's email address from the Git configuration, or else `operator`. */
 export async function ownName(folder: string): Promise<string> {
   const email = (await gitTextOrNull(folder, ["config", "user.email"])) ?? "";
   return readerName.safeParse(email).success ? email : "operator";

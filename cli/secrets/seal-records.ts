@@ -1,4 +1,6 @@
-/** The values of secret variables in the records that a command is about to sign. */
+/**
+ * This file puts the values of secret variables into the records that a command is about to sign.
+ */
 import { join } from "node:path";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { SITE_NAMESPACE, type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
@@ -22,7 +24,7 @@ export function sealerOf(context: CliContext, file: ValuesFile): Sealer {
   return new Sealer(file, () => requireReaderKeys(context, file));
 }
 
-/** With the values that their new labels and bundles select. */
+/** Gives the changed records the values that their new labels and bundles select. */
 export async function withCurrentValues(
   { context, checkout }: SigningContext,
   changes: readonly RecordChange[],
@@ -31,7 +33,9 @@ export async function withCurrentValues(
   return sealChanges(sealerOf(context, await readValuesFile(folder, await readRootChain(folder))), changes);
 }
 
-/** The records that do not have the values of the sealer yet. `checksAll`: as for `secretsFor`. */
+/**
+ * Returns the records that do not have the sealer's values yet. `secretsFor` explains `checksAll`.
+ */
 export async function changedRecords(
   sealer: Sealer,
   sites: readonly SignedSite[],
@@ -54,7 +58,7 @@ async function sealChanges(
   return sealed;
 }
 
-/** The changes after which a site has other values, by bundle. */
+/** Groups by bundle the changes after which a site has other values. */
 export function changesByBundle(changes: readonly RecordChange[]): Map<string, RecordChange[]> {
   const byBundle = new Map<string, RecordChange[]>();
   for (const change of changes) {
@@ -69,8 +73,8 @@ export function changesByBundle(changes: readonly RecordChange[]): Map<string, R
 }
 
 /**
- * Reads the record of a site if a key of the role `site` has signed it; else null. After an
- * interrupted command, that is the committed one.
+ * Returns a function that reads a site's record, or gives null unless a key of the role `site` has
+ * signed it. After an interrupted command, the function falls back to the committed record.
  */
 export async function signedRecords(
   folder: string,
@@ -91,8 +95,9 @@ export async function signedRecords(
 }
 
 /**
- * For commands that sign what is in the checkout. Anyone who can push can write a box key or a
- * ciphertext there. So they seal nothing, and keep only values that are signed.
+ * Commands that sign what is in the checkout use this. Anyone who can push can write a box key or a
+ * ciphertext there, so these commands seal nothing, and keep only the values that are already
+ * signed.
  */
 export function keptSecrets(context: CliContext, folder: string, roots: RootChain): SecretsOfDraft {
   let reader: ReturnType<typeof signedRecords> | undefined;
@@ -108,7 +113,10 @@ export function keptSecrets(context: CliContext, folder: string, roots: RootChai
   };
 }
 
-/** For `site sign`, which can change what selects a value. */
+/**
+ * `site sign` prints this warning, because it can change the labels and bundles that select a
+ * value.
+ */
 export async function noteOfMissingValues(context: CliContext): Promise<void> {
   if ((await readBytesOrNull(join(context.repo(), VALUES_PATH))) === null) return;
   context.printNotes("warning", [

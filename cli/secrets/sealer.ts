@@ -8,7 +8,7 @@ import { ownValue } from "../../shared/own-value.ts";
 import { decryptEntry, type EntryContent, type OpenEntry, valueAt } from "./entry-content.ts";
 import { type Entry, entriesFor, type SelectedSite, selects, VALUES_PATH, type ValuesFile } from "./values-file.ts";
 
-/** A record may have 64 KiB. */
+/** This leaves space for the rest of the record, which may have 64 KiB in total. */
 const SECRETS_MAX_BYTES = 48 * 1024;
 
 /** Gives sites the values that a verified file has for them. */
@@ -31,7 +31,7 @@ export class Sealer {
     return content;
   }
 
-  /** Those of the entries that the user can decrypt. Others may be for a key that was lost. */
+  /** Returns the entries that the user can decrypt. The others may be encrypted for a lost key. */
   async openReadable(entries: readonly Entry[]): Promise<OpenEntry[]> {
     const opened: OpenEntry[] = [];
     for (const entry of entries) {
@@ -49,8 +49,8 @@ export class Sealer {
   }
 
   /**
-   * For the record after `before`, which must be signed. It keeps the values that still apply,
-   * unless `checksAll` is set. A site without a box key gets none.
+   * Returns the secrets for the record that follows `before`, which must be signed. Values that
+   * still apply are kept, unless `checksAll` is set. A site without a box key gets no values.
    */
   async secretsFor(
     site: SelectedSite & Pick<SiteRecord, "box">,
@@ -85,7 +85,8 @@ export class Sealer {
       const seed = Buffer.from(content.seed, "hex");
       const sealed = sealValue(valueAt(entry, content, id), { site: id, bundle, name }, box, seed);
       part.values[name] = { entry: entry.id, sealed };
-      // A site that comes to this entry by new labels has no leaked value to leave.
+      // A site that gets this entry only through new labels never had the leaked value, so it needs
+      // no floor.
       if (entry.noReturn && isNew && before?.box === box && selects(entry, before)) part.floor = before.number + 1;
     }
     const next = Object.fromEntries(bundles);

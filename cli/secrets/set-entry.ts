@@ -1,4 +1,7 @@
-/** Adds a value to `sealed/values.json`. A value that a site has already does not count as new. */
+/**
+ * This file adds a value to `sealed/values.json`. A value that a site already has does not count as
+ * new.
+ */
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { encryptEntry, type OpenEntry, valueAt } from "./entry-content.ts";
 import {
@@ -13,13 +16,13 @@ import {
 } from "./values-file.ts";
 
 export interface SetResult {
-  /** The given file itself if nothing is new. */
+  /** This is the given file itself if nothing is new. */
   file: ValuesFile;
-  /** The selected sites whose value stays the same. */
+  /** Lists the selected sites whose value stays the same. */
   same: string[];
 }
 
-/** `added` is not encrypted yet. `opened`: the entries of the file that the user can decrypt. */
+/** `added` is not encrypted yet. `opened` are the file's entries that the user can decrypt. */
 export function setEntry(
   file: ValuesFile,
   opened: readonly OpenEntry[],
@@ -29,7 +32,7 @@ export function setEntry(
   const { entry, content } = added;
   const own = file.entries.filter((each) => isOf(each, entry));
   const byId = new Map(sites.map((site) => [site.id, site]));
-  /** The entry that gives this site the same value today. */
+  /** Finds the entry that already gives this site the same value. */
   const sameAt = (id: string): Entry | undefined => {
     const site = byId.get(id);
     const last = own.findLast((each) => (each.kind === "list" ? each.sites.includes(id) : site && selects(each, site)));

@@ -1,4 +1,4 @@
-/** `sealed/values.json`: the values of all secret variables, encrypted for the operators. */
+/** `sealed/values.json` holds the values of all secret variables, encrypted for the operators. */
 
 import * as z from "zod/mini";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
@@ -19,7 +19,7 @@ import { listFirst } from "../../shared/list-first.ts";
 
 export const VALUES_FOLDER = "sealed";
 export const VALUES_PATH = `${VALUES_FOLDER}/values.json`;
-/** Signed by the role `site`, which also signs the records that get the values. */
+/** The role `site` signs the file, and also signs the records that get the values. */
 export const VALUES_NAMESPACE = "skerry-values@v1";
 
 export const readerName = textPattern("must be a name such as ada or ada@example.com", /^[A-Za-z0-9][\w.+@-]{0,99}$/);
@@ -29,28 +29,34 @@ const common = {
   bundle: dnsLabel,
   name: variableName,
   setAt: timestamp,
-  /** A site that has got this value does not return to older ones. */
+  /** If this is set, a site that has received this value does not return to older values. */
   noReturn: z.optional(z.literal(true)),
-  /** Former readers, who could decrypt it. */
+  /** Names the former readers who could decrypt the entry. */
   knownTo: z.optional(z.array(readerName)),
-  /** An age file for the readers. */
+  /** This is an age file, encrypted for the readers. */
   encrypted: z.string(),
 };
 
 const entry = z.discriminatedUnion("kind", [
-  /** One value for all selected sites, or a random one for each. */
+  /**
+   * A `shared` entry has one value for all selected sites, and a `random` entry has one for each
+   * site.
+   */
   z.strictObject({ ...common, kind: z.enum(["shared", "random"]), selector: labelSelector }),
-  /** `repeats`: some of its sites have the same value. */
+  /** `repeats` is set if some of the entry's sites have the same value. */
   z.strictObject({ ...common, kind: z.literal("list"), sites: z.array(siteId), repeats: z.optional(z.literal(true)) }),
 ]);
 
 export const valuesFile = z.strictObject({
   fleet: dnsLabel,
-  /** Increases with every change. */
+  /** The number increases with every change. */
   number: z.union([z.literal(0), positiveInteger]),
-  /** Public age keys by name. */
+  /** Maps the readers' names to their public age keys. */
   readers: z.record(readerName, boxKeyLine),
-  /** Oldest first. A site gets the last entry of each variable that selects it. */
+  /**
+   * The oldest entry comes first. For each variable, a site gets the last entry that selects the
+   * site.
+   */
   entries: z.array(entry),
 });
 
@@ -68,7 +74,7 @@ export function selects(entry: Entry, { id, labels, bundles }: SelectedSite): bo
   return entry.kind === "list" ? entry.sites.includes(id) : matchesLabels(entry.selector, labels);
 }
 
-/** One for each variable that has a value at this site. */
+/** Returns one entry for each variable that has a value at this site. */
 export function entriesFor({ entries }: ValuesFile, site: SelectedSite): Entry[] {
   const selected = entries.filter((each) => selects(each, site));
   return [...new Map(selected.map((each) => [variableOf(each), each])).values()];
@@ -95,19 +101,19 @@ export function withKnownTo(known: Entry, formerReaders: readonly string[]): Ent
   return knownTo.length === 0 ? known : { ...known, knownTo };
 }
 
-/** In `knownTo`, this stands for the key that a reader has replaced. */
+/** In `knownTo`, this name stands for the key that a reader has replaced. */
 export function formerName(reader: string): string {
   return `old-key-of-${reader}`.slice(0, 100);
 }
 
-/** `pos/DB_PASSWORD` */
+/** Returns a name such as `pos/DB_PASSWORD`. */
 export function variableOf({ bundle, name }: Variable): string {
   return `${bundle}/${name}`;
 }
 
 export const NAMED_SITES = 5;
 
-/** `a random value for each site with region=north` */
+/** Returns a text such as `a random value for each site with region=north`. */
 export function describeEntry(entry: Entry): string {
   if (entry.kind === "list") {
     const { sites } = entry;

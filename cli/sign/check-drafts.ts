@@ -1,4 +1,4 @@
-/** `site sign` signs the drafts as they are, so it compares them with what was signed last. */
+/** `site sign` signs drafts as they are, so this file compares them with what was last signed. */
 import { join } from "node:path";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
@@ -13,7 +13,7 @@ import type { DraftedRecord } from "./write-site-records.ts";
 
 /**
  * Throws `record` if the history has a newer record than the checkout, unless `minNumber` is above
- * it. Returns warnings.
+ * that record's number. Returns warnings.
  */
 export async function checkDrafted(
   folder: string,
@@ -32,7 +32,7 @@ export async function checkDrafted(
     const newest = lost.get(next.id);
     if (newest === undefined || equalJson(next, newest.record)) continue;
     const { number } = newest.record;
-    // A file with that number or a higher one is damaged, or waits for a further signer.
+    // A record file with that number or a higher one is damaged, or waits for another signer.
     const followsFile = signed.get(next.id) === null && next.number > number;
     if (followsFile || minNumber > number) continue;
     const fix = `${newest.error.fix}. To replace that record with your draft, add --number ${number + 1}`;

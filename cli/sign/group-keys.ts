@@ -16,7 +16,7 @@ export function withGroupKeyOption(command: Command): Command {
   );
 }
 
-/** From options of the form `NAME=FILE`. */
+/** Reads the keys from options of the form `NAME=FILE`. */
 export async function readGroupKeys(
   { groupKey = [] }: GroupKeyOption,
   resolvePath: (file: string) => string,

@@ -6,10 +6,10 @@ import type { CliContext } from "../context.ts";
 import { fleetFolder } from "../private-folder.ts";
 import { readTextOrEmpty } from "./signed-files.ts";
 
-/** Public keys by their names in the root. */
+/** Maps the names in the root to public keys. */
 type NamedKeys = Readonly<Record<string, string>>;
 
-/** The files of these keys that this user has in `keys/` of the fleet's private folder. */
+/** Returns the files of those keys that this user has in `keys/` of the fleet's private folder. */
 export async function localKeys(env: CliContext["env"], fleet: string, keys: NamedKeys): Promise<string[]> {
   const folder = fleetFolder(env, fleet);
   if (folder === null) return [];
@@ -22,7 +22,7 @@ export async function localKeys(env: CliContext["env"], fleet: string, keys: Nam
   return found;
 }
 
-/** The key of `--key`, or else the local ones. Throws `usage` if there is none. */
+/** Returns the key of `--key`, or else the local keys. Throws `usage` if there is none. */
 export async function signingKeys(
   { env, path }: Pick<CliContext, "env" | "path">,
   { key }: { key?: string | undefined },
@@ -45,8 +45,8 @@ export async function signingKeys(
 }
 
 /**
- * Such as a key that a later root has replaced. A key with a passphrase, or in ssh-agent, is
- * checked when it signs.
+ * Detects a file that holds another key, such as one that a later root has replaced. A key with a
+ * passphrase or in ssh-agent is only checked when it signs.
  */
 function isOtherKey(text: string, line: string): boolean {
   try {

@@ -1,4 +1,4 @@
-/** Roots and site records that were signed, and that the checkout no longer has. */
+/** This file finds roots and site records that were signed but are missing from the checkout. */
 import { siteOfPath } from "../../hub/common/repository/document-files.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -20,8 +20,8 @@ import { type RootChain, readRootChain } from "./root-chain.ts";
 const RECORD_BRANCHES = [..."0123456789abcdef"].map((digit) => `refs/remotes/origin/${recordBranch(digit)}`);
 
 /**
- * The roots for a command that signs. Throws `rollback` if the history has a later root, because an
- * earlier one may still name a stolen key.
+ * Reads the roots for a command that signs. Throws `rollback` if the history has a later root,
+ * because an earlier root may still name a stolen key.
  */
 export async function readNewestRoots(folder: string): Promise<RootChain> {
   const roots = await readRootChain(folder);
@@ -41,7 +41,10 @@ export async function readNewestRoots(folder: string): Promise<RootChain> {
   return roots;
 }
 
-/** A thief of a former root key can sign another root in place of the one that removed that key. */
+/**
+ * Somebody who stole a former root key can sign another root in place of the root that removed the
+ * key.
+ */
 async function refuseForkedRoot(folder: string, { chain, documents }: RootChain): Promise<void> {
   if (chain.length === 1) return;
   const changes = await documentChanges(folder, await commitsOf(folder, [TRUST_BRANCH]), ["root/"]);
@@ -60,13 +63,13 @@ async function refuseForkedRoot(folder: string, { chain, documents }: RootChain)
 
 export interface LostRecord {
   record: SiteRecord;
-  /** For a command that would sign another record of the site. */
+  /** A command that would sign another record of the site throws this error. */
   error: AppError;
 }
 
 /**
- * By site, the records of the history that are newer than those of the checkout. `numbers`: those
- * of its signed records, by site. `scope`: as for `newerInHistory`.
+ * Returns, by site, the records in the history that are newer than those in the checkout. `numbers`
+ * has the numbers of the checkout's signed records. `newerInHistory` explains `scope`.
  */
 export async function lostRecords(
   folder: string,
@@ -88,7 +91,7 @@ export async function lostRecords(
   );
 }
 
-/** By site, the signed records of the history that have these numbers. */
+/** Returns, by site, the signed records in the history that have these numbers. */
 export async function recordsByNumber(
   folder: string,
   root: TrustedRoot,

@@ -12,7 +12,7 @@ const BUILT_IN_GROUPS: ReadonlySet<string> = new Set(
   Object.keys(BUILT_IN).map((apiVersion) => apiVersion.split("/").at(-2) ?? ""),
 );
 
-/** For people: the sites whose agents need new RBAC rights under the root after `chain`. */
+/** Returns notes about the sites whose agents need new RBAC rights under the root `next`. */
 export async function rightsNotes(
   repository: string,
   chain: readonly TrustedRoot[],
@@ -23,7 +23,8 @@ export async function rightsNotes(
 }
 
 /**
- * An agent follows the root if it was installed under one that says so. Only root 1 proves that.
+ * An agent follows the root if it was installed under a root that says so. This is certain for all
+ * agents only if every root since root 1 says so.
  */
 export function describeNewRights(roots: readonly RootDocument[], next: RootDocument, all: readonly Site[]): string[] {
   const present = roots.at(-1)?.bundles ?? [];
@@ -57,13 +58,15 @@ function isGranted({ namespaces, kinds }: Delegation, granted: readonly Delegati
   return kinds.every((kind) => {
     const withKind = granted.filter((other) => other.kinds.some((pattern) => coversKind(pattern, kind)));
     if (kind !== "Namespace" && CLUSTER_SCOPED_KINDS.has(kind)) return withKind.length > 0;
-    // RBAC has no patterns, so the rights for a pattern of namespaces count in all of them.
+    // RBAC has no patterns, so the rights for a pattern of namespaces apply in all namespaces.
     const places = withKind.flatMap((other) => other.namespaces);
     return places.some((place) => place.endsWith("*")) || namespaces.every((namespace) => places.includes(namespace));
   });
 }
 
-/** As `skerry-agent rbac` grants them: `*` stands for the namespaced kinds of Kubernetes itself. */
+/**
+ * This matches what `skerry-agent rbac` grants, where `*` stands for the built-in namespaced kinds.
+ */
 function coversKind(pattern: string, kind: string): boolean {
   if (pattern === kind || (pattern === "*" && kind === "Namespace")) return true;
   if (PRIVILEGED_KIND.test(kind) || CLUSTER_SCOPED_KINDS.has(kind)) return false;

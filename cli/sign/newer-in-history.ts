@@ -1,7 +1,6 @@
 /**
- * Anyone who can push can delete a signed document, or bring back an older one, whose signatures
- * are still valid. But the history of Git keeps the newer one, so commands look there before they
- * sign.
+ * Anyone who can push can delete a signed document, or bring back an older one whose signatures are
+ * still valid. The Git history keeps the newer document, so commands search it before they sign.
  */
 import { resolve } from "node:path";
 import * as z from "zod/mini";
@@ -20,16 +19,22 @@ import {
 import { gitTextOrNull } from "../git/run-git.ts";
 import { readTextOrEmpty, writeWhole } from "./signed-files.ts";
 
-/** Git compares each file with each path that it is given, so more are searched by their folder. */
+/**
+ * Git compares every file with every path that it is given. Above this number of paths, the whole
+ * folder is searched instead.
+ */
 const NAMED_PATHS = 50;
 
 export const CHECKOUT_AND_MAIN: readonly string[] = ["HEAD", "refs/remotes/origin/main"];
 export const TRUST_BRANCH = "refs/remotes/origin/trust";
 
 export interface DocumentKind {
-  /** The path of the document, or the folder of the documents with a slash at its end. */
+  /** This is the path of the document, or the folder of the documents with a trailing slash. */
   prefix: string;
-  /** Whose history counts. Where two have the same document, the result names the first. */
+  /**
+   * The history of these branches is searched. If two groups have the same document, the result
+   * names the first group's commit.
+   */
   branches: readonly (readonly string[])[];
   /** Throws an `AppError` unless the document has the signatures that it needs. */
   verify(document: SignedDocument, path: string): unknown;
@@ -42,7 +47,10 @@ export interface NewerDocument {
   document: SignedDocument;
 }
 
-/** Under this root, the history of `commits` has no signed document above these numbers. */
+/**
+ * Records that, under this root, the history of `commits` has no signed document above these
+ * numbers.
+ */
 const searchedHistory = z.object({
   root: z.string(),
   commits: z.array(textPattern("must be the id of a commit", /^[0-9a-f]+$/)),
@@ -50,10 +58,10 @@ const searchedHistory = z.object({
 });
 
 /**
- * By path, the newest signed document of the history, where it has a higher number than `present`
- * gives. With `scope` "all", a path that `present` lacks counts as deleted. The clone then notes
- * how far it has searched, so that the next search reads only new commits. The result never depends
- * on that note.
+ * Returns, by path, the newest signed document in the history if its number is higher than the one
+ * in `present`. With the scope "all", a path that `present` lacks counts as deleted, and the clone
+ * notes how far it has searched so that the next search reads only new commits. The result never
+ * depends on that note.
  */
 export async function newerInHistory(
   folder: string,
@@ -64,7 +72,8 @@ export async function newerInHistory(
 ): Promise<Map<string, NewerDocument>> {
   const name = `skerry/searched-${kind.prefix.replace(/\W.*/, "")}.json`;
   const facts = ["rev-parse", "--show-prefix", "--is-shallow-repository", "--git-path", name];
-  // The single steps also work in a folder that is not a clone yet, and so has no history.
+  // The individual signing commands also work in a folder that is not a clone yet, and has no
+  // history.
   const [isShallow, file] = (await gitTextOrNull(folder, facts))?.split("\n") ?? [];
   if (file === undefined || (isShallow !== "true" && isShallow !== "false")) return new Map();
   const searched = await readSearched(resolve(folder, file), root);
@@ -87,16 +96,16 @@ export async function newerInHistory(
   const newer = await newestSigned(folder, kind, changes, present);
   const commits = [...new Set(tips.flat())];
   const isNews = lowered.length > 0 || commits.join() !== searched.commits.join();
-  // A shallow clone gets older commits later.
+  // A shallow clone keeps no note, because it may get older commits later.
   if (scope === "all" && isShallow === "false" && isNews) {
     const numbers = Object.fromEntries([...present, ...[...newer].map(([path, { number }]) => [path, number])]);
-    // Without the note, as in a clone that the user may only read, the next search takes longer.
+    // If the note cannot be written, as in a read-only clone, the next search only takes longer.
     await writeWhole(resolve(folder, file), JSON.stringify({ root: root.digest, commits, numbers })).catch(() => null);
   }
   return newer;
 }
 
-/** For a single document: the highest of `present` and the signed numbers in the history. */
+/** Returns the highest of `present` and the signed numbers of a single document in the history. */
 export async function highestNumber(
   folder: string,
   root: TrustedRoot,
@@ -114,7 +123,7 @@ async function readSearched(file: string, { digest }: TrustedRoot): Promise<z.in
   return searched?.root === digest ? searched : { root: digest, commits: [], numbers: {} };
 }
 
-/** Signatures are checked last, so a history that nobody has turned back costs no verification. */
+/** Signatures are checked last, so that an untampered history needs no verification. */
 async function newestSigned(
   folder: string,
   kind: DocumentKind,
@@ -138,7 +147,7 @@ async function newestSigned(
   return newer;
 }
 
-/** False if `verify` throws an `AppError`. */
+/** Returns false if `verify` throws an `AppError`. */
 export function isValid(verify: () => unknown): boolean {
   try {
     verify();
@@ -149,7 +158,7 @@ export function isValid(verify: () => unknown): boolean {
   }
 }
 
-/** What to do about a document that the checkout lacks. */
+/** Tells the user what to do about a document that the checkout lacks. */
 export function howToRestore({ path, commit }: NewerDocument): string {
   const files = path.replace(/\.json$/, ".*");
   const restore = `git checkout ${commit.slice(0, 12)} -- '${files}'`;

@@ -5,18 +5,20 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import { type TrustedRoot, verifyNextRoot, verifyPinnedRoot } from "../../shared/verify/root.ts";
 import { readSignedDocument } from "./signed-files.ts";
 
-/** The valid roots of a fleet repository. */
+/** Holds the valid roots of a fleet repository. */
 export interface RootChain {
-  /** `root/1.json` and its successors. */
+  /** These are `root/1.json` and its successors. */
   documents: SignedDocument[];
-  /** The same roots, verified. */
+  /** These are the same roots after verification. */
   chain: TrustedRoot[];
   newest: TrustedRoot;
-  /** Why the root after the newest is not valid; undefined if there is none. */
+  /** Says why the root after the newest is not valid. It is undefined if there is no such root. */
   pending: AppError | undefined;
 }
 
-/** Trusts `root/1.json` as it is: the operator's own checkout has no other source of trust. */
+/**
+ * Trusts `root/1.json` as it is, because the operator's own checkout has no other source of trust.
+ */
 export async function readRootChain(folder: string): Promise<RootChain> {
   const first = await readSignedDocument(join(folder, "root", "1.json"));
   if (first === null) {

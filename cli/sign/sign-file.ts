@@ -12,25 +12,25 @@ import { signSsh } from "./sign-ssh.ts";
 import { readBytes, readText, writeInGroups, writeWhole } from "./signed-files.ts";
 
 export interface SignatureRequest {
-  /** The documents. A signature is written to `<file>.<name>.sig`. */
+  /** These documents are signed. Each signature is written to `<file>.<name>.sig`. */
   files: readonly string[];
   namespace: string;
-  /** A private key, or the public key of a key in ssh-agent. */
+  /** The file holds a private key, or the public key of a key in ssh-agent. */
   keyFile: string;
-  /** Name of the key. Default: its name in `keys`. */
+  /** Names the key. The default is the key's name in `keys`. */
   as?: string | undefined;
-  /** The public keys that may sign these documents, by name. */
+  /** Holds the public keys that may sign these documents, by name. */
   keys: Readonly<Record<string, string>>;
 }
 
-/** The public keys of a role or delegation, by name. */
+/** Returns the public keys of a role or delegation, by name. */
 export function roleKeys({ keys }: RootDocument, role: Pick<SigningRole, "keys"> | undefined): Record<string, string> {
   return Object.fromEntries(Object.entries(keys).filter(([name]) => role?.keys.includes(name)));
 }
 
 /**
- * Returns the paths of the signatures. They replace older ones by the same key. A key with a
- * passphrase asks for it once.
+ * Returns the paths of the signatures, which replace older signatures by the same key. The user is
+ * asked only once for a key's passphrase.
  */
 export async function signFiles(request: SignatureRequest, journal: Journal): Promise<string[]> {
   const { files, namespace, keyFile, keys } = request;

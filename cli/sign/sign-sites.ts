@@ -20,8 +20,8 @@ export interface RecordSecrets {
 }
 
 /**
- * Writes the drafts and their records, and signs those that lack signatures. Returns the sites that
- * others must sign, too.
+ * Writes the drafts and their records, and signs the records that lack signatures. Returns the
+ * sites whose records other people must sign too.
  */
 export async function signSites(
   context: CliContext,
@@ -35,7 +35,8 @@ export async function signSites(
   const records = await Promise.all(
     drafts.map(async (draft) => {
       const present = await readSiteRecord(join(folder, "sites", `${draft.id}.json`));
-      // Encrypting a key again changes the record, and so removes the signatures that it has.
+      // A group key is encrypted only if it is new. Encrypting it again would change the record,
+      // and so remove the record's signatures.
       const isNew = ([group]: [string, unknown]) => present?.box !== draft.box || present?.groups[group] === undefined;
       const options = {
         root: root.document,
@@ -65,7 +66,7 @@ export async function signSites(
   return await incompleteRecords(folder, ids, root);
 }
 
-/** Sites whose records do not have enough signatures. */
+/** Returns the sites whose records do not have enough signatures. */
 async function incompleteRecords(folder: string, ids: readonly string[], root: TrustedRoot): Promise<string[]> {
   const names = await listFolder(join(folder, "sites"));
   const incomplete: string[] = [];
@@ -76,7 +77,7 @@ async function incompleteRecords(folder: string, ids: readonly string[], root: T
   return incomplete;
 }
 
-/** Null unless the record has enough valid signatures. */
+/** Returns null unless the record has enough valid signatures. */
 export function validRecord(document: SignedDocument | null, site: string, root: TrustedRoot): SiteRecord | null {
   try {
     return document === null ? null : verifySiteRecord(document, site, root);
@@ -87,11 +88,11 @@ export function validRecord(document: SignedDocument | null, site: string, root:
 }
 
 /**
- * The text of a `site.yaml` with this content. What does not change keeps its place and its
+ * Returns the text of a `site.yaml` with this content. Unchanged keys keep their position and their
  * comments. `present` is empty for a new file.
  */
 export function updateDraft(present: string, draft: SiteDraft): string {
-  // Quotes what YAML 1.1 reads as another type, because Skerry refuses it without quotes.
+  // This option quotes strings that YAML 1.1 reads as another type, which Skerry refuses unquoted.
   const document: Document = parseDocument(present, { compat: "yaml-1.1" });
   document.contents ??= document.createNode({});
   const before = document.toJS() as Readonly<Record<string, unknown>>;

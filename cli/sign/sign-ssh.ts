@@ -5,8 +5,8 @@ import { sshString, sshUint32 } from "../../shared/crypto/ssh-wire.ts";
 import { LABEL, MAGIC, signedData, VERSION } from "../../shared/crypto/sshsig.ts";
 
 /**
- * As `ssh-keygen -Y sign -n NAMESPACE` does, with SHA-512. Roots, site records and bundles need
- * such a signature, and only `skerry` has the code for it.
+ * Signs as `ssh-keygen -Y sign -n NAMESPACE` does, with SHA-512. Roots, site records and bundles
+ * need such a signature, and only `skerry` contains the code to make one.
  */
 export function signSsh(message: Uint8Array, namespace: string, key: PrivateKey): string {
   const signature = signBlob(signedData(namespace, "sha512", message), key);

@@ -7,14 +7,14 @@ import { listFolder, nullIfMissing } from "../../shared/files/list-folder.ts";
 import { unfinishedPath } from "../../shared/files/unfinished-path.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 
-// Files are read without the thread pool: with thousands of site records, the way there and back
-// takes longer than the work.
+// Files are read synchronously. With thousands of site records, the round trips to the thread pool
+// would take longer than the reads.
 
 const FILES_AT_ONCE = 64;
 
 /**
- * A document with its signatures, which are the files `<file>.<key>.sig`; null if there is no
- * document. `fileNames` saves listing a folder again for each of its documents.
+ * Reads a document with its signatures, which are the files `<file>.<key>.sig`. Returns null if
+ * there is no document. Passing `fileNames` avoids listing the folder again for each document.
  */
 export async function readSignedDocument(file: string, fileNames?: readonly string[]): Promise<SignedDocument | null> {
   const body = await readBytesOrNull(file);
@@ -29,7 +29,7 @@ export async function readSignedDocument(file: string, fileNames?: readonly stri
   return { body, signatures: new Map(signatures) };
 }
 
-/** Null if the file does not exist. */
+/** Returns null if the file does not exist. */
 export async function readBytesOrNull(file: string): Promise<Buffer | null> {
   try {
     return readFileSync(file);
@@ -45,7 +45,7 @@ export async function readBytes(file: string): Promise<Buffer> {
   throw new AppError("not-found", "the file does not exist", { where: file });
 }
 
-/** Throws `not-found`, and `malformed` if the file is not UTF-8. */
+/** Throws `not-found` if the file does not exist, and `malformed` if it is not UTF-8. */
 export async function readText(file: string): Promise<string> {
   return decodeText(await readBytes(file), file);
 }
@@ -61,7 +61,7 @@ export async function writeWhole(file: string, content: string | Uint8Array, mod
   await rename(unfinishedPath(file), file);
 }
 
-/** Writes many files, some at the same time: the disk then flushes them together. */
+/** Writes many files in concurrent groups, so that the disk can flush each group together. */
 export async function writeInGroups<T>(items: readonly T[], write: (item: T) => Promise<unknown>): Promise<void> {
   for (let start = 0; start < items.length; start += FILES_AT_ONCE) {
     await Promise.all(items.slice(start, start + FILES_AT_ONCE).map(write));
@@ -75,8 +75,8 @@ export async function writeJournaled(file: string, content: string | Uint8Array,
 }
 
 /**
- * Writes a document. If its content changes, its old signatures are removed. `fileNames` is as for
- * `readSignedDocument`.
+ * Writes a document, and removes its old signatures if the content changes. `fileNames` has the
+ * same meaning as for `readSignedDocument`.
  */
 export async function writeUnsigned(
   file: string,

@@ -3,7 +3,9 @@ import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { requireThreshold } from "../../shared/verify/threshold.ts";
 
-/** Names of the keys with a valid signature. The names of the signature files do not matter. */
+/**
+ * Returns the names of the keys with a valid signature. The signature files' names do not matter.
+ */
 export function validSigners(
   document: SignedDocument,
   namespace: string,

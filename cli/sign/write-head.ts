@@ -17,15 +17,15 @@ import { readBytesOrNull, writeUnsigned } from "./signed-files.ts";
 export interface WrittenHead {
   file: string;
   head: FleetHead;
-  /** Newer published versions that are not valid, with the reason. */
+  /** Lists the newer published versions that are not valid, with the reason. */
   leftOut: string[];
 }
 
 /**
  * Writes `head.json` with the newest valid version of each bundle, as of the last fetch. A head of
- * the same day (UTC) with the same content stays as it is, so that a second signer signs the same
+ * the same UTC day with the same content is left unchanged, so that a second signer signs the same
  * bytes. The number continues from the highest one in the work tree, at origin or in the history,
- * so that a timer can run this in a fresh checkout.
+ * so that a scheduled job can run this in a fresh checkout.
  */
 export async function writeHead(
   repository: Repository,

@@ -20,10 +20,10 @@ import { CHECKOUT_AND_MAIN, highestNumber } from "./newer-in-history.ts";
 import { readBytes, readBytesOrNull, writeUnsigned } from "./signed-files.ts";
 
 /**
- * Writes `rollouts/<name>.move.json`, which authorizes the rollout file with its current content,
- * and returns the path. An authorization of the same content stays as it is, so that a second
- * signer signs the same bytes. A hub refuses a number below the last one that it has accepted, so
- * the number is above those in the history, also after `git revert`.
+ * Writes `rollouts/<name>.move.json`, which authorizes the rollout file's current content, and
+ * returns the path. An authorization of the same content is left unchanged, so that a second signer
+ * signs the same bytes. A hub refuses a number below the last one that it accepted, so the new
+ * number is above all numbers in the history, even after `git revert`.
  */
 export async function writeRolloutAuthorization(
   repository: string,

@@ -15,7 +15,7 @@ import { readNewestRoots } from "./lost-documents.ts";
 import { readText, readTextOrEmpty, writeJournaled, writeUnsigned } from "./signed-files.ts";
 
 const { fleet, roles, head, hubs, rights, bundles } = rootDocument.shape;
-/** `root.yaml`: a root without number and date. Public keys and CAs are named as files. */
+/** `root.yaml` is a root without number and date. It names public keys and CAs by their files. */
 export const rootDraft = z.strictObject({
   fleet,
   keys: z.record(z.string(), z.string()),
@@ -60,8 +60,8 @@ export async function writeRoot(
   try {
     parseRoot({ body: Buffer.from(content), signatures: new Map() });
   } catch (error) {
-    // The error names a place in the root, as in `root/2.json /roles/site`. The draft has the same
-    // keys.
+    // The error has a location in the root, such as `root/2.json /roles/site`. The draft has the
+    // same YAML keys, so the pointer also locates the error there.
     const [, pointer] = error instanceof AppError ? (/ (\/.*)$/.exec(error.where ?? "") ?? []) : [];
     throw pointer === undefined ? error : withDetails(error, { where: where(pointer) });
   }
@@ -71,7 +71,10 @@ export async function writeRoot(
   return file;
 }
 
-/** A file of a server often has its private key, too, and a root is public. */
+/**
+ * Keeps only the certificates, because a server's PEM file often has its private key too, and a
+ * root is public.
+ */
 function onlyCertificates(pem: string, file: string, where: string): string {
   let certificates: string[];
   try {
@@ -101,7 +104,8 @@ async function nextNumber(repository: string, fleet: string): Promise<number> {
 }
 
 /**
- * Git must not convert the line ends of these files: signatures and hashes are over exact bytes.
+ * Git must not convert the line endings of these files, because signatures and hashes cover the
+ * exact bytes.
  */
 const ATTRIBUTES = ["root/*", "sites/*", "head.json*", "rollouts/*"].map((pattern) => `${pattern} -text`);
 

@@ -16,7 +16,7 @@ import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { readBytesOrNull, readText, writeUnsigned } from "./signed-files.ts";
 
 const { id, labels, values, bundles, reportKeys, box, floors, retired } = siteRecord.shape;
-/** `site.yaml`: a site record without fleet, root, number and date. */
+/** `site.yaml` is a site record without fleet, root, number and date. */
 export const siteDraft = z.strictObject({
   id,
   displayName: z.optional(detailText),
@@ -26,7 +26,7 @@ export const siteDraft = z.strictObject({
   reportKeys: z.pipe(z.pipe(z.array(z.string()), z.transform(withoutComments)), reportKeys),
   values: z.optional(values),
   box,
-  /** Names only: the operator keeps the keys. */
+  /** The draft has only the groups' names, because the operator keeps their keys. */
   groups: z.optional(z.array(dnsLabel)),
   floors: z.optional(floors),
   retired,
@@ -45,17 +45,17 @@ export interface RecordOptions {
   root: RootDocument;
   createdAt: string;
   minNumber: number;
-  /** Group keys to encrypt. Other groups keep the encrypted key of the present record. */
+  /** These group keys are encrypted anew. Other groups keep their key from the current record. */
   groupKeys: ReadonlyMap<string, AgeIdentity>;
-  /** The values of secret variables. They never come from the draft. */
+  /** Provides the values of secret variables, which never come from the draft. */
   secretsOf?: SecretsOfDraft;
 }
 
 export interface DraftedRecord {
   file: string;
-  /** Null if the present record has the same content. */
+  /** This is null if the current record has the same content. */
   content: string | null;
-  /** The record that the file will have. */
+  /** This is the record that the file will contain. */
   next: SiteRecord;
 }
 
@@ -91,7 +91,7 @@ export async function draftRecords(
   return runAll(parsed, ({ from, draft }) => draftRecord(repository, from, draft, options));
 }
 
-/** Runs one item after the other, and throws only after the last. */
+/** Runs the items one after the other, and throws their errors only after the last item. */
 async function runAll<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   const errors: unknown[] = [];
@@ -107,7 +107,7 @@ async function runAll<T, R>(items: readonly T[], run: (item: T) => Promise<R>): 
   return results;
 }
 
-/** `from` is the file of the draft, for messages. */
+/** `from` names the draft's file in messages. */
 export async function draftRecord(
   repository: string,
   from: string,
@@ -133,7 +133,7 @@ export async function draftRecord(
   return { file, content: canonicalJson(validate(siteRecord, record, from)), next: record };
 }
 
-/** `fileNames`: the names in the folder of the records. */
+/** `fileNames` lists the files in the folder of the records. */
 export async function writeRecord(
   { file, content }: DraftedRecord,
   fileNames: readonly string[],
@@ -168,12 +168,12 @@ function encryptGroupKeys(
   );
 }
 
-/** The names of all labels in the records of this checkout. */
+/** Returns the names of all labels in this checkout's records. */
 export async function readFleetLabels(repository: string): Promise<Set<string>> {
   return new Set((await readSiteRecords(repository)).flatMap(({ labels }) => Object.keys(labels)));
 }
 
-/** All records of this checkout that can be read. Their signatures are not checked. */
+/** Returns all readable records of this checkout, without checking their signatures. */
 export async function readSiteRecords(repository: string): Promise<SiteRecord[]> {
   const folder = join(repository, "sites");
   const records: SiteRecord[] = [];
@@ -185,7 +185,7 @@ export async function readSiteRecords(repository: string): Promise<SiteRecord[]>
   return records;
 }
 
-/** Null if the site has no record. Its signatures are not checked. */
+/** Returns null if the site has no record. The record's signatures are not checked. */
 export async function readSiteRecord(file: string): Promise<SiteRecord | null> {
   const body = await readBytesOrNull(file);
   if (body === null) return null;

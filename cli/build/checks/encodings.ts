@@ -5,8 +5,8 @@ import { BEGIN_BASE64, formatReference, referencesIn } from "../../../shared/ren
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 
 /**
- * `json` and `yaml` write escapes, which have their meaning only between double quotes. In a chart,
- * Helm has written the quotes.
+ * The encodings `json` and `yaml` write escapes, which only work between double quotes. Objects
+ * from a chart are not checked, because Helm has written their quotes.
  */
 export function missingQuoteErrors(files: readonly ObjectFile[], declared: readonly string[]): AppError[] {
   const manifests = declared.length === 0 ? [] : files.filter(({ release }) => release === undefined);

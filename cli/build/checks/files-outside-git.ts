@@ -1,4 +1,7 @@
-/** Submodules, files in Git LFS and links to folders: a commit has only a reference to them. */
+/**
+ * This file finds submodules, files in Git LFS and links to folders. A commit contains only a
+ * reference to each of them.
+ */
 import { AppError, allErrorsIn } from "../../../shared/errors.ts";
 import { type BundleFolder, readFiles } from "../../git/repository.ts";
 import { gitText, runGit } from "../../git/run-git.ts";
@@ -8,7 +11,7 @@ import type { BundleContent } from "../content/read-content.ts";
 /** See https://github.com/git-lfs/git-lfs/blob/main/docs/spec.md */
 const POINTER = /^version https:\/\/git-lfs\.github\.com\/spec\/v1\r?\n(?:ext-.*\r?\n)*oid sha256:([0-9a-f]{64})\r?\n/;
 const POINTER_BYTES = { min: 120, max: 1024 };
-/** A pointer in place of such a file causes errors that do not name Git LFS. */
+/** An LFS pointer in place of such a file causes parse errors that do not mention Git LFS. */
 const PARSED_FILE = /\.(?:ya?ml|json|tpl|tgz|env)$/;
 
 interface Pointer {
@@ -18,8 +21,8 @@ interface Pointer {
 }
 
 /**
- * Runs `read`, and adds an error for each reference that makes its result wrong. Other ones do no
- * harm, such as the picture of a README.
+ * Runs `read`, and adds an error for each reference that makes its result wrong. Other references,
+ * such as an image in a README, do no harm.
  */
 export async function withFilesOutsideGit(
   bundle: BundleFolder,
@@ -60,14 +63,17 @@ export async function withFilesOutsideGit(
   };
 }
 
-/** Folders of which every file counts. Kustomize names its files, and fails if one is missing. */
+/**
+ * Returns the folders in which every file matters. Kustomize is left out, because it names its
+ * files and fails if one is missing.
+ */
 function wholeFolders({ content }: BundleSource): string[] {
   if (content.by !== "helm") return content.by === "manifests" ? [content.folder] : [];
   const charts = content.charts.flatMap(({ chart }) => (typeof chart === "string" ? [chart] : []));
   return content.others?.by === "manifests" ? [...charts, content.others.folder] : charts;
 }
 
-/** Throws `unsupported` if the folder of the bundle is a submodule itself. */
+/** Throws `unsupported` if the bundle's folder is itself a submodule. */
 export async function refuseSubmodule(bundle: BundleFolder): Promise<void> {
   if ((await findReferences(bundle)).submodules.includes(bundle.path)) throw submoduleError(bundle.path);
 }

@@ -8,7 +8,10 @@ import type { ObjectFile } from "../content/manifests.ts";
 
 type Health = BundleManifest["health"];
 
-/** `port: "9090"` is the number, unless the Service in the bundle has a port of this name. */
+/**
+ * Converts a port such as `"9090"` to a number, unless the bundle's Service has a port of that
+ * name.
+ */
 export function withPortNumbers(health: Health, files: readonly ObjectFile[]): Health {
   const isName = (service: string, port: string): boolean =>
     files.some(
@@ -24,7 +27,7 @@ export function withPortNumbers(health: Health, files: readonly ObjectFile[]): H
   return checks === undefined ? health : { ...health, checks };
 }
 
-/** Checks that could never pass, or that would judge the version before. */
+/** Reports checks that could never pass, or that would judge the previous version. */
 export function* healthCheckErrors(
   { checks = [], holdFor, deadline }: Health,
   files: readonly ObjectFile[],
@@ -53,7 +56,7 @@ export function* healthCheckErrors(
   }
 }
 
-/** For each rendered object, because overlays and variables can change a Service. */
+/** This runs for each rendered object, because overlays and variables can change a Service. */
 export function* checkedServiceErrors({ checks = [] }: Health, object: KubeObject): Generator<AppError> {
   for (const [index, { service, port }] of checks.entries()) {
     if (service !== serviceNameOf(object)) continue;

@@ -30,7 +30,7 @@ export function checkHealthRules(
   }
 }
 
-/** A warning that names the custom kinds without a health rule, built-in or in bundle.yaml. */
+/** Warns about the custom kinds that have neither a built-in health rule nor one in bundle.yaml. */
 export function kindsWithoutRule(
   { rules = [] }: BundleManifest["health"],
   files: readonly ObjectFile[],

@@ -13,7 +13,7 @@ import type { PublishedVersion } from "../../git/bundle-history.ts";
 import { findBlobs, type Repository } from "../../git/repository.ts";
 import type { ObjectFile } from "../content/manifests.ts";
 
-/** Warns where a bundle asks for the deletion of data, but `prune.allow` does not permit it. */
+/** Warns if a bundle asks to delete data that `prune.allow` does not permit it to delete. */
 export function dataWarnings(
   { recreate, prune: { allow = [] } }: Pick<BundleManifest, "recreate" | "prune">,
   files: readonly ObjectFile[],
@@ -28,7 +28,10 @@ export function dataWarnings(
   });
 }
 
-/** Warns about each definition whose storage version the last published version does not have. */
+/**
+ * Warns about each CustomResourceDefinition whose storage version is missing from the bundle's last
+ * published version.
+ */
 export async function storageVersionWarnings(
   { folder }: Repository,
   last: PublishedVersion | undefined,

@@ -2,15 +2,15 @@ import type { Delegation, RootDocument } from "../../../shared/documents/root.ts
 import { AppError } from "../../../shared/errors.ts";
 import type { NeededRights } from "./needed-rights.ts";
 
-/** One error for all rights that a bundle lacks. */
+/** Reports all the rights that a bundle lacks in one error. */
 export class MissingRights extends AppError {
   readonly needed: Delegation;
   readonly reasons: NeededRights["reasons"];
   readonly root: RootDocument;
-  /** The needed threshold is above the number of keys. */
+  /** Is true if the required threshold is higher than the number of keys. */
   readonly lacksKey: boolean;
 
-  /** `where`: the folder of the bundle. */
+  /** `where` is the bundle's folder. */
   constructor({ delegation, reasons }: NeededRights, root: RootDocument, where: string) {
     super("privilege", `the root does not allow all that ${delegation.pattern} needs`, { where });
     this.needed = delegation;

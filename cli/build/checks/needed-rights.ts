@@ -1,4 +1,4 @@
-/** The delegation that a bundle needs for its objects. */
+/** Describes the delegation that a bundle needs for its objects. */
 import { AGENT_NAMESPACE, type Delegation, requiresTwoSignatures } from "../../../shared/documents/root.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
@@ -8,15 +8,17 @@ import { delegationRefusals } from "../../../shared/render/delegation-check.ts";
 import { installerRefusals } from "../../../shared/render/installer-kinds.ts";
 
 export interface NeededRights {
-  /** It has the keys of the present one, which may be too few for its threshold. */
+  /** This delegation has the keys of the current one, which may be too few for its threshold. */
   delegation: Delegation;
-  /** For each missing right, such as `namespace shop`, the refusals that it ends. */
+  /**
+   * Maps each missing right, such as `namespace shop`, to the refusals that granting it would end.
+   */
   reasons: ReadonlyMap<string, readonly AppError[]>;
 }
 
 /**
- * Widens `present` as little as possible; null if no wider delegation helps. The namespace of the
- * agent is never added: a person must write that.
+ * Widens `present` as little as possible, or returns null if no wider delegation helps. The agent's
+ * namespace is never added, because a person must decide that.
  */
 export function neededRights(
   bundle: string,
@@ -45,7 +47,7 @@ export function neededRights(
       podSecurity: "privileged",
       threshold: 2,
     };
-    // The checks of the sites decide, for one limit at a time.
+    // The sites' own checks decide what is missing, with one limit applied at a time.
     const refusals = (limit: Partial<Delegation>): AppError[] => [
       ...delegationRefusals(object, { ...all, ...limit }, path),
       ...installerRefusals(object, { ...all, ...limit }, path),

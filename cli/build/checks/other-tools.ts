@@ -4,10 +4,13 @@ import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 
 const HOOKS = ["helm.sh/hook", "argocd.argoproj.io/hook"];
-/** Helm and Argo CD apply these hooks at no installation or upgrade that succeeds. */
+/** Helm and Argo CD never apply these hooks during a successful installation or upgrade. */
 const NOT_AT_INSTALL = /^(?:(?:pre|post)-?(?:delete|rollback)|syncfail|skip)$/;
 
-/** Annotations that have no effect at a site, with the values that matter, and what to do. */
+/**
+ * These annotations have no effect at a site. Each has the values that matter, and what to do
+ * instead.
+ */
 const IGNORED: readonly (readonly [name: string, values: RegExp, advice: string])[] = [
   ...HOOKS.map((name) => [name, /./, "sites apply the object like any other; order it with `phases`"] as const),
   ["argocd.argoproj.io/sync-wave", /^-?[1-9]/, "order the objects with `phases`"],
@@ -18,7 +21,9 @@ const IGNORED: readonly (readonly [name: string, values: RegExp, advice: string]
   ["kustomize.toolkit.fluxcd.io/reconcile", /^disabled$/, "sites apply the object; remove it if they must not"],
 ];
 
-/** Finds annotations by which Helm, Flux or Argo CD treat an object in another way than a site. */
+/**
+ * Finds annotations that make Helm, Flux or Argo CD treat an object differently than a site does.
+ */
 export function checkMarksOfOtherTools(files: readonly ObjectFile[]): { faults: AppError[]; warnings: string[] } {
   const refused = files.flatMap((file) => {
     const name = HOOKS.find((hook) => valuesOf(file, hook)?.every((value) => NOT_AT_INSTALL.test(value)));

@@ -4,7 +4,9 @@ import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { matchesObject, phaseOf } from "../../../shared/kubernetes/object-selector.ts";
 import type { ObjectFile } from "../content/manifests.ts";
 
-/** A phase without objects has a wrong selector, and the next phases would not wait. */
+/**
+ * A phase without objects has a wrong selector, and the later phases would not wait for anything.
+ */
 export function phaseErrors(
   { phases = [], overlays = [] }: Pick<BundleManifest, "phases" | "overlays">,
   files: readonly ObjectFile[],
@@ -24,7 +26,7 @@ export function phaseErrors(
   });
 }
 
-/** For older agents, a phase without `objects` takes the objects of all later phases, too. */
+/** In older agents, a phase without `objects` also takes the objects of all later phases. */
 export function minAgentForPhases(phases: BundleManifest["phases"] = []): string | undefined {
   return phases.slice(0, -1).some(({ objects }) => objects === undefined) ? "0.4.0" : undefined;
 }

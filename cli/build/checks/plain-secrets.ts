@@ -47,7 +47,7 @@ export function checkPlainSecrets(
   return { faults, warnings: [...unused, ...privateKeys] };
 }
 
-/** False for a Secret that `plainSecrets` does not name. */
+/** Returns false for an unencrypted Secret that `plainSecrets` does not name. */
 export function mayBePublic(file: ObjectFile, allowed: readonly string[]): boolean {
   return !isPlainSecret(file) || namesOf(file).some((name) => allowed.includes(name));
 }

@@ -3,7 +3,7 @@ import { formatRef, type JsonObject, objectAt, objectsAt, refOf } from "../../..
 import { containersOf, podTemplatesOf } from "../../../shared/render/pod-template.ts";
 import type { RenderedFile } from "../../../shared/render/render.ts";
 
-/** A container or an image volume, with the names of its fields. */
+/** Describes a container or an image volume, with the names of its image and pull policy fields. */
 interface ImageUse {
   path: string;
   fields: JsonObject;
@@ -15,7 +15,7 @@ const EFFECT = "the registry is asked at every start, so after a reboot without 
 
 /**
  * Warns about each image with the pull policy `Always`. That is the default for the tag `latest`,
- * also before a digest. It is not the default for a digest without a tag.
+ * even if a digest follows. It is not the default for a digest without a tag.
  */
 export function pullPolicyWarnings({ path: file, object }: Pick<RenderedFile, "path" | "object">): AppError[] {
   return podTemplatesOf(object).flatMap((template) =>

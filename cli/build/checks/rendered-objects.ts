@@ -23,7 +23,7 @@ interface Checked {
 
 /**
  * Renders the bundle, and checks the objects as the sites and Kubernetes do. Refusals that a wider
- * delegation would end are not among the errors: `needed` stands for them.
+ * delegation would end are reported in `needed` instead of among the errors.
  */
 export function checkRenderedObjects(
   bundle: Draft,
@@ -41,7 +41,7 @@ export function checkRenderedObjects(
   return { ...checkUnderDelegation({ ...bundle, delegation }, validator, where), needed: { delegation, reasons } };
 }
 
-/** `objects` collects each form of each object. */
+/** Every rendered form of every object is added to `objects`. */
 function checkUnderDelegation(
   bundle: Draft,
   validator: Validator,
@@ -71,7 +71,10 @@ function checkUnderDelegation(
   }
 }
 
-/** A site refuses a container without a digest. It does not know where else an image may stand. */
+/**
+ * A site refuses a container without a digest, but does not know where else an image may appear.
+ * The build warns about those other places.
+ */
 function unpinnedImageWarnings(
   { path: file, file: source, object }: RenderedFile,
   pinned: readonly string[],
@@ -95,8 +98,8 @@ function imageEntry(image: string): BundleManifest["images"][number] {
 }
 
 /**
- * Replaces the place in the built bundle, such as `files/<path> <object> <pointer>` or `bundle.json
- * <pointer>`, by that in the source.
+ * Translates a location in the built bundle, such as `files/<path> <object> <pointer>` or
+ * `bundle.json <pointer>`, to the location in the source.
  */
 export function atSourceLine(
   error: AppError,

@@ -7,7 +7,10 @@ import { type BundleSource, readBundleSource } from "../bundle-source.ts";
 
 type ReadHistory = (name: string) => Promise<BundleHistory>;
 
-/** From the source in the same commit, or else from the newest published version. */
+/**
+ * A bundle's requirements come from its source in the same commit, or else from its newest
+ * published version.
+ */
 interface Requirements {
   version: string | undefined;
   requires: NonNullable<BundleManifest["requires"]>;
@@ -59,7 +62,9 @@ interface Link {
   where: string;
 }
 
-/** The requirements that lead from a bundle back to itself; null if there are none. */
+/**
+ * Returns the requirements that lead from a bundle back to itself, or null if there is no cycle.
+ */
 async function findCycle(
   start: string,
   requirementsOf: (name: string) => Promise<Requirements>,
@@ -69,7 +74,7 @@ async function findCycle(
     const { requires, where } = await requirementsOf(bundle);
     for (const [index, { bundle: needs }] of requires.entries()) {
       const longerPath = [...path, { bundle, needs, where: where(index) }];
-      // The schema of the manifest refuses a bundle that names itself.
+      // The manifest's schema already refuses a bundle that requires itself.
       if (needs === start) return path.length === 0 ? null : longerPath;
       if (seen.has(needs)) continue;
       seen.add(needs);

@@ -1,11 +1,14 @@
-/** Reads and changes the templates of a chart and of its dependencies, also from their archives. */
+/**
+ * This file reads and changes the templates of a chart and its dependencies, including those in
+ * archives.
+ */
 import { posix } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { parseDocument } from "yaml";
 import { isJsonObject, type JsonObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
 
-/** Texts by their path in the repository. In these paths, an archive stands for its top folder. */
+/** Maps paths in the repository to texts. In these paths, an archive stands for its top folder. */
 export type ChartFiles = ReadonlyMap<string, string>;
 
 const CHART_MAX_BYTES = 64 * 1024 * 1024;
@@ -13,7 +16,7 @@ const MAX_NESTED_ARCHIVES = 8;
 const TAR_BLOCK = 512;
 const WANTED = /\/templates\/|\.tgz$|\/(?:Chart|requirements)\.yaml$/;
 
-/** `path`: a folder or an archive, from the top of the repository. */
+/** `path` is a folder or an archive, relative to the top of the repository. */
 export async function readChartFiles(bundle: BundleFolder, path: string): Promise<ChartFiles> {
   const committed = await filesAt(bundle.folder, bundle.treeish, path);
   const files = await readFiles(
@@ -32,7 +35,7 @@ function textsIn(path: string, bytes: Buffer, depth: number): [string, string][]
   });
 }
 
-/** The same bytes if `change` changes no template in this file or archive. */
+/** Returns the same bytes if `change` changes no template in this file or archive. */
 export function withChangedTemplates(path: string, bytes: Buffer, change: (text: string) => string, depth = 0): Buffer {
   if (!path.endsWith(".tgz")) {
     // Latin-1 keeps every byte as it is.
@@ -49,13 +52,15 @@ export function withChangedTemplates(path: string, bytes: Buffer, change: (text:
 }
 
 interface TarEntry {
-  /** Null unless it is a regular file. */
+  /** This is null unless the entry is a regular file. */
   name: string | null;
   header: Buffer;
   bytes: Buffer;
 }
 
-/** The entries of a tar archive with gzip. Helm reports a damaged archive. */
+/**
+ * Returns the entries of a gzipped tar archive. A damaged archive gives none, and Helm reports it.
+ */
 function unpack(archive: Buffer): TarEntry[] {
   let tar: Buffer;
   try {
@@ -80,7 +85,7 @@ function unpack(archive: Buffer): TarEntry[] {
   return entries;
 }
 
-/** Each header gets the size of its entry, and then its checksum. */
+/** Each header is updated with the size of its entry, and then with its checksum. */
 function pack(entries: readonly TarEntry[]): Buffer {
   const blocks = entries.flatMap(({ header: original, bytes }) => {
     const header = Buffer.from(original).fill(" ", 148, 156);
@@ -93,8 +98,8 @@ function pack(entries: readonly TarEntry[]): Buffer {
 }
 
 /**
- * The file of a template that Helm names, such as `charts/cache/templates/a.yaml`. Helm writes the
- * alias or the name of a dependency there, and its folder or archive may have another name.
+ * Finds the file of a template that Helm names, such as `charts/cache/templates/a.yaml`. Helm uses
+ * a dependency's alias or name in that path, but its folder or archive may have another name.
  */
 export function sourceOf(files: ChartFiles, chart: string, template: string): string {
   const [, alias, rest] = /^charts\/([^/]+)\/(.+)$/.exec(template) ?? [];
@@ -111,7 +116,7 @@ export function sourceOf(files: ChartFiles, chart: string, template: string): st
   return found === undefined ? `${chart}/${template}` : sourceOf(files, posix.dirname(found), rest);
 }
 
-/** Helm has read these files already, and has reported their errors. */
+/** Errors are ignored, because Helm has already read these files and reported their errors. */
 function mappingIn(text = ""): JsonObject {
   const value: unknown = parseDocument(text).toJS();
   return isJsonObject(value) ? value : {};

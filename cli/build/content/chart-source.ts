@@ -1,9 +1,9 @@
-/** The keys of bundle.yaml that describe charts. */
+/** This file defines the settings of bundle.yaml that describe charts. */
 import * as z from "zod/mini";
 import { dnsLabel, type LabelSelector, textPattern } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 
-/** Helm's own rule. */
+/** This is Helm's own rule for release names. */
 export const releaseName = textPattern(
   "must be the name of a Helm release: at most 53 letters in lower case, digits, `-` and `.`",
   /^[a-z0-9](?:[a-z0-9.-]{0,51}[a-z0-9])?$/,
@@ -14,7 +14,7 @@ export const chartVersion = textPattern(
   /^[\w<>=~^*!][\w<>=~^*!|,.+ -]*$/,
 );
 
-/** The keys of a dependency in Chart.yaml. */
+/** These are the same fields as those of a dependency in Chart.yaml. */
 const repositoryChart = z.strictObject({
   repository: textPattern(
     "must begin with https:// or oci://, and have no login: Helm uses its own logins",
@@ -31,31 +31,31 @@ export const chartKeys = z.strictObject({
   releaseName,
   namespace: dnsLabel,
   values: z.optional(z.union([z.string(), z.array(z.string())], "must be a file, or a list of files")),
-  /** Names of hooks to leave out; `*` matches any part of a name. */
+  /** Names the hooks to leave out. `*` matches any part of a name. */
   skipHooks: z.optional(
     z.array(textPattern("must be the name of a hook's object as in test-*, without its namespace", /^[^/]+$/)),
   ),
 });
 
 export interface ValuesFile {
-  /** Relative to bundle.yaml. */
+  /** The path is relative to bundle.yaml. */
   file: string;
-  /** Where bundle.yaml names it. */
+  /** Says where bundle.yaml names the file. */
   where: string;
 }
 
 export interface HelmContent {
-  /** The pointer to its keys in bundle.yaml. */
+  /** This is the JSON pointer to the chart's settings in bundle.yaml. */
   at: string;
   /** A folder is relative to bundle.yaml. */
   chart: string | RepositoryChart;
   releaseName: string;
-  /** For all sites. A later file has priority. */
+  /** These files apply to all sites. A later file takes priority. */
   values: readonly ValuesFile[];
-  /** For some sites, after those for all. */
+  /** These files apply to some sites, after the files for all sites. */
   groupValues: readonly (ValuesFile & { sites: LabelSelector })[];
   namespace: string;
-  /** Custom APIs of the sites; undefined if bundle.yaml does not tell. */
+  /** Lists the sites' custom APIs, or is undefined if bundle.yaml does not say. */
   apiVersions: readonly string[] | undefined;
   kubeVersion: string | undefined;
   skipHooks: readonly string[];
@@ -68,7 +68,10 @@ type ContentKeys = { [Key in keyof ChartKeys]?: ChartKeys[Key] | undefined } & {
   kubeVersion?: string | undefined;
 };
 
-/** The one chart of `content`, or those of its list. `groupValues` are those of all charts. */
+/**
+ * Returns the single chart of `content`, or the charts in its list. `groupValues` has the values
+ * files of all charts.
+ */
 export function chartsOf(
   { charts, apiVersions, kubeVersion, ...own }: ContentKeys,
   bundle: string,

@@ -1,24 +1,27 @@
-/** Renders a chart again with other values, to learn what it does with its variables. */
+/**
+ * This file renders a chart again with other values, to learn what the chart does with its
+ * variables.
+ */
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, isSecret, type Json, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Values } from "./helm-values.ts";
 import type { ObjectFile } from "./manifests.ts";
 
-/** A chart with one list of values files. */
+/** A trial is a chart with one list of values files. */
 export interface ChartTrial {
-  /** The text of these files. */
+  /** This is the combined text of the values files. */
   valuesText: string;
-  /** For each declared variable the text `${NAME}`, which Helm sees in place of a value. */
+  /** Maps each declared variable to the text `${NAME}`, which Helm sees in place of a value. */
   markers: Values;
   secretVariables: readonly string[];
-  /** The objects, as Helm renders them with `${NAME}` in the values. */
+  /** These are the objects that Helm renders with `${NAME}` in the values. */
   files: readonly ObjectFile[];
   /** Renders the chart again, with values in place of these variables. */
   renderWith(values: Values): Promise<readonly ObjectFile[]>;
 }
 
-/** Null if the chart refuses these values. */
+/** Returns null if the chart refuses these values. */
 export async function renderOrNull(trial: ChartTrial, values: Values): Promise<readonly ObjectFile[] | null> {
   try {
     return await trial.renderWith(values);
@@ -28,13 +31,16 @@ export async function renderOrNull(trial: ChartTrial, values: Values): Promise<r
   }
 }
 
-/** The same object in another run of Helm. */
+/** Finds the same object in the output of another run of Helm. */
 export function counterpartOf(file: ObjectFile, others: readonly ObjectFile[]): ObjectFile | undefined {
   const name = formatRef(refOf(file.object));
   return others.find(({ object }) => formatRef(refOf(object)) === name);
 }
 
-/** Sets a field whose parent exists. A key of `stringData` in a Secret replaces that of `data`. */
+/**
+ * Sets a field whose parent exists. In a Secret, a key of `stringData` replaces the same key of
+ * `data`.
+ */
 export function withField(file: ObjectFile, path: readonly PropertyKey[], value: Json): ObjectFile {
   const object = structuredClone(file.object);
   const key = String(path.at(-1));

@@ -5,9 +5,9 @@ import { groupKindOf, isJsonObject, type KubeObject, objectAt } from "../../../s
 import type { ObjectFile } from "./manifests.ts";
 
 /**
- * Adds the namespace to namespaced objects without one, as `helm install --namespace` does. Whether
- * a custom kind is namespaced is in its definition, if the bundle has it. Otherwise
- * `delegatedKinds` tells: the root must name cluster-wide kinds without a wildcard.
+ * Adds the namespace to namespaced objects without one, as `helm install --namespace` does. If the
+ * bundle has the definition of a custom kind, that says whether the kind is namespaced. Otherwise
+ * `delegatedKinds` says so, because the root must name cluster-scoped kinds without a wildcard.
  */
 export function setDefaultNamespace(
   files: readonly ObjectFile[],
@@ -31,8 +31,8 @@ export function setDefaultNamespace(
 }
 
 /**
- * If a wildcard allows the kind too, the root names it only because it is cluster-wide. Without a
- * wildcard, the name of the kind is a hint.
+ * If a wildcard also allows the kind, the root names it only because it is cluster-scoped. Without
+ * a wildcard, the kind's name is the only hint.
  */
 function isDelegatedClusterWide(kind: string, delegatedKinds: readonly string[]): boolean {
   if (!delegatedKinds.includes(kind)) return false;

@@ -1,4 +1,7 @@
-/** Compares texts that a chart writes into a field, such as a configuration file in a ConfigMap. */
+/**
+ * This file compares texts that a chart writes into a field, such as a configuration file in a
+ * ConfigMap.
+ */
 import { AppError } from "../../../shared/errors.ts";
 import { differences, formatValue } from "../../../shared/kubernetes/json-differences.ts";
 import type { Json } from "../../../shared/kubernetes/kube-object.ts";
@@ -8,12 +11,12 @@ import { asKubectl } from "../../../shared/yaml/yaml-scalar.ts";
 type Pair = readonly [Json | undefined, Json | undefined];
 
 const SHOWN_LENGTH = 60;
-/** Characters that are shown before the first one that differs. */
+/** This many characters are shown before the first character that differs. */
 const CONTEXT_LENGTH = 20;
 
 /**
- * The first parts of two different values that also differ in meaning, or null. `toYaml` folds a
- * long line at another word, or chooses other quotes, when a value changes.
+ * Returns the first parts of two values that differ in meaning, or null if only their form differs.
+ * When a value changes, `toYaml` may fold a long line at another word or choose other quotes.
  */
 export function differentMeaning(pair: Pair): Pair | null {
   const [a, b] = pair;
@@ -31,7 +34,7 @@ export function differentMeaning(pair: Pair): Pair | null {
   return null;
 }
 
-/** Both values for a message. Of long texts, it shows the place where they begin to differ. */
+/** Formats both values for a message. Long texts are shown from where they begin to differ. */
 export function formatPair(pair: Pair): string[] {
   const [a, b] = pair;
   if (typeof a !== "string" || typeof b !== "string") return pair.map((value) => formatValue(value, SHOWN_LENGTH));
@@ -41,7 +44,10 @@ export function formatPair(pair: Pair): string[] {
   return [a, b].map((text) => `${start === 0 ? "" : "..."}${formatValue(text.slice(start), SHOWN_LENGTH)}`);
 }
 
-/** Null unless the text is YAML with mappings or lists: almost any other text is a YAML scalar. */
+/**
+ * Returns null unless the text is YAML with mappings or lists, because almost any other text is a
+ * valid YAML scalar.
+ */
 function asYaml(text: string): Json[] | null {
   try {
     const values = readYamlAsKubectl(text, "").documents.map(({ value }) => value as Json);
@@ -52,7 +58,10 @@ function asYaml(text: string): Json[] | null {
   }
 }
 
-/** For YAML inside another text, such as a script. A folded line goes on with an indent. */
+/**
+ * Joins the folded lines of YAML inside another text, such as a script. A folded line continues
+ * with an indent.
+ */
 function unfolded(text: string): string {
   return text.replaceAll(/\n +/g, " ");
 }

@@ -1,6 +1,7 @@
 /**
- * Kustomize reads no file above the folder of a kustomization, but Flux does. Its option for that
- * would open the whole disk, so the temporary folder gets a copy of each such file of the bundle.
+ * Kustomize reads no file above the folder of a kustomization, but Flux does. Kustomize's option
+ * for that would open the whole disk, so each such file of the bundle is copied into the
+ * kustomization's temporary folder instead.
  */
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
@@ -9,14 +10,17 @@ import { parseJsonPointer } from "../../../shared/documents/validate.ts";
 
 const COPIES = ".files-above";
 
-/** Paths are from the bundle's folder. */
+/** Paths are relative to the bundle's folder. */
 export interface Kustomization {
   path: string;
   text: string;
   references: { reference: string; pointer: string }[];
 }
 
-/** `files`: the paths of all files in `content`, the temporary copy of the bundle's folder. */
+/**
+ * `content` is the temporary copy of the bundle's folder, and `files` has the paths of all its
+ * files.
+ */
 export async function copyFilesAbove(
   content: string,
   { path, text, references }: Kustomization,
@@ -26,7 +30,7 @@ export async function copyFilesAbove(
   const document = parseDocument(text);
   const edits: { start: number; end: number; value: string }[] = [];
   for (const { reference, pointer } of references) {
-    // A generator may name the key for a file: `key=../file`.
+    // A generator may name the key for a file, as in `key=../file`.
     const [, key = "", file = ""] = /^([\w.-]+=)?(.*)$/s.exec(reference) ?? [];
     const target = posix.join(folder, file);
     const node = document.getIn(parseJsonPointer(pointer), true);

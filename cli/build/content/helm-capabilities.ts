@@ -1,8 +1,11 @@
-/** Gives a chart the `.Capabilities.APIVersions` that `helm install` would read from a cluster. */
+/**
+ * This file gives a chart the `.Capabilities.APIVersions` that `helm install` would read from a
+ * cluster.
+ */
 
 /**
- * The stable kinds of Kubernetes. `Kind@33` is served from 1.33 on. Beta APIs are left out, because
- * the sites with a newer Kubernetes may not have them.
+ * These are the stable kinds of Kubernetes. `Kind@33` is served from 1.33 on. Beta APIs are left
+ * out, because sites with a newer Kubernetes may not have them.
  */
 const BUILT_IN_KINDS: Readonly<Record<string, string>> = {
   v1: `Binding ComponentStatus ConfigMap Endpoints Event LimitRange Namespace Node PersistentVolume
@@ -34,7 +37,9 @@ const BUILT_IN_KINDS: Readonly<Record<string, string>> = {
   "storagemigration.k8s.io/v1": "StorageVersionMigration@37",
 };
 
-/** Each `group/version` and `group/version/Kind` of a Kubernetes such as `v1.30.0`. */
+/**
+ * Returns each `group/version` and `group/version/Kind` of a Kubernetes version such as `v1.30.0`.
+ */
 export function builtInApis(kubernetes: string): string[] {
   const minor = Number(kubernetes.split(".")[1]);
   return Object.entries(BUILT_IN_KINDS).flatMap(([apiVersion, list]) => {
@@ -46,7 +51,10 @@ export function builtInApis(kubernetes: string): string[] {
   });
 }
 
-/** The arguments for Helm. The last entry is the length of the list, for `withListedApisOnly`. */
+/**
+ * Returns the arguments for Helm. The last API is the length of the list, which
+ * `withListedApisOnly` needs.
+ */
 export function apiArguments(kubernetes: string, others: readonly string[]): string[] {
   const builtIn = builtInApis(kubernetes);
   const length = builtIn.length + others.length + 1;
@@ -55,8 +63,8 @@ export function apiArguments(kubernetes: string, others: readonly string[]): str
 
 /**
  * `helm template` begins the list with every API that Kubernetes ever had, such as
- * `policy/v1beta1`, and has no option to leave them out. So the action of a template is rewritten
- * to read only the end of the list, which `apiArguments` gave.
+ * `policy/v1beta1`, and has no option to leave them out. This function therefore rewrites a
+ * template action to read only the end of the list, which `apiArguments` supplied.
  */
 export function withListedApisOnly(action: string): string {
   return action.replaceAll(

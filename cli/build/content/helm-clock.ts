@@ -1,4 +1,4 @@
-/** A chart that asks for the time may render another text in each minute of a build. */
+/** A chart that reads the current time may render different text in each minute of a build. */
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { differences } from "../../../shared/kubernetes/json-differences.ts";
@@ -9,9 +9,9 @@ import type { Values } from "./helm-values.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 /**
- * After each run with values, Helm runs once more without them. What has changed then since the
- * first run is the time, and gets its first text back. A text that has both the time and a variable
- * cannot be checked in this way, so it goes to `refuse`.
+ * After each run with values, Helm runs once more without them. Any text that then differs from the
+ * first run depends on the time, and is reset to its first value. A text that contains both the
+ * time and a variable cannot be checked in this way, so it is passed to `refuse`.
  */
 export function withSteadyClock(trial: ChartTrial, refuse: (error: AppError) => void): ChartTrial {
   const decoded = (file: ObjectFile | undefined) => file && decodeValues(file, () => true).object;

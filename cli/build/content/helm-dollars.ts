@@ -1,4 +1,4 @@
-/** For Helm, `$${` is only text. In a bundle it stands for `${`. */
+/** For Helm, `$${` is plain text, whereas in a bundle it stands for `${`. */
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { parseReference } from "../../../shared/render/encodings.ts";
@@ -17,7 +17,9 @@ export function keepDoubleDollars(file: ObjectFile, variables: readonly string[]
   return { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
 }
 
-/** Names the first text of an object that loses a `$`. With three of them, that is intended. */
+/**
+ * Warns about the first text in an object that loses a `$`. With three `$`, the loss is intended.
+ */
 export function doubleDollarWarnings({ object, where }: ObjectFile, variables: readonly string[]): string[] {
   const found = [...JSON.stringify(object).matchAll(/(?<!\$)\$(\$\{[^{}"\\]{0,60}\}?)/g)];
   const [, text] = found.find(([, each = ""]) => !hidesVariable(each, variables)) ?? [];
@@ -27,7 +29,9 @@ export function doubleDollarWarnings({ object, where }: ObjectFile, variables: r
   ];
 }
 
-/** Whether a text begins with `${...}` that would be replaced, or would give a warning. */
+/**
+ * Returns true if the text begins with a `${...}` that would be replaced, or would cause a warning.
+ */
 function hidesVariable(text: string, variables: readonly string[]): boolean {
   const [whole = "", name = ""] = /^\$\{([^{}]*)\}?/.exec(text) ?? [];
   return variables.includes(parseReference(name)?.name ?? "") || variableHint(whole, variables) !== null;

@@ -1,9 +1,9 @@
 /**
- * Helm sees the text `${NAME}`, which needs no quotes and no escapes. A real value may need them,
- * for example where a chart writes a configuration file with `toYaml`. So Helm renders the chart
- * once more with a probe in place of each variable. Each encoding turns the probe into another
- * text, and `toYaml` puts it between double quotes. That result becomes the text for the sites,
- * with `${NAME | encoding}` in place of the probe.
+ * Helm sees the text `${NAME}`, which needs no quotes or escapes. A real value may need them, for
+ * example if a chart writes a configuration file with `toYaml`. Helm therefore renders the chart
+ * once more with a probe in place of each variable. Each encoding turns the probe into a different
+ * text, and `toYaml` puts it between double quotes. The sites get that result, with
+ * `${NAME | encoding}` in place of the probe.
  */
 import { isUtf8 } from "node:buffer";
 import { type VariableDeclaration, valueProblem } from "../../../shared/documents/variable.ts";
@@ -33,7 +33,10 @@ const PROBE = "<\t\u00AD\u{1F600}";
 const FOUND_PROBE = /ProbeOfTheVariable(\d+)Begins(.*?)AndEnds/gs;
 const OF_CHARTS: readonly Encoding[] = ["json", "rawJson", "yaml", "goString", "urlquery"];
 
-/** Up to three encodings in a row, by what they make of the probe. The shortest list counts. */
+/**
+ * Maps what up to three consecutive encodings make of the probe to the shortest list of encodings
+ * with that result.
+ */
 function encodingsByResult(): Map<string, readonly Encoding[]> {
   const found = new Map<string, readonly Encoding[]>([[PROBE, []]]);
   for (const [text, encodings] of found) {
@@ -45,7 +48,7 @@ function encodingsByResult(): Map<string, readonly Encoding[]> {
   return found;
 }
 
-/** The files of the trial, in order. A text changes only if it was wrong for an allowed value. */
+/** Returns the trial's files in order. A text changes only if it was wrong for an allowed value. */
 export async function withEncodings(trial: ChartTrial, variables: Variables): Promise<readonly ObjectFile[]> {
   const isText = ({ name }: Reference): boolean =>
     Object.hasOwn(variables, name) && (variables[name]?.type ?? "string") === "string";
@@ -69,7 +72,7 @@ export async function withEncodings(trial: ChartTrial, variables: Variables): Pr
     return differences(before?.object, after?.object).reduce((changed, { path, before: original, after: result }) => {
       if (typeof original !== "string" || typeof result !== "string") return changed;
       const text = withReferences(result);
-      // The chart has computed something else with a probe. The checks that follow deal with that.
+      // The chart has computed something else from a probe. Later checks deal with that.
       if (/ProbeOfTheVariable/i.test(text)) return changed;
       const names = Object.keys(variables).filter((name) => hasVariable(text, name));
       // A site finds no variable in base64. Only values with a secret variable are decoded later.
@@ -105,7 +108,7 @@ async function renderWithProbes(
   return files;
 }
 
-/** Decodes the base64 that contains a probe, such as `auth` in the Secret of a registry. */
+/** Decodes base64 that contains a probe, such as `auth` in a registry's Secret. */
 function withBase64Sections(text: string): string {
   return text.replaceAll(/[A-Za-z0-9+/]{40,}={0,2}/g, (encoded) => {
     const bytes = Buffer.from(encoded, "base64");
@@ -115,7 +118,9 @@ function withBase64Sections(text: string): string {
   });
 }
 
-/** The value of a label needs quotes at most, and agents of all versions can insert it there. */
+/**
+ * A label value needs at most quotes, so agents of all versions can insert it without an encoding.
+ */
 function needsNoEscapes(variable: VariableDeclaration | undefined): boolean {
   return variable?.label !== undefined && isLabelValue(String(variable.default ?? "a"));
 }
@@ -124,7 +129,7 @@ function isLabelValue(text: string): boolean {
   return /^(?:[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?)?$/.test(text);
 }
 
-/** The allowed values among those that need quotes or escapes somewhere. */
+/** Returns the sample values, and the allowed values that may need quotes or escapes. */
 function trickyValues(variable: VariableDeclaration): string[] {
   const samples = sampleValues(variable).map(String);
   const [sample = "a"] = samples;

@@ -6,9 +6,12 @@ import { isChecksum } from "./helm-variables.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 export interface GeneratedObjects {
-  /** All objects that differ between the runs. */
+  /** Holds all objects that differ between the runs. */
   changing: ObjectFile[];
-  /** The Secrets among them. Their error says all that the user must do about them. */
+  /**
+   * Holds the Secrets among the changing objects. Their error already says everything that the user
+   * must do about them.
+   */
   secrets: ObjectFile[];
   faults: AppError[];
 }
@@ -23,7 +26,7 @@ export function findGenerated(
   const changesOf = (file: ObjectFile) => differences(file.object, second[first.indexOf(file)]?.object);
   const changing = [...first.filter((file) => changesOf(file).length > 0), ...second.slice(first.length)];
   const secrets = changing.filter(({ object }) => object.kind === "Secret");
-  // The checksum of a generated Secret needs no change of its own.
+  // The checksum of a generated Secret needs no error of its own.
   const others = changing.filter(
     (file) => !secrets.includes(file) && !(secrets.length > 0 && changesOf(file).every(isChecksum)),
   );
@@ -42,7 +45,10 @@ function templateOf({ where, object }: ObjectFile): string {
   return where("").split(` ${formatRef(refOf(object))}`)[0] ?? "";
 }
 
-/** A plain password in the values would be refused next, because its Secret is not encrypted. */
+/**
+ * The fix does not suggest a plain password in the values, because its unencrypted Secret would be
+ * refused next.
+ */
 function secretsFix(templates: readonly string[]): string {
   const keys = templates.flatMap((text) => [...text.matchAll(/\.Values\.([\w.]*existing\w*)/gi)].map(([, key]) => key));
   const key = keys.length === 0 ? "often as existingSecret" : `as ${[...new Set(keys)].join(", ")}`;

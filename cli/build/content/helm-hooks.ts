@@ -22,8 +22,8 @@ export function isPassive(object: KubeObject): boolean {
 }
 
 /**
- * Makes ordinary objects of the hooks that a site can run as Helm does. Tests and the hooks of
- * `skipHooks` are left out. All others are refused, because the chart may need them.
+ * Converts the hooks that a site can run as Helm does into ordinary objects. Tests and the hooks in
+ * `skipHooks` are left out. All other hooks are refused, because the chart may need them.
  */
 export function convertHooks(files: readonly ObjectFile[], skipHooks: readonly string[]): ConvertedHooks {
   const result: ConvertedHooks = { files: [], faults: [], warnings: [], usedSkipHooks: [] };
@@ -57,7 +57,9 @@ function timeOf(events: readonly string[]): Hook["when"] | undefined {
   );
 }
 
-/** Why a site would do something else than Helm; null if it does the same. */
+/**
+ * Returns the reason why a site would behave differently from Helm, or null if it behaves the same.
+ */
 function problemOf(object: KubeObject, events: readonly string[]): string | null {
   if (!events.some((event) => /-(?:install|upgrade)$/.test(event))) return "a site runs hooks only for a new version";
   if (timeOf(events) === undefined) return "a site does the same at an installation and at an upgrade";
@@ -79,7 +81,7 @@ function asOrdinaryObject(file: ObjectFile, events: readonly string[]): ObjectFi
     ...file.object,
     metadata: { ...metadata, ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) },
   } as KubeObject;
-  // For Helm, a weight that is not a whole number is 0.
+  // Helm treats a weight that is not a whole number as 0.
   const weight = /^[+-]?\d+$/.test(String(all[WEIGHT])) ? Number(all[WEIGHT]) : 0;
   return {
     ...file,
@@ -89,7 +91,10 @@ function asOrdinaryObject(file: ObjectFile, events: readonly string[]): ObjectFi
   };
 }
 
-/** Phases are the same at all sites. `files`: the objects of all groups of sites. */
+/**
+ * Hooks must not differ between sites, because phases are the same at all sites. `files` has the
+ * objects of all groups of sites.
+ */
 export function hookOrderErrors(files: readonly ObjectFile[]): AppError[] {
   return [...Map.groupBy(files, ({ object }) => formatRef(refOf(object))).values()].flatMap(([first, ...forms]) => {
     const isSame = ({ hook }: ObjectFile) => hook?.when === first?.hook?.when && hook?.weight === first?.hook?.weight;

@@ -3,7 +3,7 @@ import type { ChartFiles } from "./chart-files.ts";
 
 const TIME_WARNING = "the template uses the current time, so a later build may differ";
 
-/** Parts of a template that give another result in a build than with `helm upgrade`. */
+/** These parts of a template give another result in a build than with `helm upgrade`. */
 const DIFFERENT_IN_A_BUILD: readonly (readonly [use: RegExp, warning: string])[] = [
   [/(?<![\w.$])(?:now|ago)\b/, TIME_WARNING],
   [
@@ -19,7 +19,7 @@ const DIFFERENT_IN_A_BUILD: readonly (readonly [use: RegExp, warning: string])[]
 const ACTION = /\{\{(?:-?\s*\/\*.*?\*\/\s*-?|(?:"(?:[^"\\\n]|\\.)*"|`[^`]*`|[^"`])*?)\}\}/gs;
 const COMMENT_OR_TEXT = /\/\*.*?\*\/|"(?:[^"\\\n]|\\.)*"|`[^`]*`/gs;
 
-/** Names the first line of each template that has such a part. */
+/** Warns about the first line of each template that uses a part in `DIFFERENT_IN_A_BUILD`. */
 export function templateWarnings(files: ChartFiles): string[] {
   const templates = [...files].filter(([path]) => /\/templates\/(?!tests\/)/.test(path) && !path.endsWith("NOTES.txt"));
   return templates.flatMap(([path, text]) => {
@@ -45,7 +45,7 @@ export function mapActions(template: string, change: (action: string) => string)
   return template.replaceAll(ACTION, change);
 }
 
-/** Custom APIs that templates check for with `.Capabilities.APIVersions.Has`; sorted. */
+/** Returns the sorted custom APIs that templates check for with `.Capabilities.APIVersions.Has`. */
 export function queriedApis(files: ChartFiles): string[] {
   const apis = [...files.values()].flatMap((text) =>
     [...text.matchAll(/\.APIVersions\.Has\s*\(?\s*["`]([^"`\s]+)["`]/g)].map(([, api = ""]) => api),

@@ -6,10 +6,13 @@ import type { Value } from "../../../shared/render/variable-values.ts";
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
 import { hasCiphertext } from "../secrets/ciphertext.ts";
 
-/** By the name of a variable, or by a whole reference such as `${NAME | url}`. */
+/** The keys are names of variables, or whole references such as `${NAME | url}`. */
 export type Values = ReadonlyMap<string, Value>;
 
-/** Throws `unsupported`: Helm would take the ciphertext for the value. */
+/**
+ * Throws `unsupported` for a file that SOPS encrypted, because Helm would use the ciphertext as the
+ * value.
+ */
 export function refuseEncryptedValues(text: string, path: string): void {
   if (!hasCiphertext(text)) return;
   const { documents } = readYamlAsKubectl(text, path);
@@ -21,12 +24,15 @@ export function refuseEncryptedValues(text: string, path: string): void {
   });
 }
 
-/** `$${NAME}` is text. */
+/** `$${NAME}` is plain text, and does not count as a variable. */
 export function hasVariable(text: string, name: string): boolean {
   return new RegExp(String.raw`(?<!\$)\$\{${name}(?: ?\|[\w |]+)?\}`).test(text);
 }
 
-/** A values file as its author would write it for one site. Quotes make a number text. */
+/**
+ * Returns a values file as its author would write it for one site. A quoted number becomes a
+ * string.
+ */
 export function valuesFileWith(text: string, path: string, values: Values): string {
   const documents = readYamlAsKubectl(text, path).documents.map(({ value, quotingOf }) =>
     withValues(value as Json, values, (at) => quotingOf(jsonPointer(at)) !== undefined),
@@ -34,7 +40,9 @@ export function valuesFileWith(text: string, path: string, values: Values): stri
   return documents.map((document) => JSON.stringify(document)).join("\n---\n");
 }
 
-/** Replaces these variables, and leaves all other text. A variable alone keeps its type. */
+/**
+ * Replaces these variables, and leaves all other text. A variable that stands alone keeps its type.
+ */
 export function withValues(
   json: Json,
   values: Values,

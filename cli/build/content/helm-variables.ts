@@ -21,9 +21,9 @@ interface Finding {
 }
 
 /**
- * Helm runs at the build, and a site sets variables later. So a chart sees the text `${NAME}`, and
- * `if`, `int` or `b64enc` give a wrong result. To find that, this compares what a site would get
- * with what Helm renders from the value itself.
+ * Helm runs during the build, and a site sets the variables later. A chart therefore sees the text
+ * `${NAME}`, for which `if`, `int` or `b64enc` give a wrong result. To detect that, this function
+ * compares what a site would get with what Helm renders from the real value.
  */
 export async function checkChartVariables(
   trials: readonly ChartTrial[],
@@ -60,13 +60,15 @@ export async function checkChartVariables(
   };
 }
 
-/** One value may hide a computation: `int` of any text is 0, and `lower` does not change "a". */
+/**
+ * A single value may hide a computation: `int` of any text is 0, and `lower` does not change "a".
+ */
 function valuesToTry(declaration: VariableDeclaration): Value[] {
   const more = [2, "Any-text.1"].filter((value) => valueProblem(declaration, value) === null);
   return [...new Set([...sampleValues(declaration), ...more])];
 }
 
-/** The first error, or else the first warning. */
+/** Returns the first error, or else the first warning. */
 async function worstFinding(
   trials: readonly ChartTrial[],
   tries: readonly Values[],
@@ -110,7 +112,10 @@ async function tryValues(trial: ChartTrial, values: Values): Promise<Finding | n
   return { error: new AppError("variable", message, { where: all[0].where, fix }), isWarning: true };
 }
 
-/** `before` is what a site would get, and `after` what Helm renders from the values. */
+/**
+ * In the result, `before` is what a site would get, and `after` is what Helm renders from the
+ * values.
+ */
 export function wrongFields(
   trial: ChartTrial,
   rendered: readonly ObjectFile[],
@@ -134,7 +139,9 @@ export function wrongFields(
   );
 }
 
-/** The type of a variable is decided later, by the field that it stands in. */
+/**
+ * A difference in type is ignored, because the field that holds a variable decides its type later.
+ */
 function differsInTypeOnly({ before = null, after = null }: Difference): boolean {
   const [a, b] = [before, after].map((value) => (typeof value === "string" ? asKubectl(value) : value));
   return a === b;
@@ -146,7 +153,10 @@ export function isChecksum({ path, before, after }: Difference): boolean {
   return isHash && path.at(-2) === "annotations";
 }
 
-/** For `default` and `with`, 0 is no value. But 0 may be allowed only because `min` is missing. */
+/**
+ * Helm's `default` and `with` treat 0 as unset. A variable may allow 0 only because its `min` is
+ * missing, so a difference at 0 is only a warning unless the declaration names 0.
+ */
 function hasUnnamedZero(values: Values, variables: Readonly<Record<string, VariableDeclaration>>): boolean {
   return [...values].some(([name, value]) => {
     const declaration = variables[name] ?? {};

@@ -30,20 +30,20 @@ import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-
 import { findVariants, type Rendering, type Variant } from "./variants.ts";
 import { type Workspace, withWorkspace } from "./workspace.ts";
 
-/** The oldest supported Kubernetes. Newer ones accept its objects. */
+/** This is the oldest supported Kubernetes. Newer releases accept its objects. */
 const KUBE_VERSION = "1.30";
 
-/** What all runs of Helm in one build have in common. */
+/** Holds what all runs of Helm in one build have in common. */
 interface Chart {
   helm: string;
   kubernetes: string;
   bundle: BundleFolder;
   workspace: Workspace;
   content: HelmContent;
-  /** The folder or archive of the chart, relative to bundle.yaml. */
+  /** This is the chart's folder or archive, relative to bundle.yaml. */
   path: string;
   templates: ChartFiles;
-  /** The text of each values file, and of the chart's own. */
+  /** Holds the text of each values file, including the chart's own. */
   texts: ReadonlyMap<string, string>;
   location: string;
   variables: Readonly<Record<string, VariableDeclaration>>;
@@ -97,7 +97,7 @@ export async function renderHelm(
     for (const { folder, selectors, values } of valuesByGroup(content, where("/overlays"))) {
       const { output, generated } = await templateTwice(chart, values);
       faults.push(...output.faults, ...generated.faults);
-      // An error here is no error of the bundle: nothing says that the sites have these APIs.
+      // An error here is not an error of the bundle, because the sites may not have these APIs.
       const withApis =
         unknownApis.length === 0 ? output : await template(chart, values, unknownApis).catch(() => output);
       if (generated.changing.length === 0)
@@ -112,7 +112,8 @@ export async function renderHelm(
       const kept = output.files
         .filter((file) => !generated.secrets.includes(file))
         .map((file) => guarded.files[trial.files.indexOf(file)] ?? file);
-      // The text of a committed chart can be corrected, and released bundles depend on its result.
+      // A committed chart only gets a warning, because its text can be corrected and released
+      // bundles depend on its result.
       const isCommitted = typeof content.chart === "string";
       if (isCommitted) warnings.push(...kept.flatMap((file) => doubleDollarWarnings(file, names)));
       const files = isCommitted ? kept : kept.map((file) => keepDoubleDollars(file, names));
@@ -179,7 +180,10 @@ async function findChart(
   return { path, inputs: { [`chart ${releaseName}`]: `${chart.repository}/${chart.name}:${version}@${digest}` } };
 }
 
-/** A dependency that a chart uses under two aliases brings its definitions twice. */
+/**
+ * Removes duplicates, because a dependency that a chart uses under two aliases renders its
+ * definitions twice.
+ */
 function withoutCopies(files: readonly ObjectFile[]): ObjectFile[] {
   const byContent = Map.groupBy(files, ({ bytes, hook }) => `${hook?.when} ${Buffer.from(bytes).toString()}`);
   return [...byContent.values()].flatMap((copies) => copies.slice(0, 1));
@@ -195,7 +199,10 @@ function withoutObjects(trial: ChartTrial, changing: readonly ObjectFile[]): Cha
   return { ...trial, files, renderWith };
 }
 
-/** Each list of values files that a site can have, with these sites; the shortest first. */
+/**
+ * Returns each list of values files that a site can have, with its sites. The shortest list comes
+ * first.
+ */
 function valuesByGroup(content: HelmContent, where: string): (Omit<Rendering, "files"> & { values: string[] })[] {
   const groups = siteGroups(content.groupValues, where).toSorted((a, b) => a.matching.length - b.matching.length);
   const byFolder = Map.groupBy(groups, ({ matching }) => matching.map(({ file }) => file).join("/"));
@@ -206,7 +213,9 @@ function valuesByGroup(content: HelmContent, where: string): (Omit<Rendering, "f
   }));
 }
 
-/** If a new minute begins between two runs, a third one tells the time from random values. */
+/**
+ * If a new minute begins between two runs, a third run distinguishes the time from random values.
+ */
 async function templateTwice(
   chart: Chart,
   values: readonly string[],

@@ -4,7 +4,8 @@ import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 /**
- * Older agents do not know the marks of other tools, and would prune the object.
+ * Adds Skerry's own annotation, because older agents do not know the annotations of other tools and
+ * would prune the object.
  */
 export function addPruneAnnotation(file: ObjectFile): ObjectFile {
   const { metadata } = file.object;

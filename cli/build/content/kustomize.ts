@@ -12,7 +12,7 @@ import { findTool, runTool, versionOf } from "./run-tool.ts";
 import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-output.ts";
 import { withWorkspace } from "./workspace.ts";
 
-/** Keys of a kustomization with paths or addresses as values. */
+/** These fields of a kustomization have paths or URLs as values. */
 const FILE_KEYS = new Set([
   "resources",
   "bases",
@@ -70,8 +70,8 @@ function suggestFix(error: unknown, bundle: string): unknown {
 }
 
 /**
- * The kustomizations that `folder` leads to. Refuses references to files outside the bundle's
- * folder or on other machines, because they are not part of the signed commit.
+ * Returns the kustomizations that `folder` leads to. It refuses references to files outside the
+ * bundle's folder or on other machines, because they are not part of the signed commit.
  */
 async function readKustomizations(
   bundle: BundleFolder,
@@ -95,7 +95,7 @@ async function readKustomizations(
   return found;
 }
 
-/** The paths that a kustomization refers to, from the top of the repository. */
+/** Returns the paths that a kustomization refers to, relative to the top of the repository. */
 function referencedPaths(text: string, path: string, bundle: string): string[] {
   const { documents } = readYamlAsKubectl(text, path);
   for (const document of documents) refuseCharts(document, path, bundle);
@@ -113,7 +113,7 @@ function referencedPaths(text: string, path: string, bundle: string): string[] {
   );
 }
 
-/** Kustomize would run Helm without the checks of hooks, generated values and variables. */
+/** Kustomize would run Helm without Skerry's checks of hooks, generated values and variables. */
 function refuseCharts({ value, lineOf }: YamlDocument, path: string, bundle: string): void {
   if (!isJsonObject(value)) return;
   const [chart] = objectsAt(value, "helmCharts");

@@ -1,27 +1,27 @@
-/** A chart of a repository is committed as its archive, so that a build needs no network. */
+/** A chart from a repository is committed as an archive, so that a build needs no network. */
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type BundleFolder, findBlobs } from "../../git/repository.ts";
 import { readLock } from "../images/lock-file.ts";
 import type { RepositoryChart } from "./chart-source.ts";
 
-/** Relative to bundle.yaml. */
+/** This folder is relative to bundle.yaml. */
 export const LOCKED_CHARTS = "locked-charts";
 
-/** Its key in lock.yaml. It has the version or range as bundle.yaml writes it. */
+/** Returns the chart's key in lock.yaml, with the version or range as written in bundle.yaml. */
 export function lockKeyOf({ repository, name, version }: RepositoryChart): string {
   return `${repository}/${name}:${version}`;
 }
 
-/** False for a range. */
+/** Returns false if the chart names a range of versions. */
 export function isOneVersion({ version }: RepositoryChart): boolean {
   return /^=?\s*v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/.test(version);
 }
 
 /**
- * True if bundle.yaml asks for one version, and `found` is another one. Helm takes the closest
- * version then, because it ignores what follows `+`. A registry is asked for the tag itself, and
- * the chart under a tag may add such a suffix.
+ * Returns true if bundle.yaml asks for one exact version and `found` is another. Helm can return
+ * the closest version, because it ignores what follows `+`. An OCI registry is asked for the exact
+ * tag, so the chart under that tag may add such a suffix.
  */
 export function isOtherVersion(chart: RepositoryChart, found: string): boolean {
   const [wanted, actual = ""] = [chart.version, found].map((version) => version.replace(/^=?\s*v?/, ""));
@@ -29,7 +29,7 @@ export function isOtherVersion(chart: RepositoryChart, found: string): boolean {
   return isOneVersion(chart) && actual !== wanted && !isTagged;
 }
 
-/** Relative to bundle.yaml. */
+/** The returned path is relative to bundle.yaml. */
 export function archivePath(name: string, version: string): string {
   return `${LOCKED_CHARTS}/${name}-${version}.tgz`;
 }

@@ -15,32 +15,35 @@ import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
 import type { Quoting, YamlWarning } from "../../../shared/yaml/yaml-reader.ts";
 import { withDetails } from "../../error-details.ts";
 
-/** Where a value comes from, by JSON pointer. */
+/** Says where the value at a JSON pointer comes from. */
 interface SourceLocation {
-  /** `file:line`. */
+  /** Returns the location as `file:line`. */
   where(pointer: string): string;
-  /** Of a text with `${`. */
+  /** Says how a string that contains `${` is quoted. */
   quotingOf?(pointer: string): Quoting | undefined;
 }
 
-/** A Helm hook that runs at each installation and upgrade, before or after the other objects. */
+/**
+ * Describes a Helm hook that runs at each installation and upgrade, before or after the other
+ * objects.
+ */
 export interface Hook {
   when: "pre" | "post";
   weight: number;
 }
 
-/** One object of a bundle: a JSON file, and the place in the source. */
+/** Holds one object of a bundle as a JSON file, with its location in the source. */
 export interface ObjectFile extends SourceLocation {
-  /** Inside the bundle's `files/`. */
+  /** The path is relative to the bundle's `files/`. */
   path: string;
   bytes: Uint8Array;
   object: KubeObject;
-  /** The name of the Helm release, if a chart made the object. */
+  /** Names the Helm release, if a chart made the object. */
   release?: string;
   hook?: Hook;
 }
 
-/** `file:line`, the object, and the pointer. */
+/** Returns `file:line`, followed by the object and the pointer. */
 export function locationIn({ object, where }: ObjectFile, pointer: string): string {
   const name = formatRef(refOf(object));
   const location = where(pointer);
@@ -49,9 +52,9 @@ export function locationIn({ object, where }: ObjectFile, pointer: string): stri
 
 export interface ParsedManifests {
   files: ObjectFile[];
-  /** Each has file and line. */
+  /** Each error names its file and line. */
   faults: AppError[];
-  /** Values that kubectl and YAML 1.2 read differently. */
+  /** Lists the values that kubectl and YAML 1.2 read differently. */
   warnings: YamlWarning[];
 }
 
@@ -81,7 +84,7 @@ export function readManifests(files: readonly { path: string; text: string }[]):
     });
     return documents.flatMap(({ value, lineOf, quotingOf }) => {
       const where = (pointer: string) => `${path}:${lineOf(pointer)}`;
-      // In JSON, every text has quotes.
+      // In JSON every string has quotes, so the quoting says nothing.
       return collectErrors(() => objectsOf(value, path.endsWith(".json") ? { where } : { where, quotingOf }));
     });
   });
@@ -103,7 +106,9 @@ export function formatYamlWarning({ where, text, asKubectl, asYaml12 }: YamlWarn
   return `${where}: \`${text}\` means ${asKubectl}, as for kubectl, but ${asYaml12} in YAML 1.2; put it in quotes if it is text`;
 }
 
-/** The objects of a document. Like kubectl, treats every object with `items` as a list. */
+/**
+ * Returns the objects of a document. Like kubectl, it treats every object with `items` as a list.
+ */
 function objectsOf(value: unknown, source: SourceLocation): SourceObject[] {
   const { where, quotingOf } = source;
   if (!isJsonObject(value)) {

@@ -10,13 +10,13 @@ import {
 import { definedKinds } from "../schema/custom-kinds.ts";
 import type { ObjectFile } from "./manifests.ts";
 
-/** Flux and Argo CD keep the values of a chart under these keys. There null deletes a default. */
+/** Flux and Argo CD keep a chart's values in these fields, where null deletes a default. */
 const HELM_VALUES = new Set(["values", "valuesObject"]);
 
 /**
- * Leaves out the keys of custom resources that have no value. `kubectl apply` and `helm install`
- * lose them too, but server-side apply is refused because of them. Null stays where the bundle's
- * definition of the kind accepts it.
+ * Removes the null fields of custom resources. `kubectl apply` and `helm install` drop them too,
+ * but they make server-side apply fail. A null stays if the bundle's definition of the kind accepts
+ * it.
  */
 export function dropNullFields(files: readonly ObjectFile[]): ObjectFile[] {
   const kinds = files.flatMap(({ object }) => definedKinds(object));

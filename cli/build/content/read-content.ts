@@ -8,20 +8,20 @@ import { formatYamlWarning, type ObjectFile, readManifests } from "./manifests.t
 import { dropNullFields } from "./null-fields.ts";
 import type { Variant } from "./variants.ts";
 
-/** The objects of a bundle, as a commit or tree has them. */
+/** Holds the objects of a bundle, as a commit or tree has them. */
 export interface BundleContent {
   files: ObjectFile[];
   faults: AppError[];
-  /** Tools that took part, with their versions. */
+  /** Lists the tools that the build used, with their versions. */
   inputs: Record<string, string>;
   warnings: string[];
-  /** Set for a chart whose values differ by group of sites. */
+  /** This is set for a chart whose values differ between groups of sites. */
   variants?: readonly Variant[];
 }
 
 type Part = BundleContent & { folder: string };
 
-/** `delegatedKinds`: the kinds that the root allows for the bundle. */
+/** `delegatedKinds` are the kinds that the root allows for the bundle. */
 export async function readContent(
   bundle: BundleFolder,
   source: BundleSource,
@@ -89,15 +89,15 @@ async function readCharts(
 }
 
 /**
- * One content of several charts and manifests. The files of each part go below its `folder`, so
- * that their paths are unique.
+ * Merges several charts and manifests into one content. The files of each part go below its
+ * `folder`, so that their paths are unique.
  */
 function mergeParts(parts: readonly Part[]): BundleContent {
   const all = parts.map(inFolder);
   const variants = all.flatMap((part) => part.variants ?? []);
   const differsBySite = new Set(variants.flatMap(({ of, path }) => [of, path]));
   const seen = new Set<string>();
-  // Two charts may bring the same definition, and Helm accepts that.
+  // Two charts may contain the same definition, and Helm accepts that.
   const files = all
     .flatMap((part) => part.files)
     .filter(({ path, bytes, release, hook }) => {
@@ -123,7 +123,10 @@ function inFolder({ folder, ...part }: Part): BundleContent {
   };
 }
 
-/** Charts and their values may be in the folder of the manifests. Paths are from bundle.yaml. */
+/**
+ * Returns the charts and values files, which may be in the same folder as the manifests. The paths
+ * are relative to bundle.yaml.
+ */
 function filesOfCharts({ content }: BundleSource): string[] {
   return (content.by === "helm" ? content.charts : []).flatMap(({ chart, values, groupValues }) => [
     ...(typeof chart === "string" ? [chart] : []),

@@ -5,8 +5,8 @@ import type { Overlay } from "../../../shared/render/overlays.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 /**
- * Carries `restartOnChange` to the sites. Older agents and hubs would refuse a new key of the
- * manifest, but they take an annotation.
+ * Passes `restartOnChange` to the sites as an annotation, because older agents and hubs would
+ * refuse a new field in the manifest.
  */
 export function addRestartAnnotations(files: readonly ObjectFile[], overlays: readonly Overlay[]): ObjectFile[] {
   const patches = new Set(overlays.map(({ patch }) => patch));

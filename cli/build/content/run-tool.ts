@@ -4,12 +4,12 @@ import { basename, delimiter, isAbsolute, join } from "node:path";
 import { AppError } from "../../../shared/errors.ts";
 import { inOneLine, runProcess } from "../../run-process.ts";
 
-/** A tool may print megabytes. */
+/** An error quotes at most this many characters, because a tool may print megabytes. */
 const MAX_QUOTED = 2000;
 
-/** The first of these programs on the PATH; null if there is none. */
+/** Returns the first of these programs on the PATH, or null if there is none. */
 export async function findTool(names: readonly string[], path = process.env["PATH"] ?? ""): Promise<string | null> {
-  // With a relative folder on the PATH, the repository could bring its own program.
+  // Relative folders on the PATH are skipped, or the repository could supply its own program.
   const folders = path.split(delimiter).filter((folder) => isAbsolute(folder));
   for (const name of names) {
     for (const folder of folders) if (await isProgram(join(folder, name))) return join(folder, name);
@@ -27,8 +27,9 @@ async function isProgram(file: string): Promise<boolean> {
 }
 
 /**
- * Only the commit may decide what is built. So a tool gets no credentials, settings or cluster of
- * the user, and no network: Git has no protocol, and the HTTP proxy does not exist.
+ * Only the commit may decide what is built. A tool therefore gets none of the user's credentials,
+ * settings or clusters. It gets no network either: Git may use no protocol, and the HTTP proxy does
+ * not exist.
  */
 function toolEnvironment(home: string): Record<string, string> {
   const noProxy = "http://127.0.0.1:9";
@@ -51,12 +52,12 @@ function toolEnvironment(home: string): Record<string, string> {
 }
 
 export interface ToolRun {
-  /** Absolute path of the program. */
+  /** This is the absolute path of the program. */
   file: string;
   args: readonly string[];
-  /** A temporary folder: the working directory, HOME and all folders for settings. */
+  /** This temporary folder serves as the working directory, as HOME and for all settings. */
   home: string;
-  /** The user's environment, for a tool that downloads. Without it, the tool is isolated. */
+  /** A tool that downloads gets the user's environment. Without this, the tool is isolated. */
   env?: Readonly<Record<string, string | undefined>>;
   timeoutMs?: number;
   maxBytes?: number;

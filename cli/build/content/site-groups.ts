@@ -2,7 +2,7 @@ import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { selectorsOverlap } from "../../../shared/render/selector-overlap.ts";
 
-/** Helm runs at least twice for each group. */
+/** The number of groups is limited because Helm runs at least twice for each. */
 const MAX_GROUPS = 100;
 
 interface Expression {
@@ -13,16 +13,17 @@ interface Expression {
 
 const OPPOSITE = { In: "NotIn", NotIn: "In", Exists: "DoesNotExist", DoesNotExist: "Exists" } as const;
 
-/** The sites that match the same entries. */
+/** A group holds the sites that match the same entries. */
 export interface SiteGroup<T> {
   sites: LabelSelector;
-  /** In their original order. */
+  /** The entries keep their original order. */
   matching: readonly T[];
 }
 
 /**
- * Divides all possible sites into groups, so that each site is in exactly one. A selector cannot
- * say "or", so several groups may have the same entries. Throws `too-large`.
+ * Divides all possible sites into groups, so that each site is in exactly one group. A selector
+ * cannot express "or", so several groups may have the same entries. Throws `too-large` if there are
+ * too many groups.
  */
 export function siteGroups<T extends { sites: LabelSelector }>(entries: readonly T[], where: string): SiteGroup<T>[] {
   let groups: { all: Expression[]; matching: T[] }[] = [{ all: [], matching: [] }];
@@ -30,7 +31,7 @@ export function siteGroups<T extends { sites: LabelSelector }>(entries: readonly
     const wanted = expressionsOf(entry.sites);
     groups = groups.flatMap(({ all, matching }) => {
       if (!isPossible([...all, ...wanted])) return [{ all, matching }];
-      // Each other site fails one of the expressions first.
+      // The sites that do not match are divided by the first expression that they fail.
       const others = wanted.map((expression, index) => [...all, ...wanted.slice(0, index), opposite(expression)]);
       return [
         ...others.filter(isPossible).map((expressions) => ({ all: expressions, matching })),
@@ -62,7 +63,7 @@ function isPossible(matchExpressions: Expression[]): boolean {
   return selectorsOverlap([{ matchExpressions }]);
 }
 
-/** Signers read these selectors, so they say nothing twice. */
+/** Removes expressions that others imply, because signers have to read these selectors. */
 function withoutImplied(expressions: readonly Expression[]): Expression[] {
   const kept: Expression[] = [];
   for (const [index, expression] of expressions.entries()) {

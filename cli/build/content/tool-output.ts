@@ -5,14 +5,14 @@ import { withDetails } from "../../error-details.ts";
 import { combineErrors } from "../error-list.ts";
 import { formatYamlWarning, type ObjectFile, readManifests } from "./manifests.ts";
 
-/** The output of kustomize or Helm. */
+/** Holds the output of kustomize or Helm. */
 export interface ToolOutput {
   /** `path` leads the user to the source of a document. */
   documents: { path: string; text: string }[];
   warnings: string[];
 }
 
-/** A line that begins with `---` always ends a YAML document; it cannot be part of a value. */
+/** A line that begins with `---` always ends a YAML document, and cannot be part of a value. */
 export function splitDocuments(text: string): string[] {
   return text.split(/^---(?=\s|$)/m).filter((document) => /^[^#\s]/m.test(document));
 }
@@ -40,14 +40,14 @@ function withoutLine(location: string): string {
   return location.replace(/:\d+$/, "");
 }
 
-/** Replaces temporary paths by those of the repository. */
+/** Replaces temporary paths with the paths in the repository. */
 export function stderrLines(text: string, content: string, path: string): string[] {
   return withRepositoryPaths(text, content, path)
     .split("\n")
     .flatMap((line) => (line.trim() === "" ? [] : [line.trim()]));
 }
 
-/** The error of a tool, with the paths of the repository instead of the temporary ones. */
+/** Returns a tool's error with the paths in the repository instead of the temporary paths. */
 export function toolError(error: unknown, content: string, path: string, where: string): unknown {
   const message = withRepositoryPaths(error instanceof Error ? error.message : "", content, path);
   const fix = `correct the error; a build can only use files inside ${path}/`;

@@ -6,27 +6,31 @@ import { formatRef, type Json, refOf } from "../../../shared/kubernetes/kube-obj
 import type { Overlay } from "../../../shared/render/overlays.ts";
 import type { ObjectFile } from "./manifests.ts";
 
-/** An object that some sites have in another form, or not at all. */
+/** Describes an object that some sites have in another form, or not at all. */
 export interface Variant {
   sites: LabelSelector;
-  /** The path of the object's file. */
+  /** This is the path of the object's file. */
   of: string;
-  /** The path of the file with the other form; null if these sites do not have the object. */
+  /**
+   * This is the path of the file with the other form, or null if these sites do not have the
+   * object.
+   */
   path: string | null;
 }
 
-/** The objects of a chart with one list of values files. */
+/** Holds the objects that a chart renders with one list of values files. */
 export interface Rendering {
-  /** A folder for its files in the bundle; unique. */
+  /** This unique folder holds the rendering's files in the bundle. */
   folder: string;
-  /** The sites that get these objects. */
+  /** These selectors match the sites that get these objects. */
   selectors: readonly LabelSelector[];
   files: readonly ObjectFile[];
 }
 
 /**
- * Each object of any rendering once, followed by its other forms. These stay whole objects until
- * `variantsToPatches`, so that images, Secrets and variables are treated as in any other object.
+ * Returns each object of any rendering once, followed by the objects' other forms. The other forms
+ * stay whole objects until `variantsToPatches`, so that their images, Secrets and variables are
+ * treated as in any other object.
  */
 export function findVariants(renderings: readonly Rendering[]): { files: ObjectFile[]; variants: Variant[] } {
   const objects = [...(renderings[0]?.files ?? [])];
@@ -50,7 +54,9 @@ export function findVariants(renderings: readonly Rendering[]): { files: ObjectF
   return { files: [...objects, ...forms], variants };
 }
 
-/** Replaces the other forms of objects by JSON patches, which agents of all versions can apply. */
+/**
+ * Replaces the other forms of objects with JSON patches, which agents of all versions can apply.
+ */
 export function variantsToPatches(
   files: readonly ObjectFile[],
   variants: readonly Variant[],
@@ -60,7 +66,7 @@ export function variantsToPatches(
   const overlays = variants.map(({ sites, of, path }): Overlay => {
     const patch = path ?? of.replace(/\.json$/, ".remove.json");
     const [file, form] = [byPath.get(of), path === null ? null : byPath.get(path)];
-    // An encrypted Secret is not among the files. The check of the manifest reports its patch.
+    // An encrypted Secret is not among the files. The manifest check reports its missing patch.
     if (file !== undefined && form !== undefined) patches.set(patch, patchFile(patch, file, form));
     return { sites, patch, type: "json" };
   });
@@ -86,7 +92,7 @@ function operations(from: Json, to: Json): Json[] {
       ? []
       : [{ op: before === undefined ? "add" : "replace", path: jsonPointer(path), value: after }],
   );
-  // From the end, so that the indexes of the other list entries stay.
+  // Entries are removed from the end, so that the indexes of the other list entries stay valid.
   const removed = all.filter(({ after }) => after === undefined).toReversed();
   return [...changes, ...removed.map(({ path }) => ({ op: "remove", path: jsonPointer(path) }))];
 }

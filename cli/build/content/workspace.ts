@@ -4,17 +4,17 @@ import { dirname, join } from "node:path";
 import { AppError } from "../../../shared/errors.ts";
 import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
 
-/** Temporary folders for a tool. */
+/** Names the temporary folders in which a tool runs. */
 export interface Workspace {
-  /** The files of the bundle. */
+  /** This folder has the bundle's files. */
   content: string;
   home: string;
 }
 
 /**
- * Copies the committed files of a bundle to a temporary folder, without the filters, line ends and
- * attributes of `git checkout`. Throws `unsupported` for a symbolic link, because it could lead out
- * of the folder. `change` may give a file other content.
+ * Copies the committed files of a bundle to a temporary folder, without the filters, line endings
+ * and attributes of `git checkout`. Throws `unsupported` for a symbolic link, because it could lead
+ * out of the folder. `change` may replace a file's content.
  */
 export async function withWorkspace<T>(
   bundle: BundleFolder,

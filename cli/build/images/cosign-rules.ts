@@ -1,4 +1,4 @@
-/** The key `cosign` of bundle.yaml: who must have signed which images. */
+/** The setting `cosign` in bundle.yaml says who must have signed which images. */
 import * as z from "zod/mini";
 import { textPattern } from "../../../shared/documents/schema-types.ts";
 import { splitImage } from "./image-name.ts";
@@ -14,7 +14,8 @@ export const cosignRule = z
       textPattern("must be a file inside the folder of bundle.yaml, as in cosign.pub", /^\w[\w.-]*(?:\/\w[\w.-]*)*$/),
     ),
     identity: text,
-    // Cosign also accepts an identity of which only a part matches.
+    // The pattern must be anchored, because cosign also accepts an identity that matches only in
+    // part.
     identityPattern: z.optional(textPattern("must begin with ^ and end with $", /^\^.*\$$/)),
     issuer: text,
     transparencyLog: z.optional(z.boolean()),
@@ -33,7 +34,7 @@ export const cosignRule = z
 
 export type CosignRule = z.infer<typeof cosignRule>;
 
-/** The first rule for an image. `nginx` is also `docker.io/library/nginx`. */
+/** Returns the first rule that matches an image. `nginx` also matches `docker.io/library/nginx`. */
 export function ruleFor(rules: readonly CosignRule[], image: string): CosignRule | undefined {
   const { name } = splitImage(image);
   return rules.find(({ images = "*" }) => {
@@ -42,7 +43,7 @@ export function ruleFor(rules: readonly CosignRule[], image: string): CosignRule
   });
 }
 
-/** Also for a name with `*`. */
+/** Adds Docker's default registry and path to a name, which may contain `*`. */
 function fullName(name: string): string {
   const [first = "", ...rest] = name.split("/");
   const hasHost = rest.length > 0 && (/[.:*]/.test(first) || first === "localhost");

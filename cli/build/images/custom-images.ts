@@ -5,12 +5,14 @@ import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
 import { imagesOf } from "../../../shared/render/images.ts";
 
 interface FoundImage {
-  /** JSON pointer. */
+  /** The path is a JSON pointer. */
   path: string;
   image: string;
 }
 
-/** By kind, or by group: the fields whose controller accepts `repository:tag@sha256:...`. */
+/**
+ * Lists, by kind or by API group, the fields whose controller accepts `repository:tag@sha256:...`.
+ */
 const PINNABLE_FIELDS: ReadonlyMap<string, RegExp> = new Map([
   ["Plan.upgrade.cattle.io", /^\/spec\/(?:prepare|upgrade)\/image$/],
   ["postgresql.cnpg.io", /^\/spec\/(?:imageName|images\/\d+\/image)$/],
@@ -19,15 +21,18 @@ const PINNABLE_FIELDS: ReadonlyMap<string, RegExp> = new Map([
   ["RabbitmqCluster.rabbitmq.com", /^\/spec\/image$/],
 ]);
 
-/** `image`, `imageName`, `sidecarImage`, `WORKER_IMAGE`, `RELATED_IMAGE_DB`, `--manager-image`. */
+/**
+ * Matches names such as `image`, `imageName`, `sidecarImage`, `WORKER_IMAGE`, `RELATED_IMAGE_DB`
+ * and `--manager-image`.
+ */
 const IMAGE_NAME = /image(?:[-_]?(?:name|ref|reference))?$|^related_image_/i;
 const REFERENCE = /^[a-z0-9][a-z0-9.-]*(?::\d+)?(?:\/[a-z0-9][a-z0-9._-]*)*(?::\w[\w.-]*)?(?:@sha256:[0-9a-f]{64})?$/;
 const HAS_TAG = /:\w[\w.-]*$/;
 const ARGUMENT_OR_VARIABLE = /ontainers\/[\d-]+\/(?:(?:args|command)\/[\d-]+|env\/[\d-]+\/value)$/;
 
 /**
- * Images of custom kinds that the lock file can pin. Without a tag, the controller may choose one,
- * as that of a Plan does.
+ * Returns the images in custom kinds that the lock file can pin. An image without a tag is skipped,
+ * because its controller may choose a tag, as the controller of a Plan does.
  */
 export function pinnableImages(object: KubeObject): FoundImage[] {
   const fields = PINNABLE_FIELDS.get(groupKindOf(object)) ?? PINNABLE_FIELDS.get(object.apiVersion.split("/")[0] ?? "");
@@ -36,9 +41,9 @@ export function pinnableImages(object: KubeObject): FoundImage[] {
 }
 
 /**
- * Images that are not those of containers, but that a controller may start: in the fields of custom
- * kinds and ConfigMaps, and in the environment and the arguments of containers. They are found by
- * the name of the field, so the list may be incomplete.
+ * Finds images that no container names but that a controller may start. They may be in the fields
+ * of custom kinds and ConfigMaps, or in the environment and arguments of containers. They are found
+ * by the field's name, so the list may be incomplete.
  */
 export function otherImages(object: KubeObject): FoundImage[] {
   if (object.kind === "Secret" || object.kind === "CustomResourceDefinition") return [];
@@ -51,7 +56,8 @@ export function otherImages(object: KubeObject): FoundImage[] {
     const sibling = (key: string | number) => String(texts.get(jsonPointer([...steps.slice(0, -1), key])) ?? "");
     const [name, image] = nameAndValue(steps, value, sibling);
     if (!IMAGE_NAME.test(name) || !REFERENCE.test(image) || /\.(?:png|jpe?g|gif|svg|webp)$/.test(image)) return [];
-    // Elsewhere, a single word such as `true` is hardly an image.
+    // Outside the image field of a custom kind, a single word such as `true` is unlikely to be an
+    // image.
     const isCustomField = isCustomKind(object.apiVersion) && /^image(?:Name)?$/.test(String(steps.at(-1)));
     return isCustomField || /[/:]/.test(image) ? [{ path, image }] : [];
   });
@@ -70,14 +76,18 @@ function nameAndValue(
   return [sibling(key - 1).startsWith("-") ? sibling(key - 1) : "", value];
 }
 
-/** An image in an argument or an environment variable. `prefix` is the `--flag=` before it. */
+/**
+ * Describes an image in an argument or an environment variable. `prefix` is the `--flag=` before
+ * it.
+ */
 export interface RepeatedImage extends FoundImage {
   prefix: string;
 }
 
 /**
- * The arguments and environment variables that name one of these images. A program may compare such
- * a text with the image of its own Pod, as Longhorn does, so both must change together.
+ * Finds the arguments and environment variables that name one of these images. A program may
+ * compare such a text with the image of its own Pod, as Longhorn does, so both must change
+ * together.
  */
 export function repeatedImages(object: KubeObject, images: ReadonlySet<string>): RepeatedImage[] {
   if (object.kind === "CustomResourceDefinition") return [];
@@ -93,7 +103,7 @@ export function repeatedImages(object: KubeObject, images: ReadonlySet<string>):
   });
 }
 
-/** For the value of a JSON patch, this is the field that the patch writes. */
+/** For the value of a JSON patch, this returns the field that the patch writes. */
 function fieldOf(object: KubeObject, steps: readonly (string | number)[]): string {
   const [top, index, member, ...below] = steps;
   if (top !== "patch" || member !== "value") return jsonPointer(steps);

@@ -12,7 +12,7 @@ import { locationIn, type ObjectFile } from "../content/manifests.ts";
 import { pinnableImages, repeatedImages } from "./custom-images.ts";
 import { isSameRepository } from "./image-name.ts";
 
-/** It becomes part of the name of a file. */
+/** The version is restricted because it becomes part of a file name. */
 export const lockedVersion = textPattern("must be a version as in 6.7.1", /^\w[\w.+-]*$/);
 const lockedChart = z.strictObject({ version: lockedVersion, digest: imageDigest });
 
@@ -24,15 +24,15 @@ const lockFile = z.strictObject({
   charts: z.optional(z.record(z.string(), lockedChart)),
 });
 
-/** `bundles/<name>/lock.yaml`: the digests of image tags and of charts. */
+/** `bundles/<name>/lock.yaml` holds the digests of image tags and of charts. */
 export interface ImageLock {
-  /** Path from the top of the repository. */
+  /** The path is relative to the top of the repository. */
   file: string;
-  /** Digests by image, as the manifests write it. */
+  /** Maps each image, as the manifests write it, to its digest. */
   images: Readonly<Record<string, string>>;
-  /** By the repository, name and version that bundle.yaml writes. */
+  /** The keys consist of the repository, name and version as written in bundle.yaml. */
   charts: Readonly<Record<string, LockedChart>>;
-  /** `file:line` of an image. */
+  /** Returns the location of an image as `file:line`. */
   where(image: string): string;
 }
 
@@ -49,7 +49,7 @@ export async function readLock(bundle: BundleFolder): Promise<ImageLock> {
   };
 }
 
-/** Sorted, so that the same images give the same bytes. */
+/** The entries are sorted, so that the same images give the same bytes. */
 export function formatLock({ images, charts }: Pick<ImageLock, "images" | "charts">): string {
   const lines = Object.keys(images)
     .toSorted()
@@ -69,7 +69,7 @@ export interface UnpinnedImage {
   where: string;
 }
 
-/** Every image without a digest, in the order of the files. */
+/** Returns every image without a digest, in the order of the files. */
 export function unpinnedImages(files: readonly ObjectFile[], imagesIn = allImages): UnpinnedImage[] {
   return files.flatMap((file) =>
     imagesIn(file.object).flatMap(({ path, image }) =>
@@ -81,7 +81,10 @@ export function unpinnedImages(files: readonly ObjectFile[], imagesIn = allImage
 /** Replaces a missing digest, so that the later checks can run. */
 const PLACEHOLDER_DIGEST = `sha256:${"0".repeat(64)}`;
 
-/** A release that could not write the lock reports its own reason instead. */
+/**
+ * This error has its own class, so that a release that could not write the lock can report its own
+ * reason instead.
+ */
 export class MissingDigest extends AppError {}
 
 /** Adds the digests of the lock. Reports images without a digest, and unused lines. */
@@ -106,12 +109,12 @@ export function pinImages(
   return { files: replaceImages(files, new Map(pinned)), faults, warnings };
 }
 
-/** The images of these files as they are written, each once. */
+/** Returns each image in these files once, as it is written. */
 export function imagesInFiles(files: readonly ObjectFile[]): string[] {
   return [...new Set(files.flatMap(({ object }) => allImages(object).map(({ image }) => image)))];
 }
 
-/** Gives images the `tag` of their rule, as `images` of kustomize does. */
+/** Gives each image the `tag` of its rule, as `images` in a kustomization does. */
 export function setImageTags(files: readonly ObjectFile[], rules: readonly ImageRule[]): ObjectFile[] {
   const changes = imagesInFiles(files).flatMap((image): [string, string][] => {
     const rule = rules.find(({ name }) => isSameRepository(name, image));
@@ -140,8 +143,8 @@ function allImages(object: KubeObject): { path: string; image: string }[] {
 }
 
 /**
- * Images of an object or a patch that sites refuse without a digest. In a JSON patch, they are in
- * the values of its operations.
+ * Returns the images of an object or a patch that sites refuse without a digest. In a JSON patch,
+ * they are in the values of its operations.
  */
 function requiredImages(object: KubeObject): { path: string; image: string }[] {
   const patchImages = objectsAt(object, "patch").flatMap(({ path, value = null }, index) => {
@@ -154,7 +157,9 @@ function requiredImages(object: KubeObject): { path: string; image: string }[] {
   return [...imagesOf(object), ...patchImages];
 }
 
-/** Images in the value of an operation: one container or a list. */
+/**
+ * Returns the images in the value of an operation, which is one container or a list of containers.
+ */
 function containerImages(value: Json, at: string): { path: string; image: string }[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => containerImages(item, `${at}/${index}`));
   const image = isJsonObject(value) ? value["image"] : undefined;

@@ -1,4 +1,6 @@
-/** Resolves image tags to digests, and reads images, with the OCI distribution API v2. */
+/**
+ * This client resolves image tags to digests and reads images, with the OCI distribution API v2.
+ */
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { HttpClient, type HttpResponse, readBody } from "../../../shared/http/http-client.ts";
@@ -26,7 +28,9 @@ export interface ImageReference {
   tag: string;
 }
 
-/** Uses the defaults `docker.io/library/` and `latest`. Null if the text is not an image. */
+/**
+ * Uses the defaults `docker.io/library/` and `latest`. Returns null if the text is not an image.
+ */
 export function parseImageReference(image: string): ImageReference | null {
   const [, name, tag = "latest"] = /^([a-zA-Z0-9._:/[\]-]+?)(?::(\w[\w.-]{0,127}))?$/.exec(image) ?? [];
   if (name === undefined) return null;
@@ -40,19 +44,19 @@ export function parseImageReference(image: string): ImageReference | null {
   return isValid ? { host, repository, tag } : null;
 }
 
-/** The answer after all redirects. */
+/** Holds the registry's answer after all redirects. */
 interface RegistryResponse {
   status: number;
   headers: HttpResponse["headers"];
   bytes: Buffer;
-  /** In place of `bytes`, where a stream was asked for. */
+  /** This is set instead of `bytes` if the caller asked for a stream. */
   body?: HttpResponse["body"];
   host: string;
-  /** True if the request had the user's login. */
+  /** Is true if the request carried the user's login. */
   loggedIn: boolean;
 }
 
-/** Uses the proxy and the Docker logins of the user. */
+/** The client uses the user's proxy and Docker logins. */
 export class RegistryClient {
   readonly #env: Readonly<Record<string, string | undefined>>;
   readonly #hosts = new Map<string, HttpClient>();
@@ -66,7 +70,7 @@ export class RegistryClient {
     for (const host of this.#hosts.values()) host.close();
   }
 
-  /** Throws `not-found` also if the user may not read the image. */
+  /** Throws `not-found` if the image does not exist, or if the user may not read it. */
   async resolveDigest(image: string): Promise<string> {
     const name = parseImageReference(image);
     if (name === null) {
@@ -88,7 +92,7 @@ export class RegistryClient {
     throw new AppError("malformed", `the registry has no SHA-256 digest of ${image}, but ${shown}`, { where: url });
   }
 
-  /** All tags of an image, from all pages of the list. */
+  /** Returns all tags of an image, from all pages of the list. */
   async listTags(image: string): Promise<string[]> {
     const name = parseImageReference(image);
     if (name === null) throw new AppError("malformed", `${image} is not the name of an image`);
@@ -107,7 +111,7 @@ export class RegistryClient {
     throw new AppError("too-large", `the tags of ${image} have more than ${MAX_TAG_PAGES} pages`, { where: first });
   }
 
-  /** The bytes of a manifest, config or layer, which the caller must verify. */
+  /** Streams a manifest, config or layer. The caller must verify the bytes. */
   async openPart(
     image: string,
     kind: "manifests" | "blobs",
@@ -126,7 +130,7 @@ export class RegistryClient {
     });
   }
 
-  /** Follows redirects. Credentials are sent to the host that asked for them only. */
+  /** Follows redirects. Credentials are sent only to the host that asked for them. */
   async #get(
     method: "HEAD" | "GET",
     first: string,
@@ -158,7 +162,7 @@ export class RegistryClient {
     throw new AppError("unreachable", `the registry redirects more than ${MAX_REDIRECTS} times`, { where: first });
   }
 
-  /** The credentials that a host asks for; null if there are none. */
+  /** Returns the credentials that a host asks for, or null if there are none. */
   async #authorization(
     { "www-authenticate": challenge = "" }: HttpResponse["headers"],
     { host }: URL,
@@ -214,7 +218,7 @@ export class RegistryClient {
     return known;
   }
 
-  /** `streamed`: a good answer is not read, and may have so many bytes. */
+  /** If `streamed` is set, a successful answer is returned unread, and may have that many bytes. */
   async #request(
     url: URL,
     request: { method?: "HEAD" | "GET" | "POST"; headers: Readonly<Record<string, string>>; body?: Buffer },
@@ -231,7 +235,7 @@ export class RegistryClient {
     }
   }
 
-  /** Like Docker, uses no proxy for a registry on this machine. */
+  /** Like Docker, the client uses no proxy for a registry on this machine. */
   #host(url: URL): HttpClient {
     const proxy = isLocal(url.host) ? {} : this.#env;
     const host =
@@ -242,7 +246,7 @@ export class RegistryClient {
 }
 
 interface Authorization {
-  /** Value of the header. */
+  /** This is the value of the `Authorization` header. */
   value: string;
   byLogin: boolean;
 }

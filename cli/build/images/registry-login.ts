@@ -1,17 +1,17 @@
-/** Logins of image registries, as `docker login` stores them. */
+/** This file reads the logins of image registries, as `docker login` stores them. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { AppError } from "../../../shared/errors.ts";
 import { inOneLine, runProcess } from "../../run-process.ts";
 
-/** A password, or the refresh token that Azure registries use. */
+/** A login is a password, or the refresh token that Azure registries use. */
 export type RegistryLogin = { user: string; password: string } | { identityToken: string };
 
 type Env = Readonly<Record<string, string | undefined>>;
 
 const text = z.optional(z.string());
-/** The parts of Docker's configuration that are used here. */
+/** This schema has only the parts of Docker's configuration that are used here. */
 const dockerConfig = z.looseObject({
   auths: z.optional(
     z.record(z.string(), z.looseObject({ auth: text, username: text, password: text, identitytoken: text })),
@@ -25,9 +25,9 @@ const helperAnswer = z.looseObject({ Username: z.string(), Secret: z.string() })
 const HELPER_DEADLINE_MS = 60_000;
 const DOCKER_HUB = "https://index.docker.io/v1/";
 
-/** Null if Docker has no login for the registry. */
+/** Returns null if Docker has no login for the registry. */
 export async function findRegistryLogin(host: string, env: Env): Promise<RegistryLogin | null> {
-  // As in Docker, this variable of GitLab comes before the file.
+  // As in Docker, this GitLab variable takes priority over the file.
   const variable = env["DOCKER_AUTH_CONFIG"];
   const given = variable ? loginFromConfig(parseConfig(variable, "$DOCKER_AUTH_CONFIG"), host) : null;
   if (given !== null) return given;
@@ -51,7 +51,7 @@ async function readConfig(file: string): Promise<DockerConfig | null> {
 function parseConfig(content: string, where: string): DockerConfig {
   const { data } = dockerConfig.safeParse(jsonOf(content));
   if (data !== undefined) return data;
-  // The message of the parser may contain a password.
+  // The parser's message is left out, because it may contain a password.
   throw new AppError("config", "cannot read Docker's configuration", { where, fix: "run `docker login` again" });
 }
 
@@ -84,7 +84,7 @@ async function runCredentialHelper(name: string, host: string, file: string, env
   const login = error === null ? helperAnswer.safeParse(jsonOf(stdout.toString())) : null;
   if (login?.success === true) {
     const { Username: user, Secret: secret } = login.data;
-    // Some helpers answer so for a host that they do not know.
+    // Some credential helpers answer with empty strings for a host that they do not know.
     if (user === "" && secret === "") return null;
     return user === "<token>" ? { identityToken: secret } : { user, password: secret };
   }

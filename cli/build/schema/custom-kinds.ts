@@ -8,14 +8,14 @@ import {
   objectsAt,
 } from "../../../shared/kubernetes/kube-object.ts";
 
-/** A kind that a CustomResourceDefinition of the bundle defines. */
+/** Describes a kind that one of the bundle's CustomResourceDefinitions defines. */
 export interface CustomKind {
   namespaced: boolean;
-  /** JSON Schema of its objects. */
+  /** This is the JSON Schema of the kind's objects. */
   schema: object;
 }
 
-/** Kinds that these objects define, by name, such as `example.com/v1 Till`. */
+/** Returns the kinds that these objects define, under names such as `example.com/v1 Till`. */
 export function customKinds(objects: readonly KubeObject[]): Map<string, CustomKind> {
   return new Map(
     objects
@@ -24,7 +24,9 @@ export function customKinds(objects: readonly KubeObject[]): Map<string, CustomK
   );
 }
 
-/** One for each version of a CustomResourceDefinition; none for any other object. */
+/**
+ * Returns one kind for each version of a CustomResourceDefinition, and none for any other object.
+ */
 export function definedKinds(object: KubeObject): { name: string; namespaced: boolean; openApiSchema: JsonObject }[] {
   if (groupKindOf(object) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
   const spec = objectAt(object, "spec");
@@ -41,7 +43,7 @@ function rootSchema(openApiSchema: JsonObject): object {
   return { ...schema, properties: { ...schema.properties, ...own } };
 }
 
-/** The schema of a field. An API server refuses fields that it does not list. */
+/** Converts the schema of a field. An API server refuses fields that the schema does not list. */
 function fieldSchema(schema: JsonObject): object {
   const isFree = schema["x-kubernetes-preserve-unknown-fields"] === true;
   const isEmbedded = schema["x-kubernetes-embedded-resource"] === true;
@@ -59,7 +61,7 @@ function fieldSchema(schema: JsonObject): object {
   };
 }
 
-/** A schema below `allOf`, `anyOf`, `oneOf` or `not`. It may leave out fields. */
+/** Converts a schema below `allOf`, `anyOf`, `oneOf` or `not`, which need not list all fields. */
 function valueSchema(schema: JsonObject): object {
   return { ...valueRules(schema), ...nestedSchemas(schema, valueSchema) };
 }
@@ -111,14 +113,14 @@ function valueRules(schema: JsonObject): object {
     ...Object.fromEntries([...copied, ...combined]),
     ...(isJsonObject(not) && { not: valueSchema(not) }),
     ...(typeof pattern === "string" && isJavaScriptPattern(pattern) && { pattern }),
-    // In JSON Schema this is a number. In a definition it is a boolean that changes the other
-    // limit.
+    // In JSON Schema an exclusive limit is a number. In a CustomResourceDefinition it is a boolean
+    // that modifies `minimum` or `maximum`.
     ...(schema["exclusiveMinimum"] === true && { exclusiveMinimum: schema["minimum"] }),
     ...(schema["exclusiveMaximum"] === true && { exclusiveMaximum: schema["maximum"] }),
   };
 }
 
-/** False if JavaScript could read the pattern differently than Go. */
+/** Returns false if JavaScript could read the pattern differently than Go. */
 function isJavaScriptPattern(pattern: string): boolean {
   try {
     return new RegExp(pattern, "u").unicode;

@@ -1,10 +1,10 @@
-/** The rules of Kubernetes for texts, by their names in the schemas. */
+/** This file has Kubernetes' rules for strings, under the format names that the schemas use. */
 
 const LABEL = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?";
 const SUBDOMAIN = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`);
 const DNS_LABEL = new RegExp(`^${LABEL}$`);
 const WORD = /^[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?$/;
-/** The placeholder for an encrypted value of a Secret. */
+/** Matches the placeholder for an encrypted value of a Secret. */
 const SEALED = /^sealed:[0-9a-f]{16}$/;
 
 export interface TextRule {
@@ -72,7 +72,7 @@ function isBase64(text: string): boolean {
   return text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text);
 }
 
-/** Kinds with another rule for names than `dns-subdomain`. */
+/** The names of these kinds follow another rule than `dns-subdomain`. */
 const NAME_RULES: Readonly<Record<string, string>> = {
   Namespace: "dns-label",
   Service: "dns-label",
@@ -84,7 +84,7 @@ const NAME_RULES: Readonly<Record<string, string>> = {
   "IPAddress.networking.k8s.io": "path-segment",
 };
 
-/** The rule for the name of an object. An unknown kind may accept almost any name. */
+/** Returns the rule for an object's name. An unknown kind may accept almost any name. */
 export function nameRuleFor(kind: string, isDefined: boolean): string {
   return NAME_RULES[kind] ?? (isDefined ? "dns-subdomain" : "path-segment");
 }

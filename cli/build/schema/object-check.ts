@@ -6,7 +6,9 @@ import type { ExtraCheck } from "../../../shared/render/render-for-build.ts";
 import { variablesIn } from "../../../shared/render/secret-variables.ts";
 import type { Validator } from "./validator.ts";
 
-/** `warnings` collects errors of only some supported releases. */
+/**
+ * `warnings` collects the errors that only some of the supported Kubernetes releases would report.
+ */
 export function schemaCheck(validator: Validator, { kinds }: Delegation): { check: ExtraCheck; warnings: AppError[] } {
   const warnings: AppError[] = [];
   const check: ExtraCheck = function* ({ path: file, file: source, object }, guessed) {

@@ -4,22 +4,22 @@ import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { isJsonObject, type Json } from "../../../shared/kubernetes/kube-object.ts";
 import { TEXT_RULES } from "./formats.ts";
 
-/** An error in an object, for the user. */
+/** Describes an error in an object to the user. */
 export interface SchemaError {
-  /** JSON pointer. */
+  /** The path is a JSON pointer. */
   path: string;
   what: string;
   fix?: string;
-  /** Another value in this field may be valid. */
+  /** Is set if another value in this field may be valid. */
   ofValue?: true;
-  /** Only some of the supported releases refuse the object. */
+  /** Is set if only some of the supported Kubernetes releases refuse the object. */
   isWarning?: true;
 }
 
-/** Errors of one alternative say nothing, because another alternative may match. */
+/** Errors within one alternative are ignored, because another alternative may match. */
 const IN_ALTERNATIVE = /(?<!\/properties)\/(?:anyOf|oneOf)\/\d+\//;
 
-/** `releases`: the oldest and the newest Kubernetes of the schemas. */
+/** `releases` are the oldest and the newest Kubernetes release that the schemas cover. */
 export function schemaErrors(errors: readonly ErrorObject[], releases: readonly string[]): SchemaError[] {
   // Kubernetes treats null as a missing field. `propertyNames` repeats the error of the name's
   // format.
@@ -27,7 +27,7 @@ export function schemaErrors(errors: readonly ErrorObject[], releases: readonly 
     ({ keyword, data, schemaPath }) => data !== null && keyword !== "propertyNames" && !IN_ALTERNATIVE.test(schemaPath),
   );
   const translated = relevant.flatMap((error) => translateError(error, releases));
-  // A misspelt field is one error, not also a missing field.
+  // A misspelt field gives one error, and is not also reported as missing.
   return translated.filter(({ path, what }) => {
     const missing = /^`(.*)` is missing$/.exec(what)?.[1];
     if (missing === undefined) return true;
@@ -79,7 +79,7 @@ function translateError(error: ErrorObject, releases: readonly string[]): Schema
   }
 }
 
-/** By keyword of JSON Schema. */
+/** The keys are keywords of JSON Schema. */
 const LIMIT_MESSAGES: Readonly<Record<string, (limit: string) => string>> = {
   anyOf: () => "matches no alternative of its definition",
   oneOf: () => "must match exactly one alternative of its definition",
@@ -123,10 +123,10 @@ function shorten(value: unknown): string {
   return text.length > 60 ? `${text.slice(0, 60)}...` : text;
 }
 
-/** Key fields with their defaults. Without key fields, whole entries must be unique. */
+/** Maps a list's key fields to their defaults. Without key fields, whole entries must be unique. */
 export type ListKeys = Readonly<Record<string, Json>>;
 
-/** Errors for duplicate entries, and for entries without any key field. */
+/** Returns errors for duplicate entries, and for entries without any key field. */
 export function duplicateEntries(list: readonly Json[], keys: ListKeys): SchemaError[] {
   const first = new Map<string, number>();
   return list.flatMap((entry, index): SchemaError[] => {

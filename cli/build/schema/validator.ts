@@ -9,9 +9,12 @@ import { duplicateEntries, type ListKeys, type SchemaError, schemaErrors } from 
 import { workloadErrors } from "./workload-rules.ts";
 
 interface KubeSchemas {
-  /** The oldest and the newest supported Kubernetes. */
+  /** These are the oldest and the newest supported Kubernetes release. */
   releases: [string, string];
-  /** By name, such as `apps/v1 Deployment`. `only`: the single release with this kind. */
+  /**
+   * The keys are names such as `apps/v1 Deployment`. `only` is set if just one of the two releases
+   * has the kind.
+   */
   kinds: Readonly<Record<string, { type: string; namespaced: boolean; only?: string }>>;
   $defs: Readonly<Record<string, SchemaPart>>;
 }
@@ -31,7 +34,10 @@ ajv.addKeyword({
 ajv.addKeyword({ keyword: "only", validate: (_release: string, value: unknown) => value === null });
 ajv.addSchema({ $id: "kubernetes", $defs: SCHEMAS.$defs });
 
-/** By type or definition. Compiling a schema takes longer than checking an object. */
+/**
+ * Caches the validators by type or definition, because compiling a schema takes longer than
+ * checking an object.
+ */
 const compiled = new Map<string | CustomKind, ValidateFunction>();
 
 function compile(of: string | CustomKind, schema: object): ValidateFunction {
@@ -51,7 +57,7 @@ export class Validator {
     this.#custom = customKinds(objects);
   }
 
-  /** Errors if no supported release accepts the object, warnings if only some do. */
+  /** Returns errors if no supported release accepts the object, and warnings if only some do. */
   check(object: KubeObject): SchemaError[] {
     const name = `${object.apiVersion} ${object.kind}`;
     const [builtIn, custom] = [SCHEMAS.kinds[name], this.#custom.get(name)];
@@ -70,7 +76,7 @@ export class Validator {
     ];
   }
 
-  /** The type of a field: "any" if there are several, undefined if it is not known. */
+  /** Returns the type of a field, "any" if it has several types, or undefined if it is unknown. */
   typeAt(apiVersion: string, kind: string, path: readonly PropertyKey[]): string | undefined {
     const name = `${apiVersion} ${kind}`;
     const type = SCHEMAS.kinds[name]?.type;
@@ -90,7 +96,7 @@ export class Validator {
 
   #run(validate: ValidateFunction, object: KubeObject, hasDefaults: boolean): SchemaError[] {
     const copy = hasDefaults ? structuredClone(object) : object;
-    // Like the API server, the first run adds defaults before the second run validates.
+    // As in the API server, defaults are added before validation. The first run adds them.
     if (hasDefaults) validate(copy);
     return validate(copy) ? [] : schemaErrors(validate.errors ?? [], SCHEMAS.releases);
   }
@@ -108,7 +114,10 @@ export class Validator {
     return [{ path: "/metadata/name", what, isWarning: true }];
   }
 
-  /** For a beta version this is a warning, because a release between the two may have it. */
+  /**
+   * An unknown beta version is only a warning, because a release between the oldest and the newest
+   * may have it.
+   */
   #unknown({ apiVersion, kind }: KubeObject): SchemaError[] {
     if (!isBuiltInGroup(apiVersion.includes("/") ? (apiVersion.split("/")[0] ?? "") : "")) return [];
     const [oldest, newest] = SCHEMAS.releases;

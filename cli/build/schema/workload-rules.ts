@@ -8,7 +8,7 @@ import {
 } from "../../../shared/kubernetes/kube-object.ts";
 import type { SchemaError } from "./schema-errors.ts";
 
-/** Paths of pod templates. */
+/** Gives the path of the Pod template in each kind of workload. */
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   "Deployment.apps": ["spec", "template"],
   "StatefulSet.apps": ["spec", "template"],
@@ -18,7 +18,7 @@ const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   "CronJob.batch": ["spec", "jobTemplate", "spec", "template"],
 };
 
-/** Frequent mistakes in workloads that every API server refuses, but no schema does. */
+/** Finds common mistakes in workloads that every API server refuses, but that no schema detects. */
 export function workloadErrors(object: KubeObject): SchemaError[] {
   const kind = groupKindOf(object);
   const path = TEMPLATES[kind];

@@ -10,16 +10,20 @@ import { checkChartVariables, wrongFields } from "../content/helm-variables.ts";
 import type { ObjectFile } from "../content/manifests.ts";
 import { decodeSecretVariables } from "./secret-variables.ts";
 
-/** Long enough for most charts. It has each special character that the guard `simple` allows. */
+/**
+ * The sample is long enough for most charts, and has each special character that the guard `simple`
+ * allows.
+ */
 const SAMPLE = "Any-password/with+32_character.1";
 const FIX = "give the chart a Secret of your own that has the variable, often as existingSecret";
 
 const PUNCTUATION = `${SAMPLE}!$%&()*,:;<=>?@[]^\`{|}~#\u{1F600}`;
 
 /**
- * Values that some charts change, as with `replace`, `trim` or `indent`, and the guard that keeps
- * such values out. Of each list, the first value that the chart accepts is used. The emoji makes
- * `toYaml` choose double quotes. A template may fail for one kind of quote, so each has a run.
+ * Lists values that some charts change, as with `replace`, `trim` or `indent`, and the guard that
+ * keeps such values out. From each list, the first value that the chart accepts is used. The emoji
+ * makes `toYaml` choose double quotes. A template may fail for one kind of quote, so each kind has
+ * its own run.
  */
 const UNUSUAL: readonly (readonly [values: readonly string[], guard: Guard])[] = [
   [[`${PUNCTUATION} 'x`, `*${SAMPLE.slice(1)}`], "simple"],
@@ -28,7 +32,7 @@ const UNUSUAL: readonly (readonly [values: readonly string[], guard: Guard])[] =
   [[`${SAMPLE}\u{1F600}\nx`], "oneLine"],
 ];
 
-/** Refuses a chart that computes with every value of a secret variable, as with `sha256sum`. */
+/** Refuses a chart that transforms every value of a secret variable, as with `sha256sum`. */
 export async function checkChartSecrets(
   trials: readonly ChartTrial[],
   names: readonly string[],
@@ -41,14 +45,15 @@ export async function checkChartSecrets(
   );
   return {
     faults: faults.map((fault) => withDetails(fault, { fix: FIX })),
-    // The agent restarts the Pods that read a changed Secret.
+    // A stale checksum does not matter here, because the agent restarts Pods that read a changed
+    // Secret.
     warnings: warnings.filter((warning) => !warning.includes("this checksum does not change")),
   };
 }
 
 /**
- * Where the chart changes only unusual values, in a way that no encoding repeats, sites refuse
- * these values. Returns the files of the trial in their order.
+ * If the chart changes only unusual values, in a way that no encoding reproduces, a guard makes the
+ * sites refuse those values. Returns the trial's files in order.
  */
 export async function withGuards(trial: ChartTrial): Promise<{ files: readonly ObjectFile[]; warnings: string[] }> {
   const names = trial.secretVariables.filter((name) => hasVariable(trial.valuesText, name));
@@ -70,7 +75,7 @@ export async function withGuards(trial: ChartTrial): Promise<{ files: readonly O
   return { files, warnings };
 }
 
-/** A run of Helm in which all secret variables have the same value. */
+/** Describes a run of Helm in which all secret variables have the same value. */
 interface Run {
   value: string;
   rendered: readonly ObjectFile[];
@@ -91,7 +96,7 @@ async function firstAccepted(
   return null;
 }
 
-/** The texts of a Secret that a site would get otherwise than Helm renders them in this run. */
+/** Returns the texts of a Secret that would differ at a site from what Helm renders in this run. */
 function changedTexts(
   trial: ChartTrial,
   file: ObjectFile,
@@ -106,8 +111,8 @@ function changedTexts(
       const key = String(path[1]);
       const text = String(objectAt(file.object, "stringData")[key]);
       if (path[0] !== "stringData" || !keys.includes(key) || text.includes("| simple")) return [];
-      // In the YAML of the manifest itself, Helm loses a line break between quotes, and a space
-      // after a text without quotes. A site gets the value as it was set, which is no fault.
+      // In the manifest's own YAML, Helm loses a line break between quotes, and a space after an
+      // unquoted text. A site gets the value exactly as it was set, which is not a fault.
       const hasQuotes = original.quotingOf?.(jsonPointer(path)) !== undefined;
       const asRead = hasQuotes ? value.replace("\n", " ") : value.trimEnd();
       const isLost = key in objectAt(original.object, "stringData") && after === withValues(text, valuesWith(asRead));

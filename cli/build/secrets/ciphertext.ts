@@ -6,7 +6,7 @@ import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 
 const CIPHERTEXT = /ENC\[AES256_GCM,data:[\w+/=]*,iv:[\w+/=]+,tag:[\w+/=]+,type:[a-z]+\]/;
-/** The MAC of a whole file, in YAML, JSON, dotenv or INI. */
+/** Matches the MAC of a whole file in YAML, JSON, dotenv or INI. */
 const MAC = /mac"?\s*[:=]\s*"?(ENC\[AES256_GCM,[^\]]+\])/;
 const KUSTOMIZATION = /\/(?:kustomization\.ya?ml|Kustomization)$/;
 
@@ -17,14 +17,14 @@ export function hasCiphertext(text: string): boolean {
 export interface CiphertextCheck {
   faults: AppError[];
   warnings: string[];
-  /** The objects with a fault. */
+  /** Holds the objects that have a fault. */
   refused: ReadonlySet<ObjectFile>;
 }
 
 /**
- * Finds what SOPS encrypted but no site would decrypt: ciphertext in the `open` objects, and files
- * that nothing brings into the bundle. An application may decrypt a whole file itself, so that is
- * a warning where the object may be public.
+ * Finds what SOPS encrypted but no site would decrypt: ciphertext in the `open` objects, and
+ * encrypted files that are not part of the bundle. An application may decrypt a whole file itself,
+ * so a whole file in an object that may be public is only a warning.
  */
 export async function checkCiphertext(
   bundle: BundleFolder,
@@ -68,7 +68,7 @@ export async function checkCiphertext(
   return result;
 }
 
-/** Also in base64, as Secrets and `binaryData` have it. */
+/** Also searches base64 values, as in Secrets and `binaryData`. */
 function ciphertextsIn({ object }: ObjectFile): { pointer: string; ciphertext: string; isWholeFile: boolean }[] {
   return [...leafValues(object)].flatMap(([path, value]) => {
     if (typeof value !== "string") return [];

@@ -11,10 +11,10 @@ import type { BundleSource } from "../bundle-source.ts";
 import { atSourceLine } from "../checks/rendered-objects.ts";
 import type { ObjectFile } from "../content/manifests.ts";
 
-/** The public key of a group: X25519. */
+/** Matches a group's public X25519 key. */
 const RECIPIENT = /^age1[0-9a-z]{58}$/;
 
-/** The files that `secrets` in bundle.yaml selects. `object` is the redacted Secret. */
+/** Reads the files that `secrets` in bundle.yaml selects. Each `object` is the redacted Secret. */
 export async function readEncryptedFiles(bundle: BundleFolder, source: BundleSource): Promise<ObjectFile[]> {
   if (source.secrets.length === 0) return [];
   const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`);
@@ -29,7 +29,7 @@ export async function readEncryptedFiles(bundle: BundleFolder, source: BundleSou
   return texts.map(({ path, text }) => encryptedFile(path, text, path.slice(bundle.path.length + 1)));
 }
 
-/** The same files with the unencrypted values only. */
+/** Returns the same files with only their unencrypted values. */
 export function readableParts(encrypted: readonly ObjectFile[]): ObjectFile[] {
   return encrypted.map((file) => ({ ...file, object: withoutEncryptedValues(file.object) }));
 }
@@ -46,7 +46,7 @@ export function plaintextWarnings(encrypted: readonly ObjectFile[]): string[] {
 }
 
 /**
- * A Secret as SOPS encrypted it. Keeps the order of all keys, because the MAC depends on it.
+ * Reads a Secret that SOPS encrypted. The order of all keys is kept, because the MAC depends on it.
  * `change` applies changes that the MAC allows.
  */
 export function encryptedFile(
@@ -109,7 +109,7 @@ function globPattern(glob: string): RegExp {
   return new RegExp(`^${parts.join("[^/]*")}$`);
 }
 
-/** JavaScript sorts such keys before all others. */
+/** Finds a numeric key, which JavaScript would sort before all other keys. */
 function numericKeyIn(value: unknown): string | undefined {
   if (Array.isArray(value)) return value.map(numericKeyIn).find((key) => key !== undefined);
   if (!isJsonObject(value)) return undefined;

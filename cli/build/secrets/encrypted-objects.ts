@@ -6,10 +6,10 @@ import type { ObjectFile } from "../content/manifests.ts";
 import { encryptedFile } from "./encrypted-files.ts";
 
 export interface SeparatedObjects {
-  /** The objects that SOPS did not encrypt. */
+  /** Holds the objects that SOPS did not encrypt. */
   open: readonly ObjectFile[];
   encrypted: ObjectFile[];
-  /** Set if older agents cannot decrypt one of them. */
+  /** This is set if older agents cannot decrypt one of the Secrets. */
   minAgent?: string | undefined;
 }
 
@@ -19,9 +19,9 @@ export interface SeparatedObjects {
 const MIN_AGENT_FOR_NAMESPACE = "0.2.0";
 
 /**
- * Finds encrypted Secrets among the objects, for example from `resources` of a kustomization. Each
- * goes into the bundle as its committed file, because the MAC of SOPS covers the order of values
- * and all metadata.
+ * Finds encrypted Secrets among the objects, for example from `resources` of a kustomization. The
+ * bundle gets each Secret's committed file, because the MAC of SOPS covers the order of values and
+ * all metadata.
  */
 export async function separateEncrypted(bundle: BundleFolder, files: readonly ObjectFile[]): Promise<SeparatedObjects> {
   const objects = files.filter(({ object }) => isJsonObject(object["sops"]));
@@ -49,15 +49,15 @@ export async function separateEncrypted(bundle: BundleFolder, files: readonly Ob
   return { open, encrypted: encrypted.map(withOwnPath), minAgent };
 }
 
-/** Kustomize can make several Secrets of one file, such as one for each namespace. */
+/** Kustomize can make several Secrets from one file, such as one for each namespace. */
 function withOwnPath(file: ObjectFile, index: number, all: readonly ObjectFile[]): ObjectFile {
   const earlier = all.slice(0, index).filter(({ path }) => path === file.path).length;
   return earlier === 0 ? file : { ...file, path: file.path.replace(/\.json$/, `.${earlier + 1}.json`) };
 }
 
 /**
- * Applies to the committed object what kustomize or Helm changed: a new namespace, or any metadata
- * if the MAC covers only encrypted values. Throws `schema` for any other change.
+ * Applies the changes of kustomize or Helm to the committed object. A new namespace is allowed, and
+ * so is any metadata if the MAC covers only encrypted values. Throws `schema` for any other change.
  */
 function applyBuildChanges(committed: JsonObject, { object, where }: ObjectFile): JsonObject {
   const before = objectAt(committed, "metadata");
@@ -80,7 +80,7 @@ function applyBuildChanges(committed: JsonObject, { object, where }: ObjectFile)
   });
 }
 
-/** True if the MAC covers the encrypted values only. */
+/** Returns true if the MAC covers only the encrypted values. */
 function hasPartialMac(file: JsonObject): boolean {
   return objectAt(file, "sops")["mac_only_encrypted"] === true;
 }

@@ -5,15 +5,15 @@ import { variablesIn } from "../../../shared/render/secret-variables.ts";
 import type { ObjectFile } from "../content/manifests.ts";
 
 /**
- * Charts and generators write a Secret in base64, where a site would not find a variable. So values
- * with one of these variables move to `stringData`.
+ * Charts and generators write a Secret in base64, where a site would not find a variable. Values
+ * that contain one of these variables are therefore moved to `stringData`.
  */
 export function decodeSecretVariables(files: readonly ObjectFile[], names: readonly string[] = []): ObjectFile[] {
   if (names.length === 0) return [...files];
   return files.map((file) => decodeValues(file, (text) => variablesIn(text, names).length > 0));
 }
 
-/** Moves the values of a Secret that are wanted as text to `stringData`. */
+/** Decodes the values of a Secret that `isWanted` selects, and moves them to `stringData`. */
 export function decodeValues(file: ObjectFile, isWanted: (text: string) => boolean): ObjectFile {
   if (!isSecret(file.object) || file.object["sops"] !== undefined) return file;
   const { data: _, ...rest } = file.object;

@@ -53,7 +53,8 @@ export function bundleAddCommand(context: CliContext): Command {
     const opened = await openBundle(context, checkout.repository, folder);
     const { draft } = await lockCharts(opened, "none", context.env);
     const { source, files, faults } = await readBundle(draft, current);
-    // The manifests are pushed before a build has checked them.
+    // Plain Secrets are checked here, because the manifests are pushed before a build has checked
+    // them.
     const open = files.filter(({ object }) => object["sops"] === undefined);
     faults.push(...checkPlainSecrets(open, source, new Set()).faults);
     if (faults.length > 0) throw combineErrors(faults);
@@ -61,7 +62,7 @@ export function bundleAddCommand(context: CliContext): Command {
     const delegation = delegationToAdd(current, name, namespacesOf(files), like);
     const root = delegation === null ? current : withDelegation(current, delegation, context.now);
     const sites = await readSignedSites(signing, roots.newest);
-    // One more namespace must not bring a bundle of a few sites to all of them.
+    // Adding a namespace must not spread a bundle from a few sites to all sites.
     const keepsSites = selector === undefined && sites.some(({ published }) => published.bundles.includes(name));
     const chosen = keepsSites ? [] : sites.filter(({ record }) => matchesLabels(labels, record.labels));
     if (selector !== undefined && chosen.length === 0) {
@@ -85,11 +86,11 @@ export function bundleAddCommand(context: CliContext): Command {
       ...(like === undefined ? [] : ["--like", like]),
     ];
     const again = shellLine(["skerry", "bundle", "add", folder, ...flags]);
-    // Other signers need the manifests to come to the same root.
+    // Other signers need the manifests to arrive at the same root.
     if (draft !== opened) await saveDraft(draft, context.journal);
     await checkout.commit([draft.path], `Add ${name}`);
     if (delegation !== null) await signNextRoot(signing, root, delegation, again);
-    // An interrupted call may have left its root.
+    // An interrupted call may have left its root uncommitted.
     else await checkout.commit(ROOT_PATHS, `Delegate ${name} in root ${root.number}`);
     await publishRecords(signing, changes, `Let ${changes.length} sites run ${name}`, again);
     context.print(`next: skerry release ${folder}`);

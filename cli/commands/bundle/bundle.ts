@@ -92,7 +92,7 @@ export function bundleCommand(context: CliContext): Command {
       const [name, version] = parseVersion(reference);
       const keys = roleKeys(newest.document, delegationFor(newest.document, name));
       const { fleet } = newest.document;
-      await signingKeys(context, options, fleet, keys); // wrong use is reported first
+      await signingKeys(context, options, fleet, keys); // A usage error is reported first.
       const { file } = await readStagedBundle(repository.folder, name, version);
       await signAndPrint(context, options, { fleet, files: [file], namespace: BUNDLE_NAMESPACE, keys });
     },

@@ -28,7 +28,7 @@ export function pruneImagesCommand(context: CliContext): Command {
   });
 }
 
-/** Those that sites run or can go back to, and those that rollouts deploy. */
+/** Returns the versions that sites run or can roll back to, and those that rollouts deploy. */
 async function versionsInUse(hub: HubClient | null): Promise<string[]> {
   if (hub === null) return [];
   const [{ sites }, { runs }] = [await hub.fleet(), await hub.rollouts({ last: 2 })];

@@ -12,7 +12,7 @@ import { findVersion, listVersions, readSigners, type VersionContent } from "../
 import { type OutputOption, outputOption, wantsData } from "../options.ts";
 import { openFleet } from "../signing.ts";
 
-/** Commands that only read this repository; they do not fetch. */
+/** These commands only read the local repository, and do not fetch. */
 export function addInspectCommands(command: Command, context: CliContext): void {
   command
     .command("ls [name]")

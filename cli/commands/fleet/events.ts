@@ -30,7 +30,7 @@ export function fleetEventsCommand(context: CliContext): Command {
     const since = startOf(options.since, context.now);
     const isWanted = ({ who = null, words }: EventView) => {
       if (options.who === undefined) return true;
-      // A hub of version 0.1.0 has the name in the text only.
+      // A hub of version 0.1.0 has the person's name only in the message.
       return who === null ? (words ?? "").includes(` by ${options.who}`) : isPerson(who, options.who);
     };
     const { site } = options;
@@ -66,7 +66,10 @@ function startOf(text: string, now: number): number {
   });
 }
 
-/** `who` may have more than the name: `ada (by the hub's token)`, `Ada <ada@example.com>`. */
+/**
+ * `who` may contain more than the name, as in `ada (by the hub's token)` or
+ * `Ada <ada@example.com>`.
+ */
 function isPerson(who: string, name: string): boolean {
   const [known, wanted] = [who.toLowerCase(), name.toLowerCase()];
   return known === wanted || known.startsWith(`${wanted} `) || known.includes(`<${wanted}>`);

@@ -5,13 +5,13 @@ const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d)?(Z|[+-]\d\d:\d\d))?$/;
 const LAST = Date.parse("9999-01-01T00:00:00Z");
 
 /**
- * The UTC time that a flag names: a day, which begins at midnight UTC, a time with its zone, or a
- * duration from now. Throws `usage`.
+ * Returns the UTC time that a flag names. The text may be a day, which begins at midnight UTC, a
+ * time with its zone, or a duration from now. Throws `usage` for anything else.
  */
 export function freezeTime(flag: string, text: string, now: number): string {
   const [, day, time = "00:00", seconds = ":00", zone = "Z"] = DATE.exec(text) ?? [];
   const local = `${day}T${time}${seconds}`;
-  // `Date.parse` would take 30 February for a day in March.
+  // The date is validated first, because `Date.parse` would read 30 February as a day in March.
   const ofDate = timestamp.safeParse(`${local}Z`).success ? Date.parse(local + zone) : Number.NaN;
   const at = duration.safeParse(text).success ? now + durationMs(text) : ofDate;
   if (at < LAST) return formatTimestamp(at);

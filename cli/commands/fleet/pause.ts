@@ -50,7 +50,7 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
   else context.print(...answerLines(answer, isFreeze));
 }
 
-/** Scripts are not asked, because they could end a freeze in earlier releases. */
+/** Only people in a terminal are asked, so that existing scripts can still end a freeze. */
 async function mayEndFreezes(context: CliContext, hub: HubClient): Promise<boolean> {
   if (context.isInteractive !== true) return true;
   const freezes = freezesEndedByResume(await hub.sites());
@@ -78,7 +78,7 @@ function answerLines(answer: FleetVerbAnswer, isFreeze: boolean): string[] {
   ];
 }
 
-/** Hubs before 0.4.0 refuse the whole request, so none of them pauses without the dates. */
+/** Hubs before 0.4.0 refuse the whole request, so they never pause the fleet without the dates. */
 function explainOldHub(error: unknown): never {
   if (!(error instanceof AppError) || !/unknown key "(?:from|until|freeze)"/.test(error.message)) throw error;
   throw new AppError("unsupported", "this hub is too old for a freeze, and has changed nothing", {

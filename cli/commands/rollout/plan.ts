@@ -67,7 +67,8 @@ export function rolloutPlanCommand(context: CliContext): Command {
 }
 
 /**
- * Dry-run results of an earlier run with the same version and values: they hold for this plan too.
+ * Shows the dry-run results of an earlier run with the same version and values, which also hold for
+ * this plan.
  */
 async function dryRunLines(hub: HubClient, { bundle, version, given }: Target): Promise<string[]> {
   const { runs } = await hub.rollouts({ last: 2 });

@@ -2,7 +2,7 @@ import { type Command, Option } from "commander";
 import type { RolloutList, RolloutView, RunView } from "../../../hub/common/contract/fleet.ts";
 import { AppError } from "../../../shared/errors.ts";
 
-/** Name a run by what was pushed to `main`, as a pipeline needs it. */
+/** This file identifies a run by what was pushed to `main`, which is what a pipeline knows. */
 export interface PushedOptions {
   version?: string;
   commit?: string;
@@ -24,7 +24,8 @@ function parseCommit(text: string): string {
 }
 
 /**
- * The run that the commit started, or what the hub still waits for. Throws if no run will start.
+ * Returns the run that the commit started, or a message about what the hub still waits for. Throws
+ * if no run will start.
  */
 export function findRunOfCommit({ rollouts, runs, commit }: RolloutList, name: string, sha: string): RunView | string {
   if (commit === undefined) {
@@ -42,7 +43,10 @@ export function findRunOfCommit({ rollouts, runs, commit }: RolloutList, name: s
   return startedRun(rollout, runs);
 }
 
-/** The same for a version. `first`: the first answer of the hub, to recognize new runs. */
+/**
+ * Works like `findRunOfCommit`, but for a version. `first` is the hub's first answer, which is
+ * needed to recognize new runs.
+ */
 export function findRunOfVersion(
   { rollouts, runs }: RolloutList,
   name: string,

@@ -19,7 +19,7 @@ export function rolloutFileCommands(context: CliContext): Command {
     const root = newest.document;
     const keys = roleKeys(root, root.roles.move);
     const { fleet } = root;
-    await signingKeys(context, options, fleet, keys); // without a key, write nothing
+    await signingKeys(context, options, fleet, keys); // Without a key, write nothing.
     const file = await writeRolloutAuthorization(context.repo(), name, newest, context.journal);
     await signAndPrint(context, options, { fleet, files: [file], namespace: ROLLOUT_AUTHORIZATION_NAMESPACE, keys });
   });
@@ -32,7 +32,10 @@ function rolloutSchemaCommand(context: CliContext): Command {
     .action(() => context.printData(rolloutJsonSchema()));
 }
 
-/** Also `docs/rollout.schema.json`. It does not have the rules that span several keys. */
+/**
+ * This is also the content of `docs/rollout.schema.json`. It lacks the rules that span several
+ * settings.
+ */
 export function rolloutJsonSchema(): object {
   return { ...z.toJSONSchema(rolloutFile, { target: "draft-7", io: "input" }), title: "Rollout/v1 of Skerry" };
 }

@@ -13,11 +13,14 @@ import { runDetails, runLine } from "./output.ts";
 import { findRunOfCommit, findRunOfVersion, isWaiting, type PushedOptions, withPushedOptions } from "./pushed.ts";
 
 const POLL_MS = 2_000;
-/** More than can start between two polls. */
+/** This is more runs than can start between two polls. */
 const RUNS_PER_POLL = 20;
 const IN_PROGRESS = 3;
 
-/** 0: succeeded. 1: failed, or waits for a person. 3: in progress. */
+/**
+ * 0 means that the run succeeded, 1 that it failed or waits for a person, and 3 that it is in
+ * progress.
+ */
 const EXIT_CODES: Readonly<Record<RunPhase, number>> = {
   planned: IN_PROGRESS,
   preparing: IN_PROGRESS,
@@ -114,7 +117,10 @@ function statusCommand(name: string, description: string): Command {
   return withHubOptions(withPushedOptions(command));
 }
 
-/** Reads the run that the options name, or a text: what the hub still waits for. */
+/**
+ * The returned function reads the run that the options name, or a message about what the hub still
+ * waits for.
+ */
 function runReader(client: HubClient, name: string, options: StatusOptions): () => Promise<RunView | string> {
   const { run, version, commit } = options;
   if (commit !== undefined)
@@ -137,14 +143,17 @@ function statusLine(run: RunView | string): string {
   return typeof run === "string" ? run : runLine(run);
 }
 
-/** The latest run, unless the hub waits for the version of a newer one. */
+/** Returns the latest run, or a message if the hub still waits for the version of a newer run. */
 async function findNextRun(client: HubClient, name: string): Promise<RunView | string> {
   const list = await client.rollouts({ rollout: name, last: 1 });
   const refused = list.rollouts.find((rollout) => rollout.name === name)?.refused;
   return refused != null && isWaiting(refused) ? refused : runIn(list, name);
 }
 
-/** The latest run of a rollout, or the one with this id. Throws `not-found`. */
+/**
+ * Returns the latest run of a rollout, or the run with this id. Throws `not-found` if there is
+ * none.
+ */
 export async function findRun(client: HubClient, rollout: string, id?: string): Promise<RunView> {
   return runIn(await client.rollouts({ rollout, ...(id === undefined ? { last: 1 } : { run: id }) }), rollout, id);
 }

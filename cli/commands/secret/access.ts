@@ -91,7 +91,7 @@ function markAsKnown(context: CliContext, entries: readonly Entry[], name: strin
   return entries.map((entry) => withKnownTo(entry, [name]));
 }
 
-/** Each call makes another key: one that is on the disk already may be the stolen one. */
+/** Each call creates a new key, because the key that is already on disk may be the stolen one. */
 async function replaceOwnKey(signing: SigningContext, given: string | true): Promise<void> {
   const { context, checkout } = signing;
   const { folder } = checkout.repository;
@@ -138,7 +138,7 @@ async function changeReaders(
   );
 }
 
-/** The values stay the same, so no site record changes. `keys`: those of the user. */
+/** The values stay the same, so no site record changes. `keys` are the user's keys. */
 async function publishReaders(
   signing: SigningContext,
   roots: RootChain,

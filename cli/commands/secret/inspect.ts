@@ -32,7 +32,7 @@ interface Fleet {
   roots: RootChain;
   file: ValuesFile;
   records: SiteRecord[];
-  /** The records of the sites that are not retired. */
+  /** Holds the records of the sites that are not retired. */
   active: SiteRecord[];
 }
 
@@ -59,7 +59,7 @@ export function addSecretInspectCommands(command: Command, context: CliContext):
   );
 }
 
-/** The newest signed record of a site counts, also if somebody has changed or deleted its file. */
+/** A site's newest signed record is used, even if somebody has changed or deleted its file. */
 async function readFleet(context: CliContext, only?: string): Promise<Fleet> {
   const { repository, ...roots } = await openFleet(context);
   const { folder } = repository;
@@ -121,7 +121,10 @@ async function listOfSite(context: CliContext, site: string, output: OutputOptio
   if (groups.length > 0) context.print(`it had the keys of these groups of SOPS files: ${groups.join(", ")}`);
 }
 
-/** What a site got from these entries. Signatures do not matter: a planted entry only adds one. */
+/**
+ * Returns the values that a site got from these entries. Signatures do not matter, because a forged
+ * entry can only add a value.
+ */
 async function valuesOfSite(
   context: CliContext,
   { folder, roots, file }: Fleet,
@@ -152,7 +155,7 @@ async function valuesOfSite(
   return values;
 }
 
-/** By site, the entry that it runs. */
+/** Returns the entry that each site runs. */
 async function findRunning(
   context: CliContext,
   { folder, roots, file, active }: Fleet,

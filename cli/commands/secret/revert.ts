@@ -43,7 +43,7 @@ async function revertValues(signing: SigningContext, bundle: string, options: Hu
   const sites = await readSignedSites(signing, roots.newest);
   const running = await runningEntries(context, options, folder, roots, { bundle });
   const names = new Set([...running.values()].flatMap((entries) => Object.keys(entries)));
-  // A variable that no site has yet is for a later version, and stays.
+  // A variable that no site has yet is meant for a later version, and is kept.
   const isInUse = (entry: Entry): boolean => entry.bundle === bundle && names.has(entry.name);
   const differing = (file: ValuesFile): string[] =>
     sites.flatMap(({ record }) => {
@@ -63,7 +63,7 @@ async function revertValues(signing: SigningContext, bundle: string, options: Hu
     context.printNotes("warning", [`these sites run other values, which their next run replaces: ${named}`]);
   }
   const file = best.file === before ? before : await withEarlierEntries(context, before, best.file, isInUse);
-  // An interrupted call has left records to publish, also if the file stays.
+  // An interrupted call may have left records to publish, even if the file is unchanged.
   const changes = await changedRecords(sealerOf(context, file), sites);
   if (file === before && changes.length === 0) return;
   await publishValues(signing, roots, nextDocument(file), changes, `Restore the secret values of ${bundle}`, false);

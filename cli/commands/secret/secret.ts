@@ -45,7 +45,7 @@ interface SetOptions extends CommitOptions {
   fromFile?: string;
   from?: string;
   also?: string[];
-  /** False with `--no-return`. */
+  /** `--no-return` sets this to false. */
   return: boolean;
 }
 
@@ -54,7 +54,7 @@ export function secretCommand(context: CliContext): Command {
   const set = command
     .command("set <bundle> <NAME>")
     .description("set a secret variable; encrypt it for each site, and sign, commit, push and publish their records")
-    // The error of commander would repeat a password that is given as an argument.
+    // Commander's own error would repeat a password that was given as an argument.
     .allowExcessArguments()
     .option("-l, --selector <labels>", "sites with these labels, also later ones (default: all sites)")
     .addOption(
@@ -110,7 +110,10 @@ export function secretCommand(context: CliContext): Command {
   return command;
 }
 
-/** `others` get the same content. Random values derive from its seed, so they are the same, too. */
+/**
+ * The variables in `others` get the same content. Random values derive from the content's seed, so
+ * they are the same too.
+ */
 async function setValue(
   signing: SigningContext,
   variable: Variable,
@@ -145,7 +148,7 @@ async function setValue(
   if (file === start) file = before;
   else warnOfPartners(context, opened, variables);
   const changes = await changedRecords(new Sealer(file, () => Promise.resolve(keys)), sites);
-  // An interrupted call has left records to publish, also if the file stays.
+  // An interrupted call may have left records to publish, even if the file is unchanged.
   if (file === before && changes.length === 0) return;
   const ids = new Set(records.flatMap((record) => (entries.some((entry) => selects(entry, record)) ? record.id : [])));
   const effect = `they keep running what they have, and take no version with ${variable.name}`;
@@ -198,7 +201,7 @@ function newId(): string {
   return randomBytes(8).toString("hex");
 }
 
-/** The entry is not encrypted yet. */
+/** The returned entry is not encrypted yet. */
 async function readEntry(
   context: CliContext,
   variable: Variable,
@@ -248,7 +251,7 @@ function checkSites(
   if (from === undefined && others.length > 0) {
     throw new AppError("not-found", `there is no site ${others.join(", ")} that may run ${entry.bundle}`, { fix });
   }
-  // The ids of such a list are not printed: its columns may be swapped.
+  // The list's ids are not printed, because they would be secret values if the columns are swapped.
   if (selected.length === 0 && (all.length > 0 || from !== undefined)) {
     throw new AppError("not-found", `this selects no site that may run ${entry.bundle}`, { where: from, fix });
   }
@@ -284,7 +287,9 @@ async function unsetValue(signing: SigningContext, variable: Variable): Promise<
   await publishValues(signing, roots, nextDocument(file), changes, `Remove ${variableOf(variable)}`);
 }
 
-/** For a further signer, after an interruption, and after records were signed by hand. */
+/**
+ * People run this as an additional signer, after an interruption, or after signing records by hand.
+ */
 async function signValues(signing: SigningContext): Promise<void> {
   const { context, checkout } = signing;
   const roots = await readRootChain(checkout.repository.folder);

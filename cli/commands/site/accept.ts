@@ -43,7 +43,7 @@ interface AcceptOptions extends RecordOptions, GroupKeyOption, HubOptions, Outpu
   withSecrets?: true;
 }
 
-/** So many missing sites are named. */
+/** At most this many missing sites are named. */
 const NAMED = 10;
 
 export function addAcceptCommands(command: Command, context: CliContext): void {
@@ -136,7 +136,7 @@ async function acceptSites(
   const only = new Set(ids);
   const { sites, faults } = await readSites(signing.checkout.repository, roots.newest, listed);
   const signed = new Map(sites.map(({ record }) => [record.id, record]));
-  // A record that waits for a signer keeps other machines out, too.
+  // A record that still waits for a signer also keeps other machines out.
   const records = new Map(signed);
   for (const id of [...listed].filter((each) => !signed.has(each))) {
     const record = await readSiteRecord(join(folder, "sites", `${id}.json`));
@@ -154,7 +154,8 @@ async function acceptSites(
   const isRerun = replace ? (await formerKeys(folder, wanted, 1)).size > 0 : wanted.length > 0;
   context.setExitCode(exitCodeOf(plan, isRerun));
   if (options.dryRun || plan.accepted.length === 0) return;
-  // `accept` takes nothing from a record without signatures, which it may have written itself.
+  // `accept` tolerates a record without signatures, because it takes nothing from that record and
+  // may have written it itself.
   const refusals = plan.accepted
     .flatMap(({ row }) => faults.get(row.site) ?? [])
     .filter(({ code }) => replace || code !== "signature");
@@ -208,7 +209,7 @@ async function findCandidates(
     });
   }
   const batches = await Promise.all(names.map((name) => readJoinBatch(folder, name)));
-  // `replace` takes the labels from the record.
+  // `replace` prints no notes about columns, because it takes the labels from the record.
   if (!replace)
     printNotes(
       "column",
@@ -217,7 +218,7 @@ async function findCandidates(
   return batches.map((each) => candidatesOfBatch(each, requests, chain));
 }
 
-/** A replaced machine gets what its site had. */
+/** A replacement machine gets the labels, bundles and groups that its site had. */
 function asRecorded(candidates: Candidates, records: ReadonlyMap<string, SiteRecord>): Candidates {
   const sites = candidates.sites.map((row) => {
     const record = records.get(row.site);

@@ -54,7 +54,9 @@ function parseConditions(text: string): Condition[] {
   });
 }
 
-/** The hub's copy of what a machine said. Only `skerry site accept` checks it. */
+/**
+ * Returns the hub's unverified copy of what a machine said. Only `skerry site accept` checks it.
+ */
 function readable({ request, ...rest }: JoinList["requests"][number]) {
   return { ...rest, machine: parseStatement(request) };
 }

@@ -22,7 +22,10 @@ interface RestartOptions extends VerbOptions {
 
 interface Outcome {
   site: string;
-  /** `refused`: nothing was restarted. `unknown`: the hub or the site did not answer. */
+  /**
+   * `refused` means that nothing was restarted, and `unknown` that the hub or the site did not
+   * answer.
+   */
   result: "ready" | "not-ready" | "refused" | "unknown" | "not-asked";
   words: string;
 }
@@ -81,7 +84,7 @@ async function restartAt(hub: HubClient, site: string, workload: string, options
   return { site, result: "not-ready", words: problem ?? words };
 }
 
-/** Null where the workload is healthy. */
+/** Returns null if the workload is healthy. */
 async function problemOf(hub: HubClient, site: string, workload: RestartedWorkload): Promise<string | null> {
   const { bundles, missing } = await hub.get(siteObjectList, `/api/v1/sites/${encodeURIComponent(site)}/objects`);
   const bundle = bundles.find((each) => each.bundle === workload.bundle);
@@ -89,7 +92,7 @@ async function problemOf(hub: HubClient, site: string, workload: RestartedWorklo
     ({ kind, namespace, name }) => kind === workload.kind && namespace === workload.namespace && name === workload.name,
   );
   if (object !== undefined) return object.health === "healthy" ? null : (object.reason ?? object.health);
-  // A long list leaves healthy objects out.
+  // The hub leaves healthy objects out of a long list.
   if (bundle !== undefined && bundle.more > 0 && bundle.healthy === bundle.total) return null;
   return missing ?? "the site does not list it";
 }
@@ -104,7 +107,7 @@ async function orFailure(site: string, outcome: Promise<Outcome>): Promise<Outco
   }
 }
 
-/** No further site begins once a workload may be down. */
+/** No further site is restarted once a workload may be down. */
 async function inTurns(
   sites: readonly string[],
   atOnce: number,

@@ -24,12 +24,12 @@ import { toned } from "../../output/tone.ts";
 import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
 
 const SHOWN_EVENTS = 10;
-/** Of each bundle. `-o json` has all. */
+/** This many objects of each bundle are shown. `-o json` shows all of them. */
 const SHOWN_OBJECTS = 10;
-/** Of each workload. */
+/** This many Pods of each workload are shown. */
 const SHOWN_PODS = 3;
 const OBJECT_TONES = { healthy: "good", progressing: "moving", failed: "bad" } as const;
-/** A hub of version 0.1.0 does not send the others. */
+/** The details are optional, because a hub of version 0.1.0 does not send them. */
 type Site = Omit<SiteRow, "bundles"> & Partial<Pick<SiteDetails, "record">> & { bundles: Bundle[] };
 type KubeObject = SiteObjectList["bundles"][number]["objects"][number];
 type Bundle = SiteRow["bundles"][number] & Partial<Pick<BundleDetails, "lastFailure" | "history">>;
@@ -55,7 +55,7 @@ export function siteShowCommand(context: CliContext): Command {
   });
 }
 
-/** Throws `not-found`, with the site that was probably meant. */
+/** Throws `not-found` with a suggestion of the site that was probably meant. */
 export async function findSite(hub: HubClient, id: string): Promise<Site> {
   try {
     return await hub.get(siteDetails, `/api/v1/sites/${encodeURIComponent(id)}`);
@@ -75,7 +75,7 @@ export async function findSite(hub: HubClient, id: string): Promise<Site> {
   }
 }
 
-/** The hub asks the site. Null for a hub of version 0.1.0, which cannot. */
+/** The hub has to ask the site. Returns null for a hub of version 0.1.0, which cannot do that. */
 async function askForObjects(hub: HubClient, id: string): Promise<SiteObjectList | null> {
   try {
     return await hub.get(siteObjectList, `/api/v1/sites/${encodeURIComponent(id)}/objects`);
@@ -85,7 +85,7 @@ async function askForObjects(hub: HubClient, id: string): Promise<SiteObjectList
   }
 }
 
-/** The hub puts those that are not as they should be first. */
+/** The hub lists the objects with a problem first. */
 function objectRows({ bundles }: SiteObjectList): Cell[][] {
   return bundles.flatMap(({ objects, more, podsMissing }) => [
     ...objects.slice(0, SHOWN_OBJECTS).flatMap((object) => [objectRow(object), ...podRows(object)]),

@@ -45,7 +45,7 @@ export function siteRecordCommands(context: CliContext): Command {
       const records = await draftRecords(context.repo(), files, { root, createdAt, minNumber, groupKeys, secretsOf });
       const warnings = await checkDrafted(context.repo(), roots.newest, records, minNumber);
       const keys = roleKeys(root, root.roles.site);
-      // Without a key, no record may lose the signatures that it has.
+      // The key is checked first, so that no record loses its signatures if the user has none.
       await signingKeys(context, options, root.fleet, keys);
       const fileNames = await listFolder(join(context.repo(), "sites"));
       for (const record of records) await writeRecord(record, fileNames, context.journal);
