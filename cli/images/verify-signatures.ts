@@ -23,7 +23,7 @@ const SIGN_FIX = "sign this digest with `cosign sign`, or use a signed image";
 /** Matches the types of a signature in the format of cosign 3 and in the older format. */
 const SIGNATURE_TYPE =
   /^(?:https:\/\/sigstore\.dev\/cosign\/sign\/v1|(?:cosign container image|atomic container) signature)$/;
-const verifiedClaims = z.array(z.object({ critical: z.object({ type: z.string() }) }));
+const verifiedPayloads = z.array(z.object({ critical: z.object({ type: z.string() }) }));
 
 interface Check {
   image: BundleManifest["images"][number];
@@ -158,7 +158,7 @@ async function runCosign(
   ];
   const options = { cwd: folder, env: { ...env, [KEY_VARIABLE]: key }, timeout: TIMEOUT_MS };
   const { error, stdout, stderr } = await runProcess(program, args, { ...options, killSignal: "SIGKILL" });
-  if (error === null) return claimTypes(stdout.toString(), where);
+  if (error === null) return payloadTypes(stdout.toString(), where);
   const said = inOneLine(/^Error: ([^]*?)\n.*error during command execution/m.exec(stderr)?.[1] ?? stderr);
   const name = `${image.ref}@${image.digest}`;
   const needsLog = rule.key !== undefined && rule.transparencyLog !== false;
@@ -176,9 +176,9 @@ async function runCosign(
   });
 }
 
-function claimTypes(output: string, where: string): string[] {
+function payloadTypes(output: string, where: string): string[] {
   try {
-    return verifiedClaims.parse(JSON.parse(output)).map(({ critical }) => critical.type);
+    return verifiedPayloads.parse(JSON.parse(output)).map(({ critical }) => critical.type);
   } catch (cause) {
     const message = "the output of cosign does not tell a signature from an attestation";
     throw new AppError("config", message, { where, fix: "install cosign 3.0.4 or later", cause });

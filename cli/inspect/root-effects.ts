@@ -69,12 +69,12 @@ async function lostAddresses(
   });
   if (stranded.length === 0) return [];
   const know = stranded.every((site) => reported.has(site)) ? "know" : "may know";
-  const cure = blind.includes(newest.document.number)
+  const advice = blind.includes(newest.document.number)
     ? "first publish a root with the old and the new address"
     : `keep the old address open until they have root ${newest.document.number}`;
   return [
     `root ${next.number} drops ${gone}, and these sites ${know} no other address: ${stranded.join(" ")}`,
-    `${cure}; a site that misses it needs \`skerry-agent install --join\` with a new join file`,
+    `${advice}; a site that misses it needs \`skerry-agent install --join\` with a new join file`,
   ];
 }
 

@@ -74,14 +74,14 @@ export function planAccept(
     } else accepted.push({ row, box });
   };
   for (const { row, box } of matched) consider(row, box);
-  for (const { row, boxes: claims, reason } of contested) {
+  for (const { row, boxes: applicants, reason } of contested) {
     const { site } = row;
-    const known = replace || !records.has(site) ? undefined : claims.find((box) => !isOther(site, box));
+    const known = replace || !records.has(site) ? undefined : applicants.find((box) => !isOther(site, box));
     if (known !== undefined) {
-      for (const box of new Set([known, ...claims])) consider(row, box);
+      for (const box of new Set([known, ...applicants])) consider(row, box);
       continue;
     }
-    const machines = claims.map(({ statement }) => describeMachine(statement)).join(", ");
+    const machines = applicants.map(({ statement }) => describeMachine(statement)).join(", ");
     const fix = "create a new join file for the right one";
     alarms.push({ site, message: `${reason}, so none is accepted: ${machines}; ${fix}` });
   }

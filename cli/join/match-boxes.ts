@@ -47,16 +47,16 @@ export function matchBoxes(rows: readonly ListedSite[], boxes: readonly JoiningB
   }
   const matched: MatchedBoxes["matched"][number][] = [];
   const contested: MatchedBoxes["contested"][number][] = [];
-  for (const [row, claims] of byRow) {
+  for (const [row, applicants] of byRow) {
     const { site } = row;
     // A machine whose hostname changed has asked twice, with the same keys.
-    const machines = new Map(claims.map((box) => [`${box.statement.reportKey} ${box.statement.box}`, box]));
+    const machines = new Map(applicants.map((box) => [`${box.statement.reportKey} ${box.statement.box}`, box]));
     const [box] = machines.values();
     const sites = [...(rowsOfKey.get(box?.statement.reportKey ?? "") ?? [])];
     if (machines.size > 1) {
-      contested.push({ row, boxes: claims, reason: `${machines.size} machines ask to be ${site}` });
+      contested.push({ row, boxes: applicants, reason: `${machines.size} machines ask to be ${site}` });
     } else if (sites.length > 1) {
-      contested.push({ row, boxes: claims, reason: `one key asks to be ${sites.join(" and ")}` });
+      contested.push({ row, boxes: applicants, reason: `one key asks to be ${sites.join(" and ")}` });
     } else if (box !== undefined) matched.push({ row, box });
   }
   return { matched, contested, unmatched, missing: rows.filter((row) => !byRow.has(row)) };

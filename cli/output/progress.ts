@@ -61,10 +61,10 @@ export class Progress {
   }
 
   /** Shows a bar until the work of `during` ends. `share` ranges from 0 to 1. */
-  showBar(share: number, words: string): void {
+  showBar(share: number, text: string): void {
     const done = Math.min(1, share || 0);
     const bar = "#".repeat(Math.floor(done * BAR_WIDTH)).padEnd(BAR_WIDTH, ".");
-    this.#bar = `[${bar}] ${Math.floor(done * 100)} % ${words}`.slice(0, LINE_WIDTH);
+    this.#bar = `[${bar}] ${Math.floor(done * 100)} % ${text}`.slice(0, LINE_WIDTH);
   }
 
   /** Wraps the journal so that its effects are also counted for the progress line. */

@@ -40,9 +40,9 @@ export function formatTable(rows: readonly (readonly Cell[])[], terminal?: Termi
 export function formatDetails(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
   const names = rows.map(([name = ""]) => plainText(textOf(name)));
   const indent = Math.max(0, ...names.map(displayWidth)) + GAP;
-  const room = Math.max(MIN_WIDTH, (terminal?.columns ?? Number.POSITIVE_INFINITY) - indent);
+  const availableWidth = Math.max(MIN_WIDTH, (terminal?.columns ?? Number.POSITIVE_INFINITY) - indent);
   return rows.flatMap(([name, value = ""], row) =>
-    wrap(plainText(textOf(value)), room).map((line, index) => {
+    wrap(plainText(textOf(value)), availableWidth).map((line, index) => {
       const first = index === 0 ? (names[row] ?? "") : "";
       const padding = " ".repeat(indent - displayWidth(first));
       return `${colour(first, name, terminal)}${padding}${colour(line, value, terminal)}`.trimEnd();
@@ -70,8 +70,8 @@ export function displayWidth(text: string): number {
 
 function fit(natural: readonly number[], columns: number): number[] {
   const widths = [...natural];
-  const room = columns - GAP * (widths.length - 1);
-  for (let excess = widths.reduce((sum, width) => sum + width, 0) - room; excess > 0; excess -= 1) {
+  const availableWidth = columns - GAP * (widths.length - 1);
+  for (let excess = widths.reduce((sum, width) => sum + width, 0) - availableWidth; excess > 0; excess -= 1) {
     const widest = Math.max(...widths.slice(1));
     if (widest <= MIN_WIDTH) break;
     widths[widths.lastIndexOf(widest)] = widest - 1;

@@ -132,11 +132,12 @@ async function newestSigned(
 ): Promise<Map<string, NewerDocument>> {
   const newer = new Map<string, NewerDocument>();
   const highest = (path: string): number => newer.get(path)?.number ?? present.get(path) ?? 0;
-  const claims = new Map<DocumentChange, number>();
-  for await (const [change, body] of writtenContents(folder, changes)) claims.set(change, claimedNumber(body));
+  const unverifiedNumbers = new Map<DocumentChange, number>();
+  for await (const [change, body] of writtenContents(folder, changes))
+    unverifiedNumbers.set(change, claimedNumber(body));
   for (const [commit, ofCommit] of Map.groupBy(changes, (change) => change.commit)) {
     const paths = ofCommit.flatMap((change) =>
-      (claims.get(change) ?? Number.POSITIVE_INFINITY) > highest(change.path) ? change.path : [],
+      (unverifiedNumbers.get(change) ?? Number.POSITIVE_INFINITY) > highest(change.path) ? change.path : [],
     );
     for (const [path, document] of paths.length === 0 ? [] : await documentsAt(folder, commit, paths)) {
       const number = claimedNumber(document.body);

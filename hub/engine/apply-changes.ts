@@ -72,8 +72,9 @@ function start(
     order.reason !== undefined ||
     goesUp(last, target, history) ||
     (change.wentUp && !(last && goesBack(last, target, history)));
-  const words = liftsStops || last === undefined ? null : whyNoRun(last, target, history);
-  if (words !== null) return refused({ kind: "stopped", seen: { ...seen, refused: words }, words, code: null });
+  const reason = liftsStops || last === undefined ? null : whyNoRun(last, target, history);
+  if (reason !== null)
+    return refused({ kind: "stopped", seen: { ...seen, refused: reason }, words: reason, code: null });
   const id = `${rollout}-${runNumber(last?.id ?? "-0") + 1}`;
   // The seed depends on the file alone, so `skerry rollout plan` shows the same plan.
   const seed = seen.sha256 ?? commit;

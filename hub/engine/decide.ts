@@ -142,11 +142,11 @@ function newsOf(before: Run, after: Run, { command }: DecisionInput, now: number
   );
   if (!hasResumed(before, after) || command?.target === `run ${after.id}`) return all;
   const by = command?.target === "fleet" ? command : undefined;
-  const words =
+  const message =
     by === undefined
       ? `${after.id} resumed: nothing holds it any more`
       : `${after.id} resumed by ${by.who}: ${by.reason}`;
-  return [notice(now, "run", words, { who: by?.who }), ...all];
+  return [notice(now, "run", message, { who: by?.who }), ...all];
 }
 
 /**
@@ -158,8 +158,8 @@ function newsOfSet({ site, set }: ChangedSet, fleet: FleetState["members"], now:
     const before = ownValue(member?.assigned, bundle);
     const isAgain = mode === "run" && ended !== true && before?.digest === digest && before.record < record;
     if (!isAgain || member === undefined || itemOf(member.site, bundle) !== undefined) return [];
-    const words = `does not run ${bundle}: ${version} is assigned again, with site record ${record} instead of ${before.record}`;
-    return [notice(now, "run", `${site}: ${words}`)];
+    const message = `does not run ${bundle}: ${version} is assigned again, with site record ${record} instead of ${before.record}`;
+    return [notice(now, "run", `${site}: ${message}`)];
   });
 }
 

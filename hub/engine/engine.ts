@@ -71,7 +71,7 @@ export class Engine implements HubPort, BusEvents {
   private readonly archiveReader: ArchiveReader;
   private readonly wakeTimer: WakeTimer;
   private readonly subscribers = new Set<() => void>();
-  private readonly turns = new SerialQueue();
+  private readonly queue = new SerialQueue();
   private isDecisionQueued = false;
   /**
    * No stored time is later than this. It starts at infinity, so the first task checks all times.
@@ -85,7 +85,7 @@ export class Engine implements HubPort, BusEvents {
     this.state = state;
     this.signer = { fleet, key };
     this.errors = new ErrorLog(log);
-    this.inbox = new Inbox({ clock, onBatch: () => void this.turns.run(() => this.receive()) });
+    this.inbox = new Inbox({ clock, onBatch: () => void this.queue.run(() => this.receive()) });
     this.refusals = new RefusalLog({ clock, log, sites: state });
     const onPublished = (sets: readonly SiteAssignment[]) => this.onPublished(sets);
     this.publisher = new Publisher({ ...options, signer: this.signer, onPublished });
@@ -93,7 +93,7 @@ export class Engine implements HubPort, BusEvents {
     this.reconnectWait = new ReconnectWait(state.members.values(), clock.monotonic());
     this.archiveReader = new ArchiveReader(options.store);
     this.wakeTimer = new WakeTimer(clock, () => this.onTimer());
-    const onPoll = (read: RepositoryState | null, words: string | null) => this.onPoll(read, words);
+    const onPoll = (read: RepositoryState | null, message: string | null) => this.onPoll(read, message);
     const onRead = (read: RepositoryState) => this.onRead(read);
     this.repositoryPoller = new RepositoryPoller({ repository, everyMs: pollMs, clock, log, onRead, onPoll });
   }
@@ -102,7 +102,7 @@ export class Engine implements HubPort, BusEvents {
     // The stored sets are held back at first, because a freeze may have begun while the hub was
     // down.
     const resume = this.publisher.start(bus);
-    this.turnInBackground(() => this.followTime().finally(resume));
+    this.runInBackground(() => this.followTime().finally(resume));
     this.onTimer();
     this.repositoryPoller.start();
   }
@@ -115,7 +115,7 @@ export class Engine implements HubPort, BusEvents {
     this.repositoryPoller.stop();
     this.inbox.flush();
     await this.publisher.stop();
-    await this.turns.finished();
+    await this.queue.finished();
   }
 
   isKnownSite(site: string): boolean {
@@ -155,13 +155,13 @@ export class Engine implements HubPort, BusEvents {
   readonly objects: HubPort["objects"] = (site) => this.publisher.questions.objects(this.siteAsShown(site));
 
   readonly logs: HubPort["logs"] = async (command) => {
-    await this.turns.run(() => this.commit("logs", { audit: [logAuditEntry(command, this.options.clock.now())] }));
+    await this.queue.run(() => this.commit("logs", { audit: [logAuditEntry(command, this.options.clock.now())] }));
     return this.publisher.questions.logs(this.siteAsShown(command.site), command.query);
   };
 
   readonly repair: HubPort["repair"] = async (command) => {
     const audit = [repairAuditEntry(command, this.options.clock.now())];
-    await this.turns.run(() => this.commit("repair", { audit }));
+    await this.queue.run(() => this.commit("repair", { audit }));
     return this.publisher.questions.repair(this.siteAsShown(command.site), command.request);
   };
 
@@ -191,7 +191,7 @@ export class Engine implements HubPort, BusEvents {
   }
 
   onViolation({ client, words }: { client: string; words: string }): void {
-    this.turnInBackground(() => this.commit("breach", { notices: this.refusals.violation(client, words) }));
+    this.runInBackground(() => this.commit("breach", { notices: this.refusals.violation(client, words) }));
   }
 
   act(command: RunCommand): Promise<Run & Repeatable> {
@@ -236,7 +236,7 @@ export class Engine implements HubPort, BusEvents {
     const { clock } = this.options;
     const latest = clock.monotonic() + COMMAND_WAIT_MS;
     const resume = this.publisher.holdAssignments();
-    const turn = async () => {
+    const task = async () => {
       await this.inbox.drain(() => this.receive());
       await this.followTime();
       if (clock.monotonic() <= latest) return work();
@@ -244,7 +244,7 @@ export class Engine implements HubPort, BusEvents {
         fix: "give it again; if that fails too, see `skerry-hub doctor`",
       });
     };
-    return this.turns.run(turn).finally(resume);
+    return this.queue.run(task).finally(resume);
   }
 
   /**
@@ -256,7 +256,7 @@ export class Engine implements HubPort, BusEvents {
   }
 
   recordSentStatus(status: CommitStatus): Promise<void> {
-    return this.turns.run(() => this.commit("status", { statuses: [status] }));
+    return this.queue.run(() => this.commit("status", { statuses: [status] }));
   }
 
   /** Stores what sites have sent, acknowledges it, and queues a decision. */
@@ -287,12 +287,12 @@ export class Engine implements HubPort, BusEvents {
   private async storeReceived(received: ProcessedMessages): Promise<void> {
     const { sites, events, connections, refused, clones, restored } = received;
     const notices = this.refusals.messageRefusals(refused);
-    notices.push(...clones.map((words) => notice(this.options.clock.now(), "held", words)));
+    notices.push(...clones.map((message) => notice(this.options.clock.now(), "held", message)));
     const batch = { sites, events, connections, notices };
     if (restored === null) await this.commit("ingest", batch);
     else
       await this.pauseAsRestored(`this hub was restored from an older state: ${restored.words}`, restored.term, batch);
-    for (const words of clones) this.options.log.warn({}, words);
+    for (const message of clones) this.options.log.warn({}, message);
   }
 
   /**
@@ -300,16 +300,16 @@ export class Engine implements HubPort, BusEvents {
    * transactions would otherwise continue the runs.
    */
   private async pauseAsRestored(cause: string, term: number, batch: Batch = {}): Promise<void> {
-    const words = `${cause}; runs are paused, term ${term}`;
-    const notices = [...(batch.notices ?? []), notice(this.options.clock.now(), "refused", words)];
+    const message = `${cause}; runs are paused, term ${term}`;
+    const notices = [...(batch.notices ?? []), notice(this.options.clock.now(), "refused", message)];
     await this.decide({}, { ...batch, notices, meta: { ...this.state.meta, term, restored: cause } });
-    this.options.log.error({ term }, words);
+    this.options.log.error({ term }, message);
   }
 
   private queueDecision(): void {
     if (this.isDecisionQueued || this.stopped) return;
     this.isDecisionQueued = true;
-    this.turnInBackground(async () => {
+    this.runInBackground(async () => {
       this.isDecisionQueued = false;
       await this.followTime();
       await this.decide({});
@@ -381,17 +381,17 @@ export class Engine implements HubPort, BusEvents {
       state.takeChanges();
       const moved = rewind(state.timedState(), now);
       if (moved !== null) {
-        const words = "the clock of the hub went back: later times of runs and sites are moved into the past";
-        const batch = { ...moved, runs: state.runRows(moved.runs), notices: [notice(now, "run", words)] };
+        const message = "the clock of the hub went back: later times of runs and sites are moved into the past";
+        const batch = { ...moved, runs: state.runRows(moved.runs), notices: [notice(now, "run", message)] };
         await this.commit("decide", batch, () => state.setRuns(moved.runs));
-        this.options.log.warn({}, words);
+        this.options.log.warn({}, message);
       }
     }
     this.lastTime = now;
   }
 
   private onPublished(sets: readonly SiteAssignment[]): void {
-    this.turnInBackground(() => {
+    this.runInBackground(() => {
       const current = sets.filter((set) => !set.published && this.state.assignments.get(set.site) === set);
       return this.commit("published", { assignments: current.map((set) => ({ ...set, published: true })) });
     });
@@ -409,13 +409,13 @@ export class Engine implements HubPort, BusEvents {
   private async onRead(read: RepositoryState): Promise<void> {
     if (this.state.roots.length > 0) return;
     const store = () => this.storeDocuments(read, [], { bundles: new Map(), rollouts: null });
-    await this.turns.run(store).catch((error) => this.errors.add(error));
+    await this.queue.run(store).catch((error) => this.errors.add(error));
   }
 
-  private onPoll(read: RepositoryState | null, words: string | null): Promise<void> {
+  private onPoll(read: RepositoryState | null, message: string | null): Promise<void> {
     this.repositoryState = read ?? this.repositoryState;
-    const notices = words === null ? [] : [notice(this.options.clock.now(), "source", words)];
-    return this.turns.run(() => this.storeRepository(notices)).catch((error) => this.errors.add(error));
+    const notices = message === null ? [] : [notice(this.options.clock.now(), "source", message)];
+    return this.queue.run(() => this.storeRepository(notices)).catch((error) => this.errors.add(error));
   }
 
   /**
@@ -489,8 +489,8 @@ export class Engine implements HubPort, BusEvents {
     this.notifySubscribers();
   }
 
-  private turnInBackground(work: () => Promise<void>): void {
-    void this.turns.run(work).catch((error) => this.errors.add(error));
+  private runInBackground(work: () => Promise<void>): void {
+    void this.queue.run(work).catch((error) => this.errors.add(error));
   }
 
   private notifySubscribers(): void {

@@ -12,11 +12,11 @@ export class ErrorLog {
   }
 
   add(error: unknown): void {
-    const words = formatError(error);
-    if (words === this.last || this.hasEnded) return;
-    this.last = words;
+    const message = formatError(error);
+    if (message === this.last || this.hasEnded) return;
+    this.last = message;
     const isExpected = error instanceof AppError || !(error instanceof Error);
-    this.log.error(isExpected ? {} : { stack: error.stack }, words);
+    this.log.error(isExpected ? {} : { stack: error.stack }, message);
   }
 
   /** Ensures that the next error is logged, even if it is the same as the last one. */

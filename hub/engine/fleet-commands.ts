@@ -79,15 +79,15 @@ export function followFreezes({ meta }: State, now: number): PlannedFleetCommand
   const { paused, freezes = [] } = meta;
   if (freezes.length === 0) return null;
   const by = pausesAt(now, meta);
-  const words = [
+  const messages = [
     ...without(by, paused?.by ?? []).map(({ who, reason }) => `fleet paused by ${who}: ${reason}`),
     ...without(paused?.by ?? [], by).map(
       ({ who, reason }) => `a pause of the fleet has ended; it was by ${who}: ${reason}`,
     ),
   ];
-  if (words.length === 0) return null;
+  if (messages.length === 0) return null;
   return {
-    input: { notices: words.map((each) => notice(now, "run", each)) },
+    input: { notices: messages.map((each) => notice(now, "run", each)) },
     more: { meta: withPauses(meta, by, freezes, now) },
   };
 }

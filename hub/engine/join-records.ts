@@ -18,7 +18,7 @@ interface JoinChange {
 export function joinRecords({ batch, limit, who, origin, at, ...valid }: JoinChange): Pick<Batch, "notices" | "audit"> {
   const until = formatTimestamp(valid.until);
   const machines = `${limit} ${limit === 1 ? "machine" : "machines"}`;
-  const words =
+  const message =
     limit === null
       ? `${who} revoked join batch ${batch}`
       : `${who} created join batch ${batch} for ${machines}, valid until ${until}`;
@@ -27,7 +27,7 @@ export function joinRecords({ batch, limit, who, origin, at, ...valid }: JoinCha
       ? { action: "revoke-join", before: { until }, after: null }
       : { action: "create-join", before: null, after: { machines: limit, until } };
   return {
-    notices: [notice(at, "run", words, { who })],
+    notices: [notice(at, "run", message, { who })],
     audit: [
       { at: formatTimestamp(at), who, ...(origin ?? UNKNOWN_ORIGIN), target: `join ${batch}`, reason: null, ...change },
     ],

@@ -45,9 +45,9 @@ export class RefusalLog {
   /**
    * Reports something that the broker refused. The broker's message may begin with an error code.
    */
-  violation(client: string, words: string): Notice[] {
-    const code = ERROR_CODES.find((known) => words.startsWith(`${known}: `)) ?? "sender";
-    return this.messageRefusals([{ client, code, words }]);
+  violation(client: string, message: string): Notice[] {
+    const code = ERROR_CODES.find((known) => message.startsWith(`${known}: `)) ?? "sender";
+    return this.messageRefusals([{ client, code, words: message }]);
   }
 
   /**

@@ -53,8 +53,8 @@ export function rolloutChanges(
   const latest = new Map([...past.runs].map((run) => [run.rollout, run]));
   const deleted = [...past.seen.values()].filter(({ name, sha256 }) => sha256 !== null && !rollouts.has(name));
   const changes = deleted.map((seen): RolloutChange => {
-    const words = `rollouts/${seen.name}.yaml was deleted`;
-    return { kind: "stopped", seen: { ...seen, sha256: null, refused: null }, words, code: null };
+    const message = `rollouts/${seen.name}.yaml was deleted`;
+    return { kind: "stopped", seen: { ...seen, sha256: null, refused: null }, words: message, code: null };
   });
   for (const [name, file] of rollouts) {
     const seen = past.seen.get(name);
@@ -98,8 +98,8 @@ interface RestartState {
 }
 
 export function refusedChange(seen: SeenRollout, error: AppError): RolloutChange {
-  const words = formatError(error);
-  return { kind: "stopped", seen: { ...seen, refused: words }, words, code: error.code };
+  const message = formatError(error);
+  return { kind: "stopped", seen: { ...seen, refused: message }, words: message, code: error.code };
 }
 
 interface FileContext {

@@ -59,8 +59,8 @@ export function planSiteCommand(
 function changeHold({ verb, who, reason }: SiteCommand, site: Site, now: number): Changed {
   const { hold, cloned, ...released } = site;
   if (verb === "hold") {
-    const words = "begins no update until it is released; an update that has begun goes on";
-    return { site: { ...site, hold: { who, reason, at: hold?.at ?? now } }, words };
+    const message = "begins no update until it is released; an update that has begun goes on";
+    return { site: { ...site, hold: { who, reason, at: hold?.at ?? now } }, words: message };
   }
   if (hold !== undefined || cloned !== undefined) return { site: released, words: "may begin updates again" };
   const held = site.report?.body.held;

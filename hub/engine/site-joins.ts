@@ -196,9 +196,9 @@ export class SiteJoins implements JoinPort {
   private async reportMisuse({ name }: JoinBatch, { code, detail }: JoinRefusal, machine: string): Promise<void> {
     const { clock, log } = this.options;
     if (!this.misuses.allows(clock.monotonic(), `${name} ${code}`)) return;
-    const words = `machine ${machine} may not join with batch ${name}: ${detail}`;
-    log.warn({ code }, words);
-    await this.commitEvent("refused", words);
+    const message = `machine ${machine} may not join with batch ${name}: ${detail}`;
+    log.warn({ code }, message);
+    await this.commitEvent("refused", message);
   }
 
   private async accept(
@@ -218,20 +218,20 @@ export class SiteJoins implements JoinPort {
 
   private recordJoined({ entry: { id, file }, statement }: Machine, site: string): Promise<void> {
     const origin = file === null ? "without a join file" : `with a join file of batch ${file.batch}`;
-    const words = `${site} joined ${origin}: machine ${statement.hostname}`;
+    const message = `${site} joined ${origin}: machine ${statement.hostname}`;
     return this.changes.run(async () => {
       const entry = this.machines.get(id)?.entry;
       if (entry === undefined || entry.joined) return;
-      await this.commitEvent("run", words, { joinRequests: [{ ...entry, joined: true }] });
+      await this.commitEvent("run", message, { joinRequests: [{ ...entry, joined: true }] });
     });
   }
 
   /** A failure is only logged, because it must not change the machine's answer. */
-  private async commitEvent(kind: "run" | "refused", words: string, batch: Batch = {}): Promise<void> {
+  private async commitEvent(kind: "run" | "refused", message: string, batch: Batch = {}): Promise<void> {
     try {
-      await this.commit({ ...batch, notices: [notice(this.options.clock.now(), kind, words)] });
+      await this.commit({ ...batch, notices: [notice(this.options.clock.now(), kind, message)] });
     } catch (error) {
-      this.options.log.error({}, `the event "${words}" is not stored: ${formatError(error)}`);
+      this.options.log.error({}, `the event "${message}" is not stored: ${formatError(error)}`);
     }
   }
 

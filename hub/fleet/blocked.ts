@@ -115,9 +115,9 @@ function parseBlocked(bundle: string, text: string | undefined): BlockedVersion 
   const [, name, message] = /^([a-z-]+)(?:: (.*))?$/s.exec(text ?? "") ?? [];
   const reason = BLOCK_REASONS.find((known) => known === name);
   if (reason === undefined) return null;
-  const isTemporaryClaim =
+  const isTemporaryConflict =
     reason === "claimed" && / until (its update has started|that has moved)$/.test(message ?? "");
-  const code = isTemporaryClaim ? undefined : BLOCK_CODES[reason];
+  const code = isTemporaryConflict ? undefined : BLOCK_CODES[reason];
   const until = KINDS[reason] === "waits" ? /\d{4}-\d\d-\d\dT[\d:]{8}Z$/.exec(message ?? "")?.[0] : undefined;
   return { bundle, reason, ...(code && { code }), ...(message && { message }), ...(until && { until }) };
 }

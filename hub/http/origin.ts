@@ -12,8 +12,8 @@ export function callerAddress(context: Context): string {
 /** Tells the audit log how the caller authenticated and where the request came from. */
 export function originOf(context: Context): Origin {
   const caller = context.get("caller");
-  const claimed = context.req.header("x-forwarded-for") ?? context.req.header("forwarded");
-  const common = { address: callerAddress(context), claimedAddress: claimed?.slice(0, MAX_LENGTH) ?? null };
+  const forwarded = context.req.header("x-forwarded-for") ?? context.req.header("forwarded");
+  const common = { address: callerAddress(context), claimedAddress: forwarded?.slice(0, MAX_LENGTH) ?? null };
   if (caller.kind !== "person") return { ...common, by: caller.kind === "shared" ? "shared-token" : "none" };
   return { ...common, by: caller.session?.by ?? "token" };
 }

@@ -93,9 +93,9 @@ export function withoutEndedPasses(run: Run, fleetPauses: readonly PauseEntry[])
 /** A run that has passed all waves no longer needs its file. */
 function invalidFile({ rollout, stage }: Run, { files }: BlockerFacts): Blocker[] {
   const file = files.get(rollout);
-  const words = file?.sha256 === null ? `rollouts/${rollout}.yaml was deleted` : (file?.refused ?? null);
-  if (words === null || stage.kind === "completed") return [];
-  return [{ kind: "file", id: `file ${file?.commit} ${file?.sha256}`, because: { kind: "file", words } }];
+  const message = file?.sha256 === null ? `rollouts/${rollout}.yaml was deleted` : (file?.refused ?? null);
+  if (message === null || stage.kind === "completed") return [];
+  return [{ kind: "file", id: `file ${file?.commit} ${file?.sha256}`, because: { kind: "file", words: message } }];
 }
 
 /**

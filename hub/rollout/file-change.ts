@@ -46,8 +46,8 @@ export function revertedByFile(last: Run, target: Target, facts: BundleFacts, fl
   const { revert } = last;
   const isReverted = revert?.covers === "rollout" && !isAutomatic(revert) && revert.isAborted !== true;
   if (isReverted && (revert.term === facts.hub.term || revert.because.kind === "file")) return last;
-  const words = `the file went back to ${target.digest === last.target.digest ? "earlier values" : target.version}`;
-  return withRevert(last, { because: { kind: "file", words }, covers: "rollout" }, facts, fleet);
+  const message = `the file went back to ${target.digest === last.target.digest ? "earlier values" : target.version}`;
+  return withRevert(last, { because: { kind: "file", words: message }, covers: "rollout" }, facts, fleet);
 }
 
 /**

@@ -30,9 +30,9 @@ export function noticesOf(before: Run, after: Run): RunNotice[] {
   });
   const news = describeChange(before, after);
   if (news === null) return failures;
-  const words = after.spec.lane === "emergency" ? `EMERGENCY ${news}` : news;
+  const message = after.spec.lane === "emergency" ? `EMERGENCY ${news}` : news;
   const who = actorOf(after.phase);
-  return [...failures, { words, site: null, code: null, ...(who !== null && { who }) }];
+  return [...failures, { words: message, site: null, code: null, ...(who !== null && { who }) }];
 }
 
 /** Returns the person who brought the run into this phase. */

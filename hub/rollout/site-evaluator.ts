@@ -96,9 +96,9 @@ export class SiteEvaluator {
     facts: BundleFacts,
     runs: readonly RunFacts[],
     sites: Iterable<string>,
-    hasRoom: (run: Run) => boolean,
+    hasCapacity: (run: Run) => boolean,
   ): void {
-    const takePlace: TakePlace = this.#mayStart ? hasRoom : null;
+    const takePlace: TakePlace = this.#mayStart ? hasCapacity : null;
     const tracked = runs.map((seen): Tracked => {
       const { run, blockers } = seen;
       const { deadline, offlineAfter, reportEvery } = run.spec.site;
@@ -116,7 +116,7 @@ export class SiteEvaluator {
       if (changes.length > 0) seen.run = { ...seen.run, sites: seen.run.sites.with(changes) };
       counts.sites = seen.run.sites;
     }
-    if (again.length > 0) this.#evaluateSites(facts, runs, again, hasRoom);
+    if (again.length > 0) this.#evaluateSites(facts, runs, again, hasCapacity);
   }
 
   /**

@@ -22,13 +22,13 @@ export function pullPolicyWarnings({ path: file, object }: Pick<RenderedFile, "p
     imageUses(template.spec).flatMap(({ path, fields, imageKey, policyKey }) => {
       const where = `files/${file} ${formatRef(refOf(object))} ${template.path}${path}`;
       const warning = (key: string, message: string) => [new AppError("image", message, { where: `${where}/${key}` })];
-      const cure = `write \`${policyKey}: IfNotPresent\``;
+      const advice = `write \`${policyKey}: IfNotPresent\``;
       const policy = fields[policyKey] ?? "";
-      if (policy === "Always") return warning(policyKey, `with \`Always\` ${EFFECT}: ${cure}`);
+      if (policy === "Always") return warning(policyKey, `with \`Always\` ${EFFECT}: ${advice}`);
       if (policy !== "" || !String(fields[imageKey]).includes(":latest@")) return [];
       return warning(
         imageKey,
-        `with the tag \`latest\` ${EFFECT}: ${cure}; another tag is not enough, because an existing object keeps its policy`,
+        `with the tag \`latest\` ${EFFECT}: ${advice}; another tag is not enough, because an existing object keeps its policy`,
       );
     }),
   );

@@ -269,8 +269,8 @@ function checkSites(
   }
   const withoutBox = selected.filter(({ record }) => record.box === undefined);
   if (withoutBox.length === 0) return;
-  const cure = "add the key that the agent logs, then run `skerry site sign` and `skerry secret sign`";
-  context.printNotes("left out", [`${nameSites(withoutBox)}: the record has no \`box\`; ${cure}`]);
+  const advice = "add the key that the agent logs, then run `skerry site sign` and `skerry secret sign`";
+  context.printNotes("left out", [`${nameSites(withoutBox)}: the record has no \`box\`; ${advice}`]);
 }
 
 async function unsetValue(signing: SigningContext, variable: Variable): Promise<void> {

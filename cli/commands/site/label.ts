@@ -134,12 +134,12 @@ async function printConsequences(
       );
       if (leaving.length > 0) {
         const stay = `${bundle} ${deployed} stays there without updates`;
-        const cure = "to remove it, release a version with `remove: true` for these sites";
-        context.print(`the rollout ${name} no longer reaches ${nameSites(leaving)}; ${stay}; ${cure}`);
+        const advice = "to remove it, release a version with `remove: true` for these sites";
+        context.print(`the rollout ${name} no longer reaches ${nameSites(leaving)}; ${stay}; ${advice}`);
       }
       if (outdated.length === 0) continue;
-      const cure = `\`skerry rollout start ${name} --reason relabelled\` renews it in waves`;
-      context.print(`${bundle} ${deployed} is then out of date at ${nameSites(outdated)}; ${cure}`);
+      const advice = `\`skerry rollout start ${name} --reason relabelled\` renews it in waves`;
+      context.print(`${bundle} ${deployed} is then out of date at ${nameSites(outdated)}; ${advice}`);
     }
   }
 }

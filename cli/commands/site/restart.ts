@@ -58,7 +58,7 @@ export function siteRestartCommand(context: CliContext): Command {
         const rows = await querySites(hub, { selector, bundle });
         const sites = rows.filter(({ condition }) => condition !== "retired").map(({ id }) => id);
         if (sites.length === 0) throw new AppError("not-found", `no site matches ${selector}`);
-        outcomes = await inTurns(sites, options.atOnce, async (site) => show(await orFailure(site, restart(site))));
+        outcomes = await restartAll(sites, options.atOnce, async (site) => show(await orFailure(site, restart(site))));
         if (output !== "json") context.print(summaryOf(outcomes));
       }
       if (wantsData(output)) context.printData(outcomes);
@@ -108,7 +108,7 @@ async function orFailure(site: string, outcome: Promise<Outcome>): Promise<Outco
 }
 
 /** No further site is restarted once a workload may be down. */
-async function inTurns(
+async function restartAll(
   sites: readonly string[],
   atOnce: number,
   restart: (site: string) => Promise<Outcome>,

@@ -85,21 +85,21 @@ export function rolesOf(caller: SignedInCaller): readonly UserRole[] {
  * Returns the name to record, or a refusal. With the shared token the name is unproven, so that
  * token cannot approve.
  */
-export function authorize(caller: SignedInCaller, verb: Action, claimed: string | undefined): string | Response {
+export function authorize(caller: SignedInCaller, verb: Action, statedName: string | undefined): string | Response {
   if (caller.kind === "shared") {
     if (verb === "approve") {
       return problemResponse("forbidden", "an approval needs a personal token, and this is the hub's shared one", {
         fix: CREATE_TOKEN_HINT,
       });
     }
-    if (claimed !== undefined) return `${claimed}${UNPROVEN_SUFFIX}`;
+    if (statedName !== undefined) return `${statedName}${UNPROVEN_SUFFIX}`;
     return problemResponse("bad-request", "the hub's shared token does not say who you are", {
       fix: 'add {"who": "your name"}',
     });
   }
   const { name } = caller;
-  if (claimed !== undefined && claimed.toLowerCase() !== name) {
-    return problemResponse("forbidden", `this token belongs to ${name}, not to ${claimed}`, {
+  if (statedName !== undefined && statedName.toLowerCase() !== name) {
+    return problemResponse("forbidden", `this token belongs to ${name}, not to ${statedName}`, {
       fix: "leave `who` out",
     });
   }

@@ -41,15 +41,15 @@ export class SiteLogin {
   /** `host` is the name under which the request addresses this hub. */
   isSite(authorization: string | undefined, host: string): boolean {
     const { fleet, keysOf, clock } = this.options;
-    const claim = readSiteAuthorization(authorization, { fleet, host });
-    if (claim === null) return false;
-    const { nonce, site } = claim.proof;
+    const credentials = readSiteAuthorization(authorization, { fleet, host });
+    if (credentials === null) return false;
+    const { nonce, site } = credentials.proof;
     const createdAt = Number.parseInt(nonce, 36);
     if (!areEqualSecrets(nonce, this.nonceOf(createdAt))) return false;
     const keys = keysOf(site);
     if (keys === undefined || clock.monotonic() - createdAt >= NONCE_LIFETIME_MS) return false;
     const login = `${host} ${authorization}`;
-    if (!areEqualSecrets(login, this.lastLogins.get(keys) ?? "") && !claim.isSignedBy(keys)) return false;
+    if (!areEqualSecrets(login, this.lastLogins.get(keys) ?? "") && !credentials.isSignedBy(keys)) return false;
     this.lastLogins.set(keys, login);
     return true;
   }

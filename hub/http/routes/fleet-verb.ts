@@ -22,11 +22,11 @@ export async function handleFleetVerb(context: Context, { log }: Pick<ApiOptions
     });
   }
   const body = parseJsonBody(await context.req.text(), SEND_VERB);
-  const { reason, who: claimed, ...times } = validate(fleetVerbRequest, body, "request");
+  const { reason, who: statedName, ...times } = validate(fleetVerbRequest, body, "request");
   const wrong = Object.keys(times).find((key) => (key === "freeze") !== (verb === "resume"));
   if (wrong !== undefined)
     return problemResponse("bad-request", `${verb} does not take \`${wrong}\``, { fix: "remove it" });
-  const who = authorize(caller, verb, claimed);
+  const who = authorize(caller, verb, statedName);
   if (who instanceof Response) return who;
   try {
     const { hub } = seenBy(context);

@@ -50,8 +50,12 @@ export function addJoinRoutes(app: Hono, options: ApiOptions): void {
   app.delete("/api/v1/joins/:batch", async (context) => {
     const caller = signedInCaller(context);
     if (caller instanceof Response) return caller;
-    const claimed = context.req.query("who");
-    const who = authorize(caller, "join", claimed === undefined ? undefined : validate(claimedName, claimed, "who"));
+    const statedName = context.req.query("who");
+    const who = authorize(
+      caller,
+      "join",
+      statedName === undefined ? undefined : validate(claimedName, statedName, "who"),
+    );
     if (who instanceof Response) return who;
     const name = context.req.param("batch");
     const revoked = await seenBy(context).joins.revoke(name, who, originOf(context));

@@ -16,15 +16,15 @@ const CHUNK_BYTES = 16 * 1024;
  * More reads in one iteration of the event loop would make people and reports wait for all
  * downloads.
  */
-const READS_PER_TURN = 4;
+const READS_PER_BATCH = 4;
 const waitingReads: (() => void)[] = [];
 
 function startReads(): void {
-  for (const start of waitingReads.splice(0, READS_PER_TURN)) start();
+  for (const start of waitingReads.splice(0, READS_PER_BATCH)) start();
   if (waitingReads.length > 0) setImmediate(startReads);
 }
 
-function readInTurn(...args: Parameters<typeof read>): void {
+function queueRead(...args: Parameters<typeof read>): void {
   if (waitingReads.push(() => read(...args)) === 1) setImmediate(startReads);
 }
 
@@ -75,7 +75,7 @@ export async function mirrorFile(
   const path = context.req.path.slice(MIRROR_PATH.length - 1);
   const notFound = () => resolve(problemResponse("not-found", `the mirror has no file ${path}`));
   const file = new OpenedFile();
-  const fs = { open: file.open.bind(file), close, read: readInTurn };
+  const fs = { open: file.open.bind(file), close, read: queueRead };
   const options = { root: folder, index: false, cacheControl: false, highWaterMark: CHUNK_BYTES, fs };
   send(incoming, path, options)
     .on("file", (found: string, stats: Stats) => {

@@ -11,8 +11,8 @@ export async function handleSiteLogs(context: Context): Promise<Response> {
   const caller = signedInCaller(context);
   if (caller instanceof Response) return caller;
   const body = parseJsonBody(await context.req.text(), 'send {"workload": "NAME"}');
-  const { who: claimed, ...query } = validate(logRequest, body, "request");
-  const who = authorize(caller, "logs", claimed);
+  const { who: statedName, ...query } = validate(logRequest, body, "request");
+  const who = authorize(caller, "logs", statedName);
   if (who instanceof Response) return who;
   const { hub } = seenBy(context);
   const site = context.req.param("id") ?? "";

@@ -19,8 +19,8 @@ export async function handleSiteRepair(context: Context, verb: RepairVerb): Prom
   const caller = signedInCaller(context);
   if (caller instanceof Response) return caller;
   const json = parseJsonBody(await context.req.text(), 'send {"reason": "TEXT"}');
-  const { who: claimed, reason, bundle } = validate<RepairBody>(BODIES[verb], json, "request");
-  const who = authorize(caller, verb === "restart" ? "restart" : "suspend", claimed);
+  const { who: statedName, reason, bundle } = validate<RepairBody>(BODIES[verb], json, "request");
+  const who = authorize(caller, verb === "restart" ? "restart" : "suspend", statedName);
   if (who instanceof Response) return who;
   const { hub } = seenBy(context);
   const site = context.req.param("id") ?? "";

@@ -21,13 +21,13 @@ export async function handleSiteVerb(context: Context, { log }: Pick<ApiOptions,
   }
   const body = parseJsonBody(await context.req.text(), SEND_VERB);
   const revert = verb === "revert" ? validate(siteRevertRequest, body, "request") : null;
-  const { reason, who: claimed } = revert ?? validate(siteVerbRequest, body, "request");
-  const who = authorize(caller, verb, claimed);
+  const { reason, who: statedName } = revert ?? validate(siteVerbRequest, body, "request");
+  const who = authorize(caller, verb, statedName);
   if (who instanceof Response) return who;
   try {
     // The hub polls too, because the person may want a commit that the hub has not seen yet either.
     if (verb === "sync") hub.pollRepository();
-    const words = await hub.actOnSite({
+    const message = await hub.actOnSite({
       site,
       verb,
       who,
@@ -36,7 +36,7 @@ export async function handleSiteVerb(context: Context, { log }: Pick<ApiOptions,
       ...(revert && { bundles: [revert.bundle] }),
     });
     log.info({ site, verb, who, reason }, `${verb} of ${site} by ${who}: ${reason}`);
-    return context.json({ site, verb, words } satisfies SiteVerbAnswer, 200, { "cache-control": "no-store" });
+    return context.json({ site, verb, words: message } satisfies SiteVerbAnswer, 200, { "cache-control": "no-store" });
   } catch (error) {
     if (!(error instanceof AppError) || (error.code !== "usage" && error.code !== "not-found")) throw error;
     return problemResponse(error.code === "usage" ? "conflict" : "not-found", error.message);
