@@ -95,7 +95,7 @@ export async function* writtenContents(
  * Returns the unverified number in a document, or 0 if it has none. Anyone who can push may have
  * written the document, so it may be malformed.
  */
-export function claimedNumber(body: Uint8Array): number {
+export function unverifiedNumber(body: Uint8Array): number {
   try {
     const { number } = JSON.parse(Buffer.from(body).toString()) as { number: unknown };
     return typeof number === "number" && Number.isSafeInteger(number) && number > 0 ? number : 0;

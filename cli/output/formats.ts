@@ -18,10 +18,8 @@ export const JSON_FORMAT: DataFormat = {
 export async function dataFormat(format: OutputFormat | undefined): Promise<DataFormat> {
   if (format === "csv") return csvFormat();
   if (format !== "yaml") return JSON_FORMAT;
-  const { stringify } = await import("yaml");
-  const data = (value: unknown) =>
-    stringify(value, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd().split("\n").map(plainText);
-  return { data, record: (value) => ["---", ...data(value)] };
+  const { yamlLines } = await import("./yaml-lines.ts");
+  return { data: yamlLines, record: (value) => ["---", ...yamlLines(value)] };
 }
 
 /** Each field becomes a column, and a field that has parts is written as JSON. */

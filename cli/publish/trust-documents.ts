@@ -6,7 +6,7 @@ import { listFolder } from "../../shared/files/list-folder.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
 import { verifySiteRecord } from "../../shared/verify/site-record.ts";
-import { claimedNumber } from "../git/document-history.ts";
+import { unverifiedNumber } from "../git/document-history.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readSignedDocument } from "../sign/signed-files.ts";
 
@@ -58,7 +58,7 @@ export function compareWithPublished(
   published: Uint8Array | null,
 ): "added" | "replaced" | "stays" {
   if (published === null || Buffer.compare(published, signed.body) === 0) return "added";
-  const [theirs, ours] = [claimedNumber(published), claimedNumber(signed.body)];
+  const [theirs, ours] = [unverifiedNumber(published), unverifiedNumber(signed.body)];
   if (!path.startsWith("root/") && ours !== theirs) return ours > theirs ? "replaced" : "stays";
   throw new AppError("equivocation", `number ${theirs} is already published with other content`, {
     where: path,

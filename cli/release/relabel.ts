@@ -11,7 +11,7 @@ export type LabelChanges = Readonly<Record<string, string | null>>;
  * Parses the arguments of `site label`. As in kubectl, they are names, settings such as
  * `region=east`, and removals such as `ring-`.
  */
-export function parseLabelWords(words: readonly string[]): { sites: string[]; changes: LabelChanges } {
+export function parseLabelArguments(words: readonly string[]): { sites: string[]; changes: LabelChanges } {
   const isChange = (word: string) => word.includes("=") || word.endsWith("-");
   const changes = words.filter(isChange).map((word): [string, string | null] => {
     const [, key = word.slice(0, -1), value = null] = /^(.*?)=(.*)$/s.exec(word) ?? [];

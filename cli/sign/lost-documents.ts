@@ -6,7 +6,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { rootPath, type TrustedRoot, verifyNextRoot } from "../../shared/verify/root.ts";
 import { parseVerifiedRecord, verifySiteRecord } from "../../shared/verify/site-record.ts";
-import { claimedNumber, commitsOf, documentAt, documentChanges, writtenContents } from "../git/document-history.ts";
+import { commitsOf, documentAt, documentChanges, unverifiedNumber, writtenContents } from "../git/document-history.ts";
 import {
   CHECKOUT_AND_MAIN,
   type DocumentKind,
@@ -100,7 +100,7 @@ export async function recordsByNumber(
   const kind = recordKind(root);
   const wanted = byPath(numbers);
   const verify = (document: SignedDocument, path: string): unknown => {
-    if (claimedNumber(document.body) === wanted.get(path)) return kind.verify(document, path);
+    if (unverifiedNumber(document.body) === wanted.get(path)) return kind.verify(document, path);
     throw new AppError("record", "the record has another number", { where: path });
   };
   const below = new Map([...wanted].map(([path, number]) => [path, number - 1]));

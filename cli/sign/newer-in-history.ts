@@ -9,11 +9,11 @@ import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import {
-  claimedNumber,
   commitsOf,
   type DocumentChange,
   documentChanges,
   documentsAt,
+  unverifiedNumber,
   writtenContents,
 } from "../git/document-history.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
@@ -134,13 +134,13 @@ async function newestSigned(
   const highest = (path: string): number => newer.get(path)?.number ?? present.get(path) ?? 0;
   const unverifiedNumbers = new Map<DocumentChange, number>();
   for await (const [change, body] of writtenContents(folder, changes))
-    unverifiedNumbers.set(change, claimedNumber(body));
+    unverifiedNumbers.set(change, unverifiedNumber(body));
   for (const [commit, ofCommit] of Map.groupBy(changes, (change) => change.commit)) {
     const paths = ofCommit.flatMap((change) =>
       (unverifiedNumbers.get(change) ?? Number.POSITIVE_INFINITY) > highest(change.path) ? change.path : [],
     );
     for (const [path, document] of paths.length === 0 ? [] : await documentsAt(folder, commit, paths)) {
-      const number = claimedNumber(document.body);
+      const number = unverifiedNumber(document.body);
       if (number <= highest(path) || !isValid(() => kind.verify(document, path))) continue;
       newer.set(path, { path, number, commit, document });
     }

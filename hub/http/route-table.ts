@@ -10,13 +10,13 @@ import { logList, logRequest } from "../common/contract/logs.ts";
 import { auditList, peopleList } from "../common/contract/people.ts";
 import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../common/contract/repair.ts";
 import {
-  claimedName,
   fleetVerbAnswer,
   fleetVerbRequest,
   meView,
   siteRevertRequest,
   siteVerbAnswer,
   siteVerbRequest,
+  statedNameSchema,
   verbAnswer,
   verbRequest,
 } from "../common/contract/verb.ts";
@@ -96,7 +96,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
     method: "delete",
     path: "/api/v1/joins/{batch}",
     summary: "End a join file",
-    query: z.object({ who: z.optional(claimedName) }),
+    query: z.object({ who: z.optional(statedNameSchema) }),
     answer: joinBatchView,
     verbs: ["join"],
   },

@@ -9,6 +9,7 @@ import { DELIVERY_WINDOW_MS, deliveryOf } from "../rollout/delivery.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
 import { knownVersions } from "./known-versions.ts";
+import { resultOf } from "./rollout-details.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 import { removedBundles } from "./version-traits.ts";
 
@@ -66,11 +67,12 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
       version: found?.name ?? names.get(key) ?? null,
       digest: isRefused ? null : key,
       ...publicationOf(found?.version, snapshot.mainCommits),
-      runs: (started.get(key) ?? []).map(({ id, rollout, phase, startedAt }) => ({
-        id,
-        rollout,
-        phase: phase.kind,
-        startedAt: formatTimestamp(startedAt),
+      runs: (started.get(key) ?? []).map((run) => ({
+        id: run.id,
+        rollout: run.rollout,
+        phase: run.phase.kind,
+        startedAt: formatTimestamp(run.startedAt),
+        ...resultOf(run),
       })),
       sites: sampleOf(running.get(key)),
       waiting: sampleOf(waiting.get(key)),

@@ -40,7 +40,7 @@ function runSummary(run: AnyRun, view: RunView): RunSummary {
 }
 
 /** A run can fail, be resumed and complete, so the last milestone counts. */
-function resultOf({ phase, milestones = {} }: AnyRun): Pick<RunSummary, "result"> {
+export function resultOf({ phase, milestones = {} }: AnyRun): Pick<RunSummary, "result"> {
   const [result] = (["reverted", "completed", "failed"] as const)
     .filter((name) => milestones[name] !== undefined)
     .toSorted((a, b) => (milestones[b] ?? 0) - (milestones[a] ?? 0));

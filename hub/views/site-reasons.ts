@@ -14,6 +14,7 @@ import {
 import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { historyOf, stopsOf } from "../rollout/history.ts";
+import { describePause } from "../rollout/pause-text.ts";
 import type { Run } from "../rollout/run.ts";
 import { rolloutOf } from "../rollout/run-id.ts";
 import { describeStatus } from "../rollout/run-status.ts";
@@ -31,7 +32,11 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
   const newestFirst = runs.toReversed().map(({ run, status, openWave }) => ({
     run,
     openWave,
-    status: describeStatus(status).replace(/\.$/, ""),
+    // Each waiting site repeats this text, so it leaves out the details of a pause.
+    status:
+      status.kind === "paused"
+        ? `The run is paused ${describePause(status.why, { partial: true })}`
+        : describeStatus(status).replace(/\.$/, ""),
     excluded: new Map(run.plan.left.flatMap(({ site, why }) => (run.sites.has(site) ? [] : [[site, why]]))),
     isKeeping: "keeping" in status,
     // In a rollback, a site should run what it ran before, which is assigned to it.

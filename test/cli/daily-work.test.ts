@@ -8,6 +8,8 @@ import { parse } from "csv-parse/sync";
 import { Hono } from "hono";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
+import type { CliContext } from "../../cli/context.ts";
+import { printSites } from "../../cli/inspect/site-table.ts";
 import { siteVerbRequest } from "../../hub/common/contract/verb.ts";
 import { problemFromError } from "../../hub/http/problem-response.ts";
 import { validate } from "../../shared/documents/validate.ts";
@@ -107,6 +109,24 @@ test("a list for my boss", async () => {
   expect(rows[3]).toMatchObject({ site: "s-4", condition: "offline", region: "south", pos: "1.0.0", "why not": WAITS });
   const json = JSON.parse((await answer("site ls -o json")).join("\n"));
   expect(parseYaml((await answer("site ls -o yaml")).join("\n"))).toEqual(json);
+});
+
+test("a label and a bundle never take the name of another column of the CSV", async () => {
+  const [site] = JSON.parse((await answer("site ls -o json")).join("\n"));
+  const bundles = ["agent", "region"].map((bundle) => ({ ...site.bundles[0], bundle }));
+  const lines: string[] = [];
+  const context = { print: (rows: string[]) => lines.push(...rows) } as unknown as CliContext;
+  printSites(context, [{ ...site, labels: { site: "x", region: "north" }, bundles }], "csv");
+  expect(parse(lines.join("\n"), { columns: true })).toMatchObject([
+    {
+      site: "s-1",
+      agent: "0.2.0",
+      region: "north",
+      "label site": "x",
+      "bundle agent": "1.1.0",
+      "bundle region": "1.1.0",
+    },
+  ]);
 });
 
 test("what would 1.0.0 change?", async () => {

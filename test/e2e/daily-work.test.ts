@@ -40,6 +40,8 @@ test("a fleet with this hub", async () => {
   expect((await skerry("site ls")).out).toMatch(
     /^SITE .*\ns-1 +healthy +pos 1\.0\.0 +-\ns-2 +healthy +pos 1\.0\.0 +-\n$/,
   );
+  // The built program loads the YAML library only for this option.
+  expect((await skerry("get sites -o yaml")).out).toMatch(/^- id: s-1\n/);
   const shown = (await skerry("site show s-1")).out;
   expect(shown).toMatch(/\nobjects:\n {2}\w+ \S+ +healthy/);
   expect(shown).toMatch(/\n {2}Deployment shop\/till +healthy\n {4}Pod till-\S+ +Running, 1 of 1 ready\n/);

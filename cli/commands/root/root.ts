@@ -17,7 +17,7 @@ import { readRootChain } from "../../sign/root-chain.ts";
 import { roleKeys } from "../../sign/sign-file.ts";
 import { readBytes, readSignedDocument } from "../../sign/signed-files.ts";
 import { writeRoot } from "../../sign/write-root.ts";
-import { type OutputOption, outputOption } from "../options.ts";
+import { type OutputOption, outputOption, wantsData } from "../options.ts";
 import { type SigningOptions, signAndPrint, withSigningOptions } from "../signing.ts";
 import { rootLines } from "./output.ts";
 
@@ -62,7 +62,9 @@ export function rootCommand(context: CliContext): Command {
       const roots = await readRootChain(context.repo());
       const next = await readSignedDocument(rootFile(context.repo(), roots.newest.document.number + 1));
       const view = rootView(roots, next);
-      context.print(output === "json" ? [plainJson(canonicalJson(view).trimEnd())] : rootLines(view));
+      if (output === "json") context.print(plainJson(canonicalJson(view).trimEnd()));
+      else if (wantsData(output)) context.printData(view);
+      else context.print(rootLines(view));
     });
   command
     .command("verify")

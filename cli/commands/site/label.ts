@@ -21,7 +21,7 @@ import {
   applyLabels,
   describeLabelChange,
   type LabelChanges,
-  parseLabelWords,
+  parseLabelArguments,
   rendersDifferently,
 } from "../../release/relabel.ts";
 import { rolloutsOf } from "../../release/rollout-files.ts";
@@ -50,7 +50,7 @@ export function siteLabelCommand(context: CliContext): Command {
     );
   return withCommitOptions(command).action(async (words: string[], options: LabelOptions) => {
     const { from, selector } = options;
-    const { sites: named, changes: given } = parseLabelWords(words);
+    const { sites: named, changes: given } = parseLabelArguments(words);
     const hasSites = named.length > 0 !== (selector !== undefined);
     if (from === undefined ? !hasSites || Object.keys(given).length === 0 : words.length > 0) {
       throw new AppError("usage", "name either sites or --selector, and the labels; or only --from", {

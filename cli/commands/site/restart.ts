@@ -49,7 +49,7 @@ export function siteRestartCommand(context: CliContext): Command {
       const hub = new HubClient(context, options);
       const restart = (site: string) => restartAt(hub, site, second ?? first, options);
       const show = (outcome: Outcome): Outcome => {
-        if (output !== "json") context.print(outcome.words);
+        if (!wantsData(output)) context.print(outcome.words);
         return outcome;
       };
       let outcomes: Outcome[];
@@ -59,7 +59,7 @@ export function siteRestartCommand(context: CliContext): Command {
         const sites = rows.filter(({ condition }) => condition !== "retired").map(({ id }) => id);
         if (sites.length === 0) throw new AppError("not-found", `no site matches ${selector}`);
         outcomes = await restartAll(sites, options.atOnce, async (site) => show(await orFailure(site, restart(site))));
-        if (output !== "json") context.print(summaryOf(outcomes));
+        if (!wantsData(output)) context.print(summaryOf(outcomes));
       }
       if (wantsData(output)) context.printData(outcomes);
       if (outcomes.some(({ result }) => result !== "ready")) context.setExitCode(1);

@@ -11,6 +11,7 @@ import {
 } from "../../../shared/documents/schema-types.ts";
 import { ERROR_CODES } from "../../../shared/errors.ts";
 import { RUN_PHASES } from "../../../shared/run-verbs.ts";
+import { runResult } from "./run-status.ts";
 
 /** These schemas describe bundles: their versions, who published them, and where they run. */
 
@@ -56,7 +57,9 @@ const bundleVersion = z.object({
   /** Says why the hub refuses the version, or is null if the hub accepts it. */
   refused: z.nullable(z.object({ code: z.enum(ERROR_CODES), message: z.string() })),
   /** The newest run comes first. */
-  runs: z.array(z.object({ id: dnsLabel, rollout: dnsLabel, phase: z.enum(RUN_PHASES), startedAt: timestamp })),
+  runs: z.array(
+    z.object({ id: dnsLabel, rollout: dnsLabel, phase: z.enum(RUN_PHASES), startedAt: timestamp, result: runResult }),
+  ),
   /**
    * Counts the sites that run the version, and names the first few.
    * `GET /api/v1/sites?bundle=NAME&version=VERSION` lists all of them.

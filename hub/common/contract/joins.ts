@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
 import { count, dnsLabel, positiveInteger, sha256, siteId, timestamp } from "../../../shared/documents/schema-types.ts";
 import { joinRequest } from "../../../shared/messages/join.ts";
-import { claimedName } from "./verb.ts";
+import { statedNameSchema } from "./verb.ts";
 
 /** These schemas describe join files and the machines that wait to join. */
 
@@ -29,7 +29,7 @@ export const newJoinBatch = z.strictObject({
       }),
     )
     .check(z.minLength(1), z.maxLength(MAX_MACHINES)),
-  who: z.optional(claimedName),
+  who: z.optional(statedNameSchema),
 });
 
 export const joinBatchView = z.object({

@@ -1,10 +1,10 @@
 import * as z from "zod/mini";
 import { count, siteId } from "../../../shared/documents/schema-types.ts";
 import { containerLog, logQuery } from "../../../shared/messages/site-logs.ts";
-import { claimedName } from "./verb.ts";
+import { statedNameSchema } from "./verb.ts";
 
 /** This is the body of `POST /api/v1/sites/{id}/logs`. */
-export const logRequest = z.strictObject({ ...logQuery.shape, who: z.optional(claimedName) });
+export const logRequest = z.strictObject({ ...logQuery.shape, who: z.optional(statedNameSchema) });
 export type LogRequest = z.input<typeof logRequest>;
 
 export const logList = z.object({

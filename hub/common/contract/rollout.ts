@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
 import { count, dnsLabel, timestamp, version } from "../../../shared/documents/schema-types.ts";
 import { rolloutView, runView } from "./fleet.ts";
-import { outcome } from "./run-status.ts";
+import { outcome, runResult } from "./run-status.ts";
 
 /** These schemas describe one rollout and its runs: what happened, and who did it. */
 
@@ -49,7 +49,7 @@ const runSummary = z.object({
    * Gives the state that a superseded run had reached. It is left out for other runs, and by hubs
    * before 0.3.0.
    */
-  result: z.optional(z.enum(["failed", "completed", "reverted"])),
+  result: runResult,
 });
 
 /** The hub answers `GET /api/v1/rollouts/{name}` with these details. The newest run comes first. */

@@ -84,6 +84,9 @@ const rollback = {
  */
 const blockingRun = z.object({ run: dnsLabel, rollout: dnsLabel, site: siteId, sites: count });
 
+/** How a run had ended before a newer one superseded it. Other runs leave it out. */
+export const runResult = z.optional(z.enum(["failed", "completed", "reverted"]));
+
 export const runStatus = z.discriminatedUnion("kind", [
   // Before the first wave: fewer than `needed` sites are ready.
   z.object({

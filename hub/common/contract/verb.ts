@@ -20,10 +20,10 @@ export const meView = z.object({
 });
 
 /** A caller with the hub's shared token must give a name. With a personal token it is optional. */
-export const claimedName = z.string().check(z.trim(), z.minLength(1), z.maxLength(100));
+export const statedNameSchema = z.string().check(z.trim(), z.minLength(1), z.maxLength(100));
 
 const by = {
-  who: z.optional(claimedName),
+  who: z.optional(statedNameSchema),
   reason: z.string().check(z.trim(), z.minLength(1), z.maxLength(300)),
 };
 

@@ -2,6 +2,7 @@ import { downloadsImages, type SiteOutcome } from "../../../shared/documents/rol
 import { type BundleFlag } from "../../../shared/messages/report.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { BundleState, BundleView, Condition, Connection, RunView, SiteView } from "../contract/fleet.ts";
+import type { RunSummary } from "../contract/rollout.ts";
 import type { Failure, SiteNote } from "../contract/run-status.ts";
 import type { SiteObjectList } from "../contract/site.ts";
 
@@ -122,6 +123,11 @@ export const PHASE: Readonly<Record<RunView["phase"], Label>> = {
 /** A pause by a person is no failure, so it does not get the colour of one. */
 export function phaseLabel(run: Pick<RunView, "phase" | "because">): Label {
   return run.phase === "paused" && !hasFailed(run) ? { ...PHASE.paused, tone: "away" } : PHASE[run.phase];
+}
+
+/** A newer run supersedes each old one, so lists show how the run had ended before that. */
+export function resultLabel({ phase, result }: Pick<RunSummary, "phase" | "result">): Label {
+  return result === "failed" ? CONDITION.failed : PHASE[result ?? phase];
 }
 
 /** Whether something other than a person's decision has paused the run. */

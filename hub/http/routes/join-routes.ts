@@ -5,7 +5,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { joinRequest } from "../../../shared/messages/join.ts";
 import { type TrustMessage, toRelay } from "../../../shared/messages/relayed-documents.ts";
 import { newJoinBatch } from "../../common/contract/joins.ts";
-import { claimedName } from "../../common/contract/verb.ts";
+import { statedNameSchema } from "../../common/contract/verb.ts";
 import { json } from "../api-route.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
@@ -54,7 +54,7 @@ export function addJoinRoutes(app: Hono, options: ApiOptions): void {
     const who = authorize(
       caller,
       "join",
-      statedName === undefined ? undefined : validate(claimedName, statedName, "who"),
+      statedName === undefined ? undefined : validate(statedNameSchema, statedName, "who"),
     );
     if (who instanceof Response) return who;
     const name = context.req.param("batch");

@@ -1,5 +1,5 @@
 import type { BundleDetails, BundleVersionView } from "../../common/contract/bundle.ts";
-import { formatCount, PHASE } from "../../common/texts/labels.ts";
+import { formatCount, phaseLabel, resultLabel } from "../../common/texts/labels.ts";
 import { runHref, sitesHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
@@ -7,7 +7,7 @@ import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { useHub } from "../state/hub-answer.ts";
-import { hubMessages } from "../state/hub-stream.ts";
+import { fleetView, hubMessages } from "../state/hub-stream.ts";
 
 /** Versions, who signed them, what they were built from, and where they run. */
 export function BundlePage({ name }: { name: string }) {
@@ -43,6 +43,7 @@ function Version({ bundle, version: entry }: { bundle: string; version: BundleVe
   const { version, digest, published, refused, runs, sites, waiting } = entry;
   const name = version ?? digest?.slice(0, 8) ?? "unknown";
   const [run] = runs;
+  const current = fleetView.value?.runs.find(({ id }) => id === run?.id);
   return (
     <li>
       <div class="run-head">
@@ -54,8 +55,8 @@ function Version({ bundle, version: entry }: { bundle: string; version: BundleVe
         )}
         {waiting.count > 0 && <span>{formatCount(waiting.count, "site")} should run it, and do not yet</span>}
         {run !== undefined && (
-          <a href={runHref(run)} aria-label={`Last run, ${run.phase}`}>
-            <Badge sign={PHASE[run.phase]} />
+          <a href={runHref(run)} aria-label={`Last run, ${run.result ?? run.phase}`}>
+            <Badge sign={current?.phase === "paused" ? phaseLabel(current) : resultLabel(run)} />
           </a>
         )}
       </div>

@@ -1,5 +1,6 @@
 import uPlot from "uplot";
 import type { BundleDetails } from "../../common/contract/bundle.ts";
+import { colourOf } from "./plot-colour.ts";
 
 const HEIGHT_PX = 200;
 const DAY_SECONDS = 86_400;
@@ -58,8 +59,8 @@ function optionsFor(
     ],
     series: [
       {},
-      ...versions.map(({ hasFailed }, index) => {
-        const fill = colour(`--plot-${hasFailed ? "failed" : versions.length - index}`);
+      ...versions.map((_, index) => {
+        const fill = colour(`--plot-${colourOf(versions, index)}`);
         return { fill, stroke: fill, width: 0, points: { show: false }, ...(steps && { paths: steps }) };
       }),
     ],

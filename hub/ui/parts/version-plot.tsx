@@ -3,6 +3,7 @@ import type { BundleDetails } from "../../common/contract/bundle.ts";
 import { formatCount } from "../../common/texts/labels.ts";
 import { fleetView } from "../state/hub-stream.ts";
 import type { drawPlot } from "./plot.ts";
+import { colourOf } from "./plot-colour.ts";
 
 type History = BundleDetails["history"];
 
@@ -42,7 +43,7 @@ export function VersionPlot({ history }: { history: History }) {
       <div ref={box} class="plot-box" aria-hidden="true" />
       <figcaption>
         {shown.versions.map(({ version, sites, hasFailed }, order) => (
-          <span key={version} class={`plot-key plot-${hasFailed ? "failed" : shown.versions.length - order}`}>
+          <span key={version} class={`plot-key plot-${colourOf(shown.versions, order)}`}>
             <i aria-hidden="true" /> {version}
             {hasFailed && " (failed)"}: {formatCount(sites[index] ?? 0, "site")}
           </span>

@@ -1,5 +1,5 @@
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
-import { CONDITION, formatCount, PHASE } from "../../common/texts/labels.ts";
+import { formatCount, resultLabel } from "../../common/texts/labels.ts";
 import { runHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
@@ -8,8 +8,6 @@ import { hrefWith, queryValue } from "../state/router.ts";
 
 const MAX_ROWS = 10;
 const ALL_ROWS = 100;
-/** A newer run supersedes each old one, so the table shows how the run had ended before that. */
-const RESULT = { completed: PHASE.completed, reverted: PHASE.reverted, failed: CONDITION.failed };
 
 /** Who brought which version, and how it ended; the newest first. */
 export function RunTable({ rollout, runs }: { rollout: string; runs: RolloutDetails["runs"] }) {
@@ -23,7 +21,7 @@ export function RunTable({ rollout, runs }: { rollout: string; runs: RolloutDeta
               <a href={runHref({ rollout, id })}>{version}</a>
             </th>
             <td>
-              <Badge sign={result === undefined ? PHASE[phase] : RESULT[result]} />
+              <Badge sign={resultLabel({ phase, result })} />
             </td>
             <td>
               <TimeAgo at={startedAt} />

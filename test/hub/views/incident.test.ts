@@ -83,6 +83,17 @@ test("a pause by a person does not look like a failure", async () => {
   ).toEqual(["away", "away"]);
 });
 
+test("a held site that waits for its first version of a bundle is not moving", async () => {
+  lab.addSite("s-5", { ring: "shop" });
+  lab.site("s-5").dark = true;
+  await lab.pass(8);
+  await lab.hub.actOnSite({ site: "s-5", verb: "hold", who: "ada", reason: "not open yet" });
+  lab.site("s-5").dark = false;
+  await lab.site("s-5").hello();
+  await lab.pass(15);
+  expect(fleet().sites.at(-1)).toMatchObject({ id: "s-5", connection: "online", condition: "empty" });
+});
+
 test("an old run says how it had ended before a newer one superseded it", async () => {
   await failInTheFirstWave();
   await lab.hub.act({ run: "pos-2", verb: "revert", who: "ada", reason: "wrong prices" });
