@@ -1,6 +1,7 @@
 /**
- * `node build.ts [agent|hub]`: bundles the programs and the web page into `dist/`, or only what the
- * image of one program needs. Native packages stay outside: they come from node_modules.
+ * `node build.ts [agent|hub]` bundles the programs and the web UI into `dist/`. With an argument,
+ * it builds only what the image of that program needs. Native packages are not bundled, and are
+ * loaded from node_modules.
  */
 import { chmodSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { builtinModules } from "node:module";
@@ -10,14 +11,16 @@ import { licensesOf, packagesOf } from "./release/bundled-packages.ts";
 
 const [only] = process.argv.slice(2);
 
-// Given, the same sources build to the same bytes (https://reproducible-builds.org/specs/source-date-epoch/).
+// If this variable is set, the same sources always build to the same bytes. See
+// https://reproducible-builds.org/specs/source-date-epoch/.
 const epoch = process.env["SOURCE_DATE_EPOCH"];
 const builtAt = epoch === undefined ? Date.now() : Number(epoch) * 1000;
 
 /**
- * Node's own modules without their ES facade: that reads every export once, and `node:http` then
- * loads fetch, WebSocket and HTTP/2, which the programs do not use. Parts of mqtt.js are left out:
- * its own connections, and code for browsers. So are the worker threads of pino.
+ * This plugin keeps unused code out of memory. It loads Node's built-in modules without their ES
+ * module facade, because the facade reads every export, which makes `node:http` load fetch,
+ * WebSocket and HTTP/2. It also leaves out pino's worker threads, and the parts of mqtt.js that
+ * open connections or serve only browsers.
  */
 const lean: Plugin = {
   name: "lean",
@@ -31,7 +34,8 @@ const lean: Plugin = {
       if (!builtins.has(path)) return undefined;
       return { path, namespace: kind === "import-statement" && namespace === "file" ? "imported" : "builtin" };
     });
-    // Each import of CommonJS makes a getter for each of its exports. This way they are made once.
+    // Each import of a CommonJS module creates a getter for every export. With this ES module in
+    // between, the getters are created only once.
     building.onLoad({ filter: /./, namespace: "imported" }, ({ path }) => ({
       contents: `export * from "${path}"; export default process.getBuiltinModule("${path}");`,
     }));
@@ -55,21 +59,22 @@ const programs: BuildOptions = {
   platform: "node",
   target: "node22",
   format: "esm",
-  // What is loaded lazily (the Kubernetes client, 18 MB of it) stays in files of its own.
+  // Code that is loaded lazily, such as the 18 MB Kubernetes client, stays in separate files.
   splitting: true,
   external: ["better-sqlite3"],
   plugins: [lean],
-  // The text of a program stays in memory as long as it runs. Names are kept: a stack is for people.
+  // A program's source text stays in memory while it runs, so it is minified. Identifiers are kept,
+  // because people have to read stack traces.
   minifyWhitespace: true,
   minifySyntax: true,
-  // Packages that are still CommonJS ask for Node's own modules by `require`.
+  // CommonJS packages load Node's built-in modules with `require`, which an ES module lacks.
   banner: {
     js: '#!/usr/bin/env node\nimport { createRequire } from "node:module";\nconst require = createRequire(import.meta.url);',
   },
   define: {
-    // For a site that is a time that has passed.
+    // A clock that shows a time before the build is certainly wrong.
     SKERRY_BUILT_AT: JSON.stringify(new Date(builtAt).toISOString()),
-    // The image that `skerry-agent install` installs. Only a release has one.
+    // `skerry-agent install` installs this image. Only a release build sets it.
     SKERRY_AGENT_IMAGE: JSON.stringify(process.env["SKERRY_AGENT_IMAGE"]) ?? "undefined",
   },
   sourcemap: "linked",
@@ -81,7 +86,7 @@ const page: BuildOptions = {
   entryPoints: ["hub/ui/app.tsx", "hub/ui/app.css"],
   outdir: "dist/ui",
   bundle: true,
-  // What few pages need, such as plots, is loaded by these.
+  // Code that few pages need, such as plots, is loaded only by those pages.
   splitting: true,
   minify: true,
   format: "esm",
@@ -95,16 +100,16 @@ const page: BuildOptions = {
 
 const builds = await Promise.all([
   build(programs),
-  // Each command of `skerry` is loaded on its own. In one build with the agent and the hub, that
-  // would cut the code that they share with it into many small files.
+  // Each command of `skerry` is loaded separately. If `skerry` were built together with the agent
+  // and the hub, the code that they share would be split into many small files.
   ...(only === undefined ? [build({ ...programs, entryPoints: cli })] : []),
   ...(only === "agent" ? [] : [build(page)]),
 ]);
-// npm does this only once, when it installs the commands from this checkout.
+// npm makes these files executable only once, when it installs the commands from this checkout.
 for (const name of Object.keys({ ...servers, ...cli })) chmodSync(`dist/${name}.js`, 0o755);
 const files = builds.flatMap(({ metafile }) => Object.keys(metafile?.inputs ?? {}));
 writeFileSync("dist/licenses.txt", licensesOf(packagesOf(files)));
-// At the end, because a program may start while this runs.
+// Old files are removed only at the end, because a program may start during the build.
 const built = new Set(["dist/licenses.txt", ...builds.flatMap(({ metafile }) => Object.keys(metafile?.outputs ?? {}))]);
 for (const entry of readdirSync("dist", { recursive: true, withFileTypes: true })) {
   const file = join(entry.parentPath, entry.name);

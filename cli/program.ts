@@ -115,26 +115,26 @@ export async function createProgram(context: CliContext, isNeeded: (path: string
   return fill(program, COMMANDS, "");
 }
 
-/** Returns the program and all commands below it. `path` has the words after `skerry`. */
+/** Returns the program and all its subcommands. `path` is the part after `skerry`. */
 export function allCommands(command: Command, path = ""): { path: string; command: Command }[] {
   const others = command.commands.flatMap((each) => allCommands(each, `${path} ${each.name()}`.trim()));
   return [{ path, command }, ...others];
 }
 
-/** Translates the words of kubectl, which may stand after `--repo`. */
+/** Translates a kubectl-style command, which may follow the `--repo` option. */
 function withCommandWords(args: readonly string[]): readonly string[] {
   const start = args[0] === "--repo" ? 2 : args[0]?.startsWith("--repo=") ? 1 : 0;
   return [...args.slice(0, start), ...fromKubectlWords(args.slice(start))];
 }
 
-/** The words that can name the command: those that are neither options nor requests for help. */
+/** Returns the arguments that can name the command, leaving out options and requests for help. */
 function commandWords(args: readonly string[]): string {
   const isName = (word: string, index: number) =>
     !word.startsWith("-") && word !== "help" && word !== COMPLETE && args[index - 1] !== "--repo";
   return args.filter(isName).join(" ");
 }
 
-/** Only a build can lack rights, so other commands do not load the code for these steps. */
+/** Only a build can fail for missing permissions, so the code for this advice is loaded lazily. */
 async function stepsAfter(error: unknown, { env }: CliContext): Promise<string[]> {
   if (!(error instanceof AppError) || error.code !== "privilege") return [];
   const { MissingRights } = await import("./build/checks/missing-rights.ts");

@@ -1,4 +1,4 @@
-/** By command: lines that can be copied. The help of each command shows them, and the reference. */
+/** Holds example command lines for each command. Both `--help` and the reference show them. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "agent bundle": [
     "skerry agent bundle --version 0.3.0 --image registry.example.com/skerry-agent:0.3.0@sha256:0a1b...",

@@ -1,4 +1,4 @@
-/** The texts that help a person choose a command. They stand before the list of commands. */
+/** These texts help a person choose a command. The help shows them above the list of commands. */
 
 const EXAMPLE = `Example:
   skerry fleet status                        Are all sites healthy?
@@ -19,7 +19,7 @@ export const WHICH_VERB: readonly (readonly [command: string, when: string])[] =
   ["rollout pause", "No further site should get this version for now."],
 ];
 
-/** By the words after `skerry`. */
+/** Each key is the command path after `skerry`. The empty key is for `skerry` itself. */
 export const GUIDES: Readonly<Record<string, string>> = {
   "": EXAMPLE,
   site: ["Which verb do I want?", ...WHICH_VERB.map(([command, when]) => `  ${command.padEnd(16)}${when}`)].join("\n"),

@@ -1,6 +1,9 @@
 import { AppError } from "../../shared/errors.ts";
 
-/** What `get`, `list` and `describe` take, with the commands for all of them and for one. */
+/**
+ * Maps each resource that `get`, `list` and `describe` accept to two commands: the first lists all
+ * items, and the second shows a single item.
+ */
 const RESOURCES: Readonly<Record<string, readonly [all: string, one: string]>> = {
   site: ["site ls", "site show"],
   cluster: ["site ls", "site show"],
@@ -10,7 +13,7 @@ const RESOURCES: Readonly<Record<string, readonly [all: string, one: string]>> =
   event: ["fleet events", "fleet events --site"],
 };
 
-/** The words that a person typed, and the command that they stand for. */
+/** Maps what a person may type to the `skerry` command with the same meaning. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   status: "fleet status",
   events: "fleet events",
@@ -29,7 +32,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   ),
 };
 
-/** These have no single counterpart, so the error says what to use. */
+/** No single `skerry` command matches these kubectl commands, so an error says what to use. */
 const ADVICE: Readonly<Record<string, string>> = {
   apply: "sites apply only signed bundles: change the files in bundles/NAME, and run `skerry release NAME`",
   delete: "use `skerry bundle remove NAME` for an application, or `skerry site retire SITE` for a site",
@@ -39,7 +42,10 @@ const ADVICE: Readonly<Record<string, string>> = {
   diff: "use `skerry release NAME --dry-run`, or `skerry bundle diff` for two versions",
 };
 
-/** Replaces the words of kubectl at the start of a command line. Throws `usage` with advice. */
+/**
+ * Translates a kubectl-style command at the start of the arguments into a `skerry` command. Throws
+ * `usage` with advice if there is no such command.
+ */
 export function fromKubectlWords(args: readonly string[]): readonly string[] {
   const [first = "", second = "", third] = args;
   if (first === "get" || first === "list" || first === "describe") {

@@ -13,7 +13,7 @@ import type { Receiver } from "./receivers/receiver.ts";
 export interface AlertsOptions {
   fleet: string;
   page: string | null;
-  /** As of the last start. */
+  /** This is the state that the store held when the hub started. */
   stored: AlertState;
   receivers: readonly Receiver[];
   problems(): Promise<Problems>;
@@ -29,15 +29,18 @@ const EVERY_MS = 15_000;
 const STORE_WAIT_MS = 5_000;
 
 /**
- * Tells people of problems. What is wrong is decided and stored first, then sent to each receiver
- * until it accepts it, so that a hub that takes over continues. A hub that cannot store goes on in
- * memory, because people must hear of just that.
+ * Notifies people of problems. An alert is stored first, and then sent to each receiver until the
+ * receiver accepts it, so that another hub can continue after a failover. A hub that cannot write
+ * to its database keeps the alerts in memory, because people must hear about that very problem.
  */
 export class Alerts {
   private readonly options: AlertsOptions;
   private state: AlertState;
   private readonly senders: readonly RetryingSender<Alert>[];
-  /** By receiver and alert: when it was sent last, monotonic. For receivers that forget. */
+  /**
+   * Records when each alert was last sent to each receiver, on the monotonic clock. Some receivers
+   * forget an alert unless it is repeated.
+   */
   private readonly repeated = new Map<string, number>();
   private readonly writes = new SerialQueue();
   private cancel = (): void => {};
@@ -77,7 +80,7 @@ export class Alerts {
       ...this.options,
       what: `an alert to ${receiver.name}`,
       effect: "alert.send",
-      // After a longer wait, a receiver that forgets would report an open alert as ended.
+      // After a longer backoff, a receiver that needs repeats would report an open alert as ended.
       maxBackoffMs: receiver.repeatMs,
       describe: ({ id }) => ({ alert: id }),
       unsent: () => [...unsentAlerts(this.state, receiver.name), ...this.toRepeat(receiver)],
@@ -98,7 +101,7 @@ export class Alerts {
     });
   }
 
-  /** One after the other. What could not be stored is stored with a later call. */
+  /** Applies changes one at a time. If the state cannot be stored, the next call tries again. */
   private update(change: (state: AlertState) => AlertState): Promise<void> {
     return this.writes.run(async () => {
       const next = change(this.state);
@@ -118,7 +121,7 @@ export class Alerts {
       await this.options.writer.commit("alerts", { alerts });
       return true;
     } catch (error) {
-      // After `fenced`, another hub sends the alerts.
+      // A hub that has been fenced must stop, because another hub sends the alerts.
       if (error instanceof AppError && error.code !== "fenced") return false;
       throw error;
     }

@@ -6,10 +6,13 @@ const path = z.string().check(z.minLength(1));
 const { user, passwordFile, caFile } = credentialKeys;
 const mailAddress = textPattern("must be a mail address", /^[^\s<>@,;]+@[^\s<>@,;]+$/);
 
-/** Who is told of problems, and after which time. Addresses that work as passwords are in files. */
+/**
+ * Configures who receives alerts, and how long a problem must last. A URL that works as a password
+ * is read from a file.
+ */
 export const alertsConfig = z
   .strictObject({
-    /** Address of the hub's web page, for links. */
+    /** Alerts link to the web UI at this address. */
     page: z.optional(webAddress),
     offline: z._default(duration, "1h"),
     stuck: z._default(duration, "2h"),

@@ -2,19 +2,22 @@ import { ownValue } from "../../shared/own-value.ts";
 import { ALERT_KINDS, type Alert, type AlertKind, type AlertPhase, type AlertState } from "../store/alert-state.ts";
 
 export interface Problem {
-  /** Null where only the hub can tell, which then counts from the first time it saw it. */
+  /** Says when the problem began. If it is null, the time counts from when the hub first saw it. */
   since: number | null;
-  /** People hear of it after this time. */
+  /** An alert is sent once the problem has lasted this long. */
   afterMs: number;
   words: string;
 }
 
-/** By kind and subject: all problems that exist now. */
+/** Holds all current problems, by kind and then by subject. */
 export type Problems = Readonly<Record<AlertKind, ReadonlyMap<string, Problem>>>;
 
 export const NO_ALERTS: AlertState = { alerts: [], pending: {} };
 
-/** Sites that a cut separates are noticed within some minutes, and become one alert. */
+/**
+ * An alert of these kinds waits this long for further sites. The hub notices the sites behind one
+ * outage over several minutes, and they should share one alert.
+ */
 const GROUP_MS: Partial<Record<AlertKind, number>> = {
   offline: 5 * 60_000,
   stuck: 5 * 60_000,
@@ -23,11 +26,14 @@ const GROUP_MS: Partial<Record<AlertKind, number>> = {
   clock: 5 * 60_000,
   kubeCertificate: 5 * 60_000,
 };
-/** An alert is over when at most this share is left, and none has recovered for some time. */
+/**
+ * An alert ends when at most this share of its subjects still has the problem, and none has
+ * recovered for `REST_AFTER_MS`. The remaining subjects move to a new alert.
+ */
 const REST = 0.1;
 const REST_AFTER_MS = 10 * 60_000;
 
-/** The alerts after a look at the fleet. The same object if nothing changed. */
+/** Returns the alerts for the current problems, or the same object if nothing has changed. */
 export function nextAlerts(state: AlertState, problems: Problems, now: number): AlertState {
   const alerts = state.alerts.flatMap((alert) => (alert.endedAt === null ? progressOf(alert, problems, now) : [alert]));
   const pending: Partial<Record<AlertKind, Record<string, number>>> = {};
@@ -48,7 +54,10 @@ export function nextAlerts(state: AlertState, problems: Problems, now: number): 
   return JSON.stringify(next) === JSON.stringify(state) ? state : next;
 }
 
-/** What a receiver must still be told. Of an alert that is over, the last message is enough. */
+/**
+ * Returns the alerts that still have to be sent to a receiver. If an alert has already ended, only
+ * the message about its end is sent.
+ */
 export function unsentAlerts({ alerts }: AlertState, receiver: string): Alert[] {
   return alerts.filter((alert) => {
     const phase = phaseOf(alert);
@@ -56,7 +65,10 @@ export function unsentAlerts({ alerts }: AlertState, receiver: string): Alert[] 
   });
 }
 
-/** `sent`: as it was when it was sent. Forgets alerts of which all `receivers` know the end. */
+/**
+ * Records that a receiver has accepted an alert. `sent` is the alert as it was when it was sent. An
+ * alert is removed once all `receivers` know that it has ended.
+ */
 export function withSent(state: AlertState, sent: Alert, receiver: string, receivers: readonly string[]): AlertState {
   if (sent.sent[receiver] === phaseOf(sent)) return state;
   const { alerts, pending } = state;
@@ -100,7 +112,7 @@ interface Waiting {
   dueAt: number;
 }
 
-/** Empty until the first one has waited for the others. */
+/** Returns the problems that are due, but only after the first of them has waited `groupMs`. */
 function dueGroup<T extends Waiting>(waiting: readonly T[], groupMs: number, now: number): T[] {
   const due = waiting.filter(({ dueAt }) => dueAt <= now);
   return due.some(({ dueAt }) => dueAt + groupMs <= now) ? due : [];

@@ -5,22 +5,28 @@ import { describeHealth } from "../common/texts/site-health.ts";
 import type { Alert, AlertKind, AlertPhase } from "../store/alert-state.ts";
 import { phaseOf } from "./next-alerts.ts";
 
-/** What people read. Parts of the text come from sites and people: each receiver keeps it text. */
+/**
+ * Holds the message that people read about an alert. Parts of the text come from sites and from
+ * people, so each receiver must treat it as plain text.
+ */
 export interface Notification {
-  /** The same for the beginning and the end. */
+  /** The messages about the start and the end of an alert have the same id. */
   id: string;
   kind: AlertKind | "test";
   state: AlertPhase;
   fleet: string;
   title: string;
   lines: readonly string[];
-  /** RFC 3339. */
+  /** Times are in RFC 3339 format. */
   since: string;
   endedAt: string | null;
-  /** The first sites, runs or codes that have the problem, and how many had it. */
+  /**
+   * Lists the first sites, runs or error codes that have the problem. `total` counts all that had
+   * it when the alert began.
+   */
   subjects: readonly string[];
   total: number;
-  /** Address of the hub's page. */
+  /** This is the address of the web UI. */
   page: string | null;
 }
 
@@ -59,7 +65,7 @@ function about(first: string, total: number, many: string, state: string): [stri
   return [`${what} ${is} ${state}`, `${what} ${is} no longer ${state}`];
 }
 
-/** What to do about an alert. The text of an alert about a run has its own next step. */
+/** Says what to do about each kind of alert. An alert about a run has this advice in its text. */
 const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
   paused: null,
   approval: null,
@@ -79,7 +85,7 @@ const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
 interface NotificationContext {
   fleet: string;
   page: string | null;
-  /** Of the whole fleet, at the time at which the notification is sent. */
+  /** This is the health of the whole fleet at the time when the notification is sent. */
   health: HealthCounts;
 }
 
@@ -112,7 +118,10 @@ export function notificationOf(alert: Alert, { fleet, page, health }: Notificati
   };
 }
 
-/** A line break or an invisible character in the words of a site could look like other lines. */
+/**
+ * Replaces line breaks and invisible characters, with which a site's message could fake further
+ * lines, and shortens a long text.
+ */
 export function oneLine(text: string): string {
   const line = text.replaceAll(/[\s\p{C}]+/gu, " ").trim();
   return line.length > MAX_LINE ? `${line.slice(0, MAX_LINE - 1)}…` : line;

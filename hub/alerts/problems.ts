@@ -13,30 +13,39 @@ import { isForOtherSites } from "../views/wanted-refusals.ts";
 import type { Problem, Problems } from "./next-alerts.ts";
 import { oneLine } from "./notification.ts";
 
-/** After this time people hear of a problem; `certificate`: so long before its end. */
+/**
+ * Says how long each problem must last before an alert is sent. `certificate` is instead the time
+ * before the certificate expires.
+ */
 export type AlertTimes = Readonly<Record<"offline" | "stuck" | "backup" | "certificate", number>>;
 
 export interface HubHealth {
-  /** By code: when the hub refused something last, and what. */
+  /** Holds the time and the message of the hub's last refusal for each error code. */
   refusals: ReadonlyMap<ErrorCode, { at: number; words: string }>;
-  /** Time of the newest backup; null before the first, undefined where others make them. */
+  /**
+   * This is the time of the newest backup. It is null before the first backup, and undefined if
+   * backups are made outside of Skerry.
+   */
   backupAt: number | null | undefined;
-  /** Null without TLS. */
+  /** This is null if the hub does not use TLS. */
   certificateEndsAt: number | null;
 }
 
-/** A refusal is over when it has not been repeated for so long. */
+/** A refusal stops being a problem when it has not been repeated for this long. */
 const REFUSAL_MS = 3_600_000;
-/** The event with a site's reason follows the report that pauses the run. */
+/**
+ * An alert waits this long for a site's reason, which arrives in an event after the report that
+ * pauses the run.
+ */
 const REASON_WAIT_MS = 30_000;
-/** That people hold a site explains why it does not update, but none of these. */
+/** A hold explains why a site does not update, but it does not explain any of these causes. */
 const OF_THE_MACHINE: ReadonlySet<SiteCause> = new Set(["cloned", "storage", "cycle"]);
-/** A failover of the database, or a short outage of a Git server, needs no person. */
+/** These delays avoid an alert for a database failover or a short outage of the Git server. */
 const HUB_WAIT_MS: Readonly<Record<HubCause, number>> = { database: 60_000, repository: 300_000 };
-/** A node that restarts needs no person either. */
+/** This delay avoids an alert for a node that only restarts. */
 const MACHINE_WAIT_MS = 10 * 60_000;
 
-/** Everything that people may have to know, however short it has lasted. */
+/** Returns every current problem, including those that are too recent for an alert. */
 export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes): Problems {
   const { now } = snapshot;
   const problems = {

@@ -11,7 +11,9 @@ export interface TestCommandOptions {
   clock: Clock;
 }
 
-/** `skerry-hub alerts test`: one message to each receiver, with its answer. */
+/**
+ * Adds `skerry-hub alerts test`, which sends a message to each receiver and prints the response.
+ */
 export function alertsCommand(program: Command, { readConfig, clock }: TestCommandOptions): Command {
   const alerts = program.command("alerts").description("tell people of problems");
   return alerts
@@ -43,7 +45,7 @@ function testNotification(fleet: string, page: string | undefined, now: number):
   return {
     id: `test-${now.toString(36)}`,
     kind: "test",
-    // Alertmanager tells people only of open alerts. It closes this one after five minutes.
+    // Alertmanager notifies people only of open alerts. It closes this alert after five minutes.
     state: "open",
     fleet,
     title: "This is a test of the alerts",

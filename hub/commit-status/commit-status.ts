@@ -9,12 +9,12 @@ import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 
 /**
- * Each rollout has one status, at the commit that last changed its file. Returns those that differ
- * from what was sent.
+ * Each rollout has one status, on the commit that last changed its file. Returns the statuses that
+ * differ from those already sent.
  *
- * A Git host takes only a limited number of statuses for a commit, and the health of a large fleet
- * changes all the time. So a status is sent when the run changes, and once more when the last
- * unhealthy site of a stopped run has recovered.
+ * A Git host accepts only a limited number of statuses for a commit, and the health of a large
+ * fleet changes all the time. A status is therefore sent only when the run changes, and once more
+ * when the last unhealthy site of a stopped run has recovered.
  */
 export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, CommitStatus>): CommitStatus[] {
   const lastRuns = new Map(snapshot.runs.map((seen) => [seen.run.rollout, seen]));
@@ -35,7 +35,7 @@ export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, Com
   });
 }
 
-/** GitHub shows only 140 characters, so these sentences are shorter than those of the page. */
+/** GitHub shows only 140 characters, so these sentences are shorter than those in the web UI. */
 function stateOf({ run: { id, phase, plan, target } }: RunSnapshot): [CommitStatus["state"], string] {
   const version = `${target.bundle} ${target.version}`;
   switch (phase.kind) {

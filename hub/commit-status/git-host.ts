@@ -9,13 +9,13 @@ export const GIT_HOSTS = ["github", "gitlab", "gitea"] as const;
 
 export interface GitHostOptions {
   kind: (typeof GIT_HOSTS)[number];
-  /** Without a path, as in https://api.github.com or https://gitlab.example.com. */
+  /** This is the server's URL without a path, such as https://api.github.com. */
   api: string;
-  /** `owner/name`; at GitLab the full path with its groups. */
+  /** This is `owner/name`, or for GitLab the full path including all groups. */
   project: string;
   token: string;
   ca?: string;
-  /** Link to the hub's web page. */
+  /** Each status links to the web UI at this address. */
   page?: string | undefined;
   proxy: ProxyEnv;
   clock: Pick<Clock, "now">;
@@ -27,7 +27,7 @@ interface Request {
   body: object;
 }
 
-/** Throws `ServerRefusal` where the server refuses a status. */
+/** `send` throws `ServerRefusal` if the server refuses a status. */
 export function gitHost(options: GitHostOptions): { send(status: CommitStatus): Promise<void>; close(): void } {
   const api = options.api.replace(/\/+$/, "");
   const { authorization } = requestOf(options, { rollout: "", commit: "", state: "pending", words: "" });
@@ -41,7 +41,8 @@ export function gitHost(options: GitHostOptions): { send(status: CommitStatus): 
       try {
         await post(request);
       } catch (error) {
-        // GitLab does not change the text of a running status, but replaces a canceled one.
+        // GitLab refuses to change the text of a running status, but it does replace a canceled
+        // status.
         const isRunning = error instanceof ServerRefusal && error.message.includes("Cannot transition status");
         if (options.kind !== "gitlab" || !isRunning) throw error;
         await post({ ...request, body: { ...request.body, state: "canceled" } });

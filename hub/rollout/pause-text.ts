@@ -6,11 +6,11 @@ import { isOrAre, sitesOf } from "../common/texts/site-health.ts";
 interface PauseText<Reason> {
   /** Continues a sentence that begins with "Paused" or "Reverted". */
   cause(why: Reason, version: string): string;
-  /** The same without figures, which a person with a limited role may not see. */
+  /** Gives the cause without counts of sites, which a person with a limited role may not see. */
   briefly?(why: Reason): string;
-  /** The sites that caused it. */
+  /** Returns sentences that name the sites that caused the pause. */
   sites?(why: Reason): string[];
-  /** What a person can do about it. */
+  /** Says what a person can do about the pause. */
   next(why: Reason, rollout: string): string;
 }
 
@@ -22,7 +22,7 @@ const FAILED_WAVE = {
   next: (_, rollout) => `Release a fix, or run \`skerry rollout revert ${rollout}\``,
 } satisfies Partial<PauseText<FailedWave>>;
 
-/** The one table that turns the reason of a pause or a revert into sentences. */
+/** This table turns the reason for a pause or a revert into sentences. */
 const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { kind: Kind }>> } = {
   failures: {
     ...FAILED_WAVE,

@@ -9,8 +9,8 @@ type Sentence = string | null | false | undefined;
 type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
 
 /**
- * The sentences for each status of a run. A status that is `partial` belongs to a person who sees
- * only some of the sites, so its sentences give no figure of the gate.
+ * Builds the sentences for each status of a run. A `partial` status is for a person who may see
+ * only some of the sites, so its sentences leave out the numbers of the gate.
  */
 const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, version: string) => Sentence[] } = {
   preparing: ({ ready, of, needed, partial, ...sites }) => [
@@ -117,7 +117,9 @@ export function describeStop({ id, target, revert, abort }: Pick<Run, "id" | "ta
   return `${target.bundle} ${target.version} was ${revert ? "reverted" : "aborted"} in run ${id} ${cause}`;
 }
 
-/** The text of the event with which a rollback begins. It follows the id of the run. */
+/**
+ * Returns the message of the event that starts a rollback. The caller puts the run's id before it.
+ */
 export function describeRollback({ covers, because, jobs }: Revert, run: Pick<Run, "plan" | "sites">): string {
   const sites = typeof covers === "number" ? `wave ${run.plan.waves[covers]?.name}` : "all sites";
   const left = [...run.sites].flatMap(([site, { why, returnTo }]) => (returnTo === null ? [`${site} (${why})`] : []));
@@ -190,7 +192,7 @@ function firstOf(items: readonly string[], count: number = items.length): string
   return listFirst(items, 3, count);
 }
 
-/** Gives both times in the unit that suits the longer one, rounded down: `6 of 10 s`. */
+/** Formats both times in the unit that suits `of`, rounded down, as in `6 of 10 s`. */
 function ofDuration(seconds: number, of: number): string {
   const [unit, size] = of < 120 ? ["s", 1] : of < 7200 ? ["min", 60] : ["h", 3600];
   return `${Math.floor(seconds / size)} of ${Math.floor((of / size) * 10) / 10} ${unit}`;

@@ -68,7 +68,7 @@ function Page({ fleet }: { fleet: FleetView }) {
   }
 }
 
-// First, so that the hub prepares its answer while the browser draws the page without it.
+// Connecting first lets the hub prepare its response while the browser draws the empty page.
 connect();
 const root = document.getElementById("app");
 if (root !== null) render(<App />, root);

@@ -37,7 +37,7 @@ export function bundleList(snapshot: Snapshot): BundleList {
   };
 }
 
-/** Null where the hub knows no bundle of this name. */
+/** Returns null if the hub knows no bundle with this name. */
 export function bundleDetails(bundle: string, snapshot: Snapshot, changes: VersionChanges): BundleDetails | null {
   const { members, bundles } = snapshot;
   const runs = allRuns(snapshot).filter(({ target }) => target.bundle === bundle);
@@ -52,7 +52,7 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
     return wanted === itemOf(member.site, bundle)?.digest ? undefined : wanted;
   });
   const started = Map.groupBy(runs.toReversed(), ({ target }) => shortenDigest(target.digest));
-  // The newest first: what only sites know comes last.
+  // The newest versions come first, and versions that only the sites know come last.
   const keys = new Set([
     ...[...published.keys()].toReversed(),
     ...started.keys(),
@@ -94,7 +94,7 @@ function deliveryView(runs: readonly AnyRun[], now: number): BundleDetails["deli
   };
 }
 
-/** A refused version has no digest that can be relied on. */
+/** A refused version is keyed by its name, because its digest cannot be trusted. */
 function keyOf(name: string, version: BundleVersion): string {
   return version.kind === "accepted" ? shortenDigest(version.digest) : `refused ${name}`;
 }
@@ -109,7 +109,8 @@ function publicationOf(
   }
   const { digest, pair, publication } = version;
   const { signedBy, ...rest } = publication;
-  // The commit that publishes a version does not name who wrote it: that of its source does.
+  // The author is taken from the source commit, because the publishing commit may be by someone
+  // else.
   const built = mainCommits.find(({ id }) => id === publication.source.commit);
   const commit = built?.author === undefined ? null : { id: built.id, author: built.author };
   return { published: { digest, order: pair, ...rest, signedBy: [...signedBy], commit }, refused: null };

@@ -15,14 +15,17 @@ const MAX_CHANGES_PER_SITE = 32;
 /** After each of these events, the site runs the version that the event names. */
 const CHANGING: ReadonlySet<EventKind> = new Set(["applying", "committed", "reverted"]);
 
-/** A site began to run a version. `at` is by the site's clock, and never later than `storedAt`. */
+/**
+ * Records that a site began to run a version. `at` is on the site's clock, but is never later than
+ * `storedAt`.
+ */
 export interface VersionChange {
   digest: string;
   at: number;
   storedAt: number;
 }
 
-/** The changes of one bundle by site, oldest first. */
+/** Holds the changes of one bundle for each site, oldest first. */
 export type VersionChanges = ReadonlyMap<string, readonly VersionChange[]>;
 
 /**
@@ -70,7 +73,7 @@ export class VersionLog {
   }
 }
 
-/** Counts the sites that ran each version of a bundle over time. `runs` has the oldest first. */
+/** Counts the sites that ran each version of a bundle over time. `runs` must be oldest first. */
 export function bundleHistory(
   runs: readonly AnyRun[],
   members: readonly FleetMember[],
@@ -107,7 +110,7 @@ export function bundleHistory(
   return { times, versions };
 }
 
-/** The moves of one site between versions. They end with what its last report names. */
+/** Returns a site's moves between versions, taken from its events and its last report. */
 function stepsOf({ site, retired }: FleetMember, bundle: string, changes: readonly VersionChange[], earliest: number) {
   const item = itemOf(site, bundle);
   if (item === undefined || site.report === null || retired === true) return [];

@@ -1,33 +1,34 @@
-/** What the failed sites of a run have in common, and the others have not. */
+/** This module finds what the failed sites of a run have in common, and the other sites lack. */
 
-/** Such as `["kernel", "5.15"]`. */
+/** For example: `["kernel", "5.15"]`. */
 export type Trait = readonly [kind: string, value: string];
 
 export interface SiteResult {
   hasFailed: boolean;
-  /** Each at most once. Of two that select the same sites, the first is named. */
+  /** Each trait may appear only once. If two traits of one kind fit equally, the first is named. */
   traits: readonly Trait[];
 }
 
 export interface CommonTrait {
   kind: string;
   value: string;
-  /** Failed sites with it, and other sites with it. */
+  /** `failed` and `others` count the failed sites and the other sites that have the trait. */
   failed: number;
   others: number;
 }
 
-/** At most this share of the fleets with random failures gets an answer. */
+/** If sites fail at random, a common trait is reported in at most this share of the cases. */
 const FALSE_ALARMS = 0.03;
 const MAX_TRAITS = 3;
 
 /**
- * The trait that explains the failures best, and those that fit equally well; mostly none. It is
- * Fisher's exact test for each trait, with Bonferroni's correction for their number.
+ * Returns the trait that explains the failures best, and any that fit equally well. Usually there
+ * is none. Each trait is checked with Fisher's exact test, with the Bonferroni correction for the
+ * number of traits.
  */
 export function commonTraits(sites: readonly SiteResult[]): CommonTrait[] {
   const failed = sites.filter(({ hasFailed }) => hasFailed).length;
-  // A trait of one site, such as its position, explains nothing.
+  // A trait that only one site has, such as its position, explains nothing.
   const traits = countTraits(sites).filter((trait) => trait.failed + trait.others > 1);
   const ranked = traits
     .filter((trait) => trait.failed > 1 && 2 * trait.failed >= failed)
@@ -53,8 +54,8 @@ function countTraits(sites: readonly SiteResult[]): CommonTrait[] {
 }
 
 /**
- * The chance that at least so many of `failed` random sites have the trait. As a logarithm, because
- * it is too small for a number in a large fleet.
+ * Returns the probability that at least `trait.failed` of `failed` random sites have the trait. The
+ * result is a logarithm, because in a large fleet the probability itself would underflow.
  */
 function logChance(trait: CommonTrait, failed: number, all: number): number {
   const having = trait.failed + trait.others;

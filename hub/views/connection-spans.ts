@@ -8,9 +8,10 @@ type Span = SiteDetails["connections"][number];
 const SHOWN_MS = 30 * 86_400_000;
 
 /**
- * When a site was connected in the last 30 days, oldest first. `changes` come in the same order. A
- * hub that was stopped noticed no change, so where the last one contradicts the present, the last
- * message of the site (`heardAt`) separates them.
+ * Returns the periods in which a site was online or offline during the last 30 days. Both `changes`
+ * and the result are oldest first. A hub misses changes while it is stopped, so if the last change
+ * contradicts the current state, the site's last message (`heardAt`) is taken as the time of the
+ * missed change.
  */
 export function connectionSpans(
   changes: readonly ConnectionChange[],

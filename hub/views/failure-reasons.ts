@@ -10,7 +10,7 @@ import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 const MAX_REASONS = 5;
 const FIRST_SITES = 3;
 
-/** Sites with the same words share one entry. Those with the most sites come first. */
+/** Sites with the same message share one entry. The entries with the most sites come first. */
 export function failureReasons({ target, sites }: Run, members: ReadonlyMap<string, FleetMember>): ReasonView[] {
   const reasons = new Map<string, { code: ErrorCode; words: string; sites: string[] }>();
   for (const [site, progress] of sites) {
@@ -41,17 +41,22 @@ function reasonAt(
   return words === null ? null : { code: "unhealthy", words };
 }
 
-/** Why a version is no longer healthy after its commit, in the words of the site. */
+/**
+ * Returns the site's message about why a version has become unhealthy after the site committed it.
+ */
 export function healthProblem(item: ReportItem): string | null {
   return isSettled(item) && !isHealthy(item) ? (item.waitingOn ?? null) : null;
 }
 
-/** Why the site does not run this version, in its words; null where it gave none. */
+/**
+ * Returns the site's own message about why it does not run this version, or null if it sent none.
+ */
 export function siteExplanation(member: FleetMember | undefined, bundle: string, digest: string): string | null {
   const isOfVersion = (entry: { bundle: string; digest?: string | undefined }) =>
     entry.bundle === bundle && entry.digest === digest;
   const blocked = member?.site.report?.body.blocked?.find((entry) => isOfVersion(entry) && entry.code !== undefined);
   const words = member?.site.refusals?.find(isOfVersion)?.words;
-  // The event of a failure has the longer text. That of a refusal may be about an earlier reason.
+  // After a failure, the event has a longer message than the report. After a refusal, the report is
+  // preferred, because the event may be about an earlier reason.
   return (blocked?.reason === "failed-before" ? (words ?? blocked.message) : (blocked?.message ?? words)) ?? null;
 }

@@ -8,7 +8,10 @@ import { diskProblem, nodeProblem } from "./site-facts.ts";
 
 type Finding = NonNullable<RunView["inCommon"]>[number];
 
-/** With fewer sites that report their nodes, labels and the version of the agent say more. */
+/**
+ * Node facts are compared only if at least this share of the sites reports them. Otherwise, the
+ * labels and agent versions of all sites say more.
+ */
 const MOSTLY_KNOWN = 0.8;
 
 /** Compares the sites of a run that failed with those that succeeded. */
@@ -31,7 +34,7 @@ export function failureTraits({ sites }: Run, members: ReadonlyMap<string, Fleet
   return commonTraits(results).map((trait) => findingOf(trait, failed, results.length - failed, among));
 }
 
-/** A site that a person has sent back has no code. */
+/** A site that a person has rolled back has no error code, and does not count as failed. */
 function hasFailed({ outcome, code }: SiteProgress): boolean {
   return outcome === "failed" || outcome === "timedOut" || (outcome === "reverted" && code !== null);
 }
@@ -55,7 +58,7 @@ const NODE_VALUES: readonly (readonly [kind: string, (node: NodeFacts) => string
   ["the architecture ", ({ architecture }) => [architecture]],
 ];
 
-/** `5.15` of `5.15.0-91-generic`, `Ubuntu 24.04` of `Ubuntu 24.04.3 LTS`. */
+/** Returns `5.15` for `5.15.0-91-generic`, and `Ubuntu 24.04` for `Ubuntu 24.04.3 LTS`. */
 function minorOf(version: string): string {
   return /^\D*\d+\.\d+/.exec(version)?.[0] ?? version;
 }

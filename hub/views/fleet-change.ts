@@ -4,7 +4,9 @@ import type { FleetView, RunView, SiteView, WaveView } from "../common/contract/
 
 const HOUR_SECONDS = 3600;
 
-/** Null if nothing but the clock has changed. Equal objects are compared by identity first. */
+/**
+ * Returns null if only the time has changed. Sites are compared by identity first, which is fast.
+ */
 export function fleetChange(before: FleetView, after: FleetView): FleetChange | null {
   const { sites: _sites, runs: _runs, now, ...others } = after;
   const fields = changedFields(before, others);
@@ -26,7 +28,7 @@ function siteChange(before: SiteView | undefined, after: SiteView): SiteChange |
   return { id: after.id, ...fields, reportAgeSeconds };
 }
 
-/** The age of a report is shown only once it is too old. */
+/** The age of a report is shown only once the report is stale. */
 function shownAge({ stale, reportAgeSeconds }: SiteView): number | null {
   return stale && reportAgeSeconds !== null ? Math.floor(reportAgeSeconds / HOUR_SECONDS) : null;
 }
@@ -45,7 +47,7 @@ function runChange(before: RunView | undefined, run: RunView): RunChange | null 
   return waves.every(({ places }) => places.length === 0) && equalJson(old, short) ? null : { run: short, waves };
 }
 
-/** The list of a wave only grows, unless the hub was restored. */
+/** Whether each wave's list of sites has only grown, which is true unless the hub was restored. */
 function continues(before: RunView, run: RunView): boolean {
   return before.waves.every(({ sites }, wave) => {
     const now = run.waves[wave]?.sites ?? [];

@@ -18,11 +18,11 @@ import { removedBundles } from "./version-traits.ts";
 export interface ViewSources {
   hub: HubPort;
   joins: JoinPort;
-  /** By site: null where the site has not proved who it is. */
+  /** Returns each site's connection. The value is null if the site has not proved its identity. */
   connections(): ReadonlyMap<string, SiteConnection | null>;
 }
 
-/** `viewOf`: of a site, for callers that keep views. */
+/** A caller that caches the views of sites passes its own `viewOf`. */
 export function currentFleet({ hub, joins, connections }: ViewSources, viewOf = siteView): FleetView {
   const joining = joins.summary();
   return {
@@ -65,7 +65,7 @@ export function fleetView(
 interface RunQuery {
   commit?: string | undefined;
   isWanted?: (run: AnyRun) => boolean;
-  /** So many of each rollout. */
+  /** Only this many of the newest runs of each rollout are listed. */
   last?: number | undefined;
 }
 
@@ -121,7 +121,7 @@ export function eventView({ row, site, at, event }: StoredEvent, versions: Reado
   };
 }
 
-/** Runs that may still assign something, and the last of each rollout. */
+/** Returns the runs that may still assign a version, and the last run of each rollout. */
 function currentRuns(runs: readonly RunSnapshot[]): RunSnapshot[] {
   const last = new Map(runs.map((snapshot) => [snapshot.run.rollout, snapshot]));
   return runs.filter((snapshot) => !isFinal(snapshot.run) || last.get(snapshot.run.rollout) === snapshot);

@@ -1,6 +1,6 @@
 import type { HubCause } from "../common/contract/fleet.ts";
 
-/** Each failure is in the words of whoever refused; null where the last attempt worked. */
+/** Each failure is the message of the error, or null if the last attempt succeeded. */
 export interface HubFacts {
   pollFailure: string | null;
   writeFailure: string | null;
@@ -12,7 +12,9 @@ export interface HubProblem {
   message: string;
 }
 
-/** Empty only for a hub that reads the fleet repository and writes its database. */
+/**
+ * Returns an empty list only if the hub can read the fleet repository and write to its database.
+ */
 export function hubProblems({ pollFailure, writeFailure, isLeaseValid }: HubFacts): HubProblem[] {
   const problems: HubProblem[] = [];
   if (writeFailure !== null || !isLeaseValid)

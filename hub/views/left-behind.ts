@@ -6,7 +6,9 @@ import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** Says why a site runs a bundle that is no longer meant for it, mostly after new labels. */
+/**
+ * Explains why a site runs a bundle that is not meant for it, usually because its labels changed.
+ */
 export function leftBehindReasons(
   snapshot: Pick<Snapshot, "bundles" | "runs">,
 ): (member: FleetMember, bundle: BundleView) => string | null {
@@ -26,7 +28,10 @@ export function leftBehindReasons(
   };
 }
 
-/** Whether the scope of a version, by short digest, includes a site. True if it is unknown. */
+/**
+ * Returns a check of whether a version's scope includes a site. The check takes a short digest, and
+ * returns true for an unknown version.
+ */
 export function scopeCheck({ bundles }: Pick<Snapshot, "bundles">): (member: FleetMember, digest: string) => boolean {
   const scopes = new Map<string, BundleManifest["scope"]>();
   for (const versions of bundles.values()) {

@@ -9,18 +9,20 @@ import { itemOf } from "../rollout/sites/evidence.ts";
 import { scopeCheck } from "./left-behind.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 
-/** A rollout that has completed once, so that each of its sites should have its bundle. */
+/**
+ * Describes a rollout that has completed at least once, so all its sites should have its bundle.
+ */
 export interface EstablishedRollout {
   last: Run;
-  /** Its newest completed run; the last one where that is archived. */
+  /** This is the newest completed run, or the last run if the completed run is archived. */
   completed: Run;
-  /** By the scope of the versions of both runs. */
+  /** Whether the site is in the scope of the versions of both runs. */
   isMeantFor(member: FleetMember): boolean;
 }
 
 export interface MissingBundle {
   message: string;
-  /** A run will bring it without a person. */
+  /** Is true if a run will install the bundle without a person's help. */
   isComing: boolean;
 }
 
@@ -42,7 +44,7 @@ function hasCompleted({ phase, milestones }: AnyRun): boolean {
   return phase.kind === "completed" || milestones?.completed !== undefined;
 }
 
-/** The first bundle that the site should have, and that it neither runs nor is assigned. */
+/** Returns the first bundle that the site should have, but neither runs nor has been assigned. */
 export function missingBundle(member: FleetMember, rollouts: readonly EstablishedRollout[]): MissingBundle | null {
   const run = rollouts.find((rollout) => isMissing(member, rollout))?.last;
   if (run === undefined) return null;

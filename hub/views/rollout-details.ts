@@ -4,7 +4,7 @@ import type { RolloutView, RunView } from "../common/contract/fleet.ts";
 import type { RolloutDetails, RunDetails, RunSummary } from "../common/contract/rollout.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 
-/** `runs`: of this rollout, oldest first, each with its view. */
+/** `runs` holds the runs of this rollout with their views, oldest first. */
 export function rolloutDetails(
   rollout: RolloutView,
   runs: readonly (readonly [run: AnyRun, view: RunView])[],
@@ -39,7 +39,7 @@ function runSummary(run: AnyRun, view: RunView): RunSummary {
   };
 }
 
-/** A run can fail, be resumed and complete, so the last milestone counts. */
+/** A run can fail, be resumed and then complete, so the latest milestone decides the result. */
 export function resultOf({ phase, milestones = {} }: AnyRun): Pick<RunSummary, "result"> {
   const [result] = (["reverted", "completed", "failed"] as const)
     .filter((name) => milestones[name] !== undefined)

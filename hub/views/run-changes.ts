@@ -16,8 +16,9 @@ export type NamedVersion = Pick<Target, "version" | "digest">;
 type ContentChanges = NonNullable<RunChanges["content"]>;
 
 /**
- * The version that a run replaces: that of the last run which completed and was not reverted, or
- * for a return that of the last run. Without such a run it is the one published before.
+ * Returns the version that a run replaces. That is the version of the last earlier run that
+ * completed and was not reverted, or of the last earlier run if this run goes back to an older
+ * version. Without such a run, it is the previous published version.
  */
 export function versionBefore({ id, rollout, target, back }: Run, snapshot: Snapshot): NamedVersion | null {
   const earlier = allRuns(snapshot).findLast((run) => {
@@ -44,7 +45,7 @@ export function imageChanges(before: NamedVersion | null, after: Target, { bundl
 export function contentChanges(before: VersionContent | null, after: VersionContent): ContentChanges {
   const { changes, unchanged } = compareVersions(before, after);
   const objects = changes.filter(({ name }) => before !== null || name !== "bundle.json");
-  // A long list must not hide what is deleted.
+  // Deletions come first, so that shortening a long list does not hide them.
   const ordered = objects.toSorted((a, b) => Number(b.action === "delete") - Number(a.action === "delete"));
   return {
     objects: ordered.slice(0, MAX_OBJECTS).map(objectView),
@@ -53,7 +54,7 @@ export function contentChanges(before: VersionContent | null, after: VersionCont
   };
 }
 
-/** A Secret may also have values that are not encrypted, so none of them is shown. */
+/** A Secret may also contain values that are not encrypted, so none of its values is shown. */
 function objectView({ name, action, fields, isSecret }: ObjectChange): ContentChanges["objects"][number] {
   return {
     object: name,

@@ -16,17 +16,17 @@ import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 import { getsOtherValuesOnResume } from "./version-traits.ts";
 
 /**
- * What people read first about a run, in this order: how its sites are now, what happened and why,
- * and what to do next.
+ * People read these fields of a run first, in this order: how healthy its sites are, what happened
+ * and why, and what to do next.
  */
 type RunSummary = Pick<RunView, "health" | "words" | "next">;
 
-/** What the summaries of all runs share, so that it is computed once for a snapshot. */
+/** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
 export interface FleetFacts {
   members: ReadonlyMap<string, FleetMember>;
-  /** The names of versions, by short digest. */
+  /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
-  /** Null for a site that is retired or has left the fleet. */
+  /** Returns null for a site that is retired or has left the fleet. */
   healthOf(site: string): Health | null;
 }
 
@@ -73,7 +73,7 @@ export function runHealth({ sites }: Run, fleet: FleetFacts): NonNullable<RunVie
   return countHealth(Array.from(sites, ([site]) => fleet.healthOf(site)));
 }
 
-/** Every old run is superseded, so the text begins with how it had ended before. */
+/** Every old run is superseded in the end, so the text first says how the run had ended. */
 export function describeSuperseded({ revert, milestones, pauses, superseded }: AnyRun): string {
   const failure = pauses?.find(({ kind }) => kind === "gate")?.because;
   return joinSentences([
@@ -84,7 +84,7 @@ export function describeSuperseded({ revert, milestones, pauses, superseded }: A
   ]);
 }
 
-/** Returns null where the run needs nothing from a person. */
+/** Returns what a person should do next, or null if there is no advice to add. */
 export function nextStep({ run: { rollout }, status, blockers = [] }: RunSnapshot): string | null {
   switch (status.kind) {
     case "approval":
@@ -96,7 +96,7 @@ export function nextStep({ run: { rollout }, status, blockers = [] }: RunSnapsho
       const kind = blockers.find((blocker) => "because" in blocker)?.kind;
       if (kind === "fleet") return "To continue, run `skerry fleet resume`";
       if (kind === "freeze") return "The run continues by itself when the freeze ends";
-      // The reason of these two pauses ends with the command that lifts them.
+      // The reasons of these two pauses already end with the command that lifts them.
       return kind === "stopped" || kind === "restore" ? null : stepAfterPause(status.why, rollout);
     }
     default:
@@ -109,7 +109,9 @@ function logsOfFailure(why: PauseReason): string | null {
   return site === undefined ? null : `To see the logs, run \`skerry site logs ${site} --failed\``;
 }
 
-/** A pause stores the counts of its moment, but sites that had begun by then can fail later. */
+/**
+ * Updates the stored counts of a pause, because sites that were already updating can fail later.
+ */
 function withPresentFailures(status: RunStatus, { plan, sites }: Run): RunStatus {
   if (status.kind !== "paused") return status;
   const { why } = status;
@@ -119,7 +121,7 @@ function withPresentFailures(status: RunStatus, { plan, sites }: Run): RunStatus
   const failed = results.flatMap(([site, { outcome, code }]) => (FAILURES.has(outcome) ? { site, outcome, code } : []));
   if (failed.length < why.failed.length) return status;
   const ended = failed.length + results.filter(([, { outcome }]) => outcome === "succeeded").length;
-  // The share may have fallen below `over` since, and then the stored counts explain the pause.
+  // If the share of failures has fallen, it may be below `over`, so the stored counts are kept.
   if (why.kind === "failures" && failed.length * why.ended < why.failed.length * ended && why.over !== "0%")
     return status;
   return { ...status, why: why.kind === "failures" ? { ...why, failed, ended } : { ...why, failed } };
@@ -142,7 +144,10 @@ function recoveredSites(why: PauseReason, { target }: Run, { members, versions, 
   });
 }
 
-/** Git still has the values of a reverted rotation, and a new hub does not know of the revert. */
+/**
+ * Warns that resuming after a restore may change values. Git still has the values of a reverted
+ * secret rotation, and a restored hub does not know about the revert.
+ */
 function warningBeforeResume(run: Run, { members }: FleetFacts): string | null {
   if (!hasPause(run, "restore") || isFinal(run)) return null;
   const sites = [...members.values()].filter((member) => getsOtherValuesOnResume(run, member)).map(({ id }) => id);

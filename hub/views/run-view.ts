@@ -42,7 +42,7 @@ export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
   };
 }
 
-/** With the counts of its waves, and without any list of sites. */
+/** The view of an archived run has the counts of its waves, but no lists of sites. */
 export function archivedRunView(run: ArchivedRun): RunView {
   const because = finalStatus(run);
   return {
@@ -85,7 +85,9 @@ function previewView({ rows, more, sites }: Preview, run: Run): PreviewView {
   return { rows: rowViews, more, sites, of: run.sites.size };
 }
 
-/** The sites of the run that have its bundle with values which a newer site record has replaced. */
+/**
+ * Returns the run's sites that run its bundle with values that a newer site record has replaced.
+ */
 function sitesWithOlderValues(run: Run, members: ReadonlyMap<string, FleetMember>): string[] {
   const found: string[] = [];
   for (const member of run.superseded === undefined ? members.values() : []) {
@@ -126,7 +128,7 @@ function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf): WaveView[] {
   });
 }
 
-/** After the end of a run, only the outcomes of its sites show how far it came. */
+/** After a run has ended, only the outcomes of its sites show which waves it reached. */
 function stateOf(run: AnyRun, open: number | null, index: number, counts: WaveView["counts"]): WaveView["state"] {
   const { phase } = run;
   if (phase.kind === "completed" || (phase.kind === "paused" && run.stage.kind === "completed" && !run.revert))

@@ -1,7 +1,7 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** By short digest: the images in the signed manifest of each version that a site runs. */
+/** Maps the short digest of each version that a site runs to the images in its signed manifest. */
 export function runningImages({ bundles, members }: Pick<Snapshot, "bundles" | "members">): Record<string, string[]> {
   const running = new Set<string>();
   for (const { site } of members) for (const { digest } of site.report?.body.items ?? []) running.add(digest);

@@ -17,16 +17,17 @@ import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 import { wantedRefusals } from "./wanted-refusals.ts";
 
 /**
- * Whether a site is healthy, and else why not. Commands, page, metrics and alerts all ask here. It
- * takes about a microsecond, so it can be counted over a whole fleet at any time.
+ * This module decides whether a site is healthy, and if not, why. The command line, the web UI,
+ * metrics and alerts all use it. One site takes about a microsecond, so a whole fleet can be
+ * evaluated at any time.
  */
 
 export interface ConditionContext {
-  /** The hub's clock, ms. */
+  /** This is the time on the hub's clock, in ms. */
   now: number;
-  /** Without aborted and superseded ones. */
+  /** Aborted and superseded runs are left out. */
   runs: readonly RunSnapshot[];
-  /** Runs that send sites back, also superseded ones. */
+  /** Holds the runs that have been reverted, including superseded runs. */
   rollbacks: readonly Run[];
   established: readonly EstablishedRollout[];
   connected: Snapshot["connected"];
@@ -34,10 +35,10 @@ export interface ConditionContext {
 
 export interface SiteCondition {
   condition: Condition;
-  /** Null for a healthy, empty or retired site. The message follows the name of the site. */
+  /** Is null for a healthy, empty or retired site. The message can follow the site's name. */
   cause: { code: SiteCause; message: string } | null;
   connection: Connection;
-  /** The last report is too old to be relied on. */
+  /** Is true if the last report is too old to be relied on. */
   isStale: boolean;
 }
 
@@ -53,9 +54,9 @@ export function conditionContext(snapshot: Snapshot): ConditionContext {
   };
 }
 
-/** A site at rest reports on changes and every 6 hours; two of these reports may be lost. */
+/** An idle site reports on changes and every 6 hours. This limit allows for one lost report. */
 const FRESH_WHEN_IDLE_MS = 13 * 3_600_000;
-/** Sites with these outcomes accepted the assignment, and with it the interval of their reports. */
+/** Sites with these outcomes have accepted the assignment, including its reporting interval. */
 const ASSIGNMENT_ACCEPTED: ReadonlySet<SiteOutcome> = new Set<SiteOutcome>([
   "applying",
   "verifying",
@@ -94,8 +95,8 @@ function reportValidMs({ id }: FleetMember, runs: readonly RunSnapshot[]): numbe
 }
 
 /**
- * The stored presence may be from before the start of this hub, and it is not signed. So a site is
- * offline, too, if the broker has no connection of it, or if it is silent too long.
+ * The stored presence is not signed, and may date from before this hub started. A site therefore
+ * also counts as offline if the broker has no connection to it, or if it has been silent too long.
  */
 function connectionOf({ id, site }: FleetMember, context: ConditionContext, validMs: number): Connection {
   const { now, runs, connected } = context;
@@ -117,7 +118,7 @@ interface Facts extends Pick<SiteCondition, "connection" | "isStale"> {
 
 type Finding = readonly [Condition, SiteCause, message: string] | null;
 
-/** The first finding counts. A site is healthy only if no check finds anything. */
+/** The first check that finds something decides. A site is healthy only if none finds anything. */
 const CHECKS: readonly ((facts: Facts) => Finding)[] = [
   twoMachines,
   agentProblem,
@@ -132,7 +133,7 @@ const CHECKS: readonly ((facts: Facts) => Finding)[] = [
   delayedUpdate,
 ];
 
-/** Its reports may be those of the copy. */
+/** This check comes first, because the reports of a cloned site may come from the copy. */
 function twoMachines({ member }: Facts): Finding {
   const message = cloneProblem(member.site);
   return message === null ? null : ["failed", "cloned", message];
@@ -162,12 +163,12 @@ function failedVersion({ member, items, context }: Facts): Finding {
   const words =
     siteExplanation(member, bundle, digest) ??
     whyNotStarted(member, bundle) ??
-    // A rollback that is stuck runs another version than the one that failed.
+    // If a rollback is stuck, the site runs a different version from the one that failed.
     member.site.refusals?.findLast((refusal) => refusal.bundle === bundle)?.words;
   return ["failed", "failed", words ?? `failed or refused a version of ${bundle}`];
 }
 
-/** A failure counts while the site should still run that revision, and does not. */
+/** A failure counts as long as the failed revision is assigned to the site and is not running. */
 function failedAssignment(
   { id, site, assigned }: FleetMember,
   { runs }: ConditionContext,
@@ -176,9 +177,9 @@ function failedAssignment(
     const item = itemOf(site, bundle);
     if (item !== undefined && isReportOf(item, wanted)) continue;
     const obstacle = obstacleOf(site, bundle, wanted);
-    // A site that is ahead runs what a person gave it.
+    // A site that is ahead has not failed, because it runs a version that a person gave it.
     const refuses = obstacle?.kind === "refuses" && obstacle.reason !== "ahead";
-    // During a pause the site no longer names its refusal, but the run remembers it.
+    // During a pause, the site stops reporting its refusal, but the run remembers it.
     const hasRefused =
       obstacle?.reason === "ended" &&
       runs.some(({ run }) => run.id === wanted.run && run.sites.get(id)?.outcome === "failed");
@@ -230,7 +231,7 @@ function unhealthyObjects({ member, items }: Facts): Finding {
   return ["unhealthy", "objects", runningProblem({ ...item, blocked }) ?? `${item.bundle} is not healthy`];
 }
 
-/** It may last days, so it comes last and hides no problem of what runs meanwhile. */
+/** A delay may last for days, so this check comes last and does not hide any other problem. */
 function delayedUpdate({ member }: Facts): Finding {
   const [bundle] = Object.entries(member.assigned).find(([name, wanted]) => isDelayed(member.site, name, wanted)) ?? [];
   if (bundle === undefined) return null;

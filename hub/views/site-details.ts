@@ -12,14 +12,14 @@ import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 
 interface SiteFacts {
   member: FleetMember;
-  /** The newest ones of the site, newest first. */
+  /** Holds the site's most recent events, newest first. */
   events: readonly StoredEvent[];
-  /** By short digest. */
+  /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
   bundles: Snapshot["bundles"];
-  /** That may still assign something, oldest first. */
+  /** Holds the runs that may still assign a version, oldest first. */
   runs: readonly RunSnapshot[];
-  /** The newest changes of its connection, oldest first. */
+  /** Holds the most recent changes of the site's connection, oldest first. */
   changes: readonly ConnectionChange[];
   now: number;
 }
@@ -50,7 +50,10 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
   };
 }
 
-/** Of the running and the failed version. The site decides, so an unknown one is not listed. */
+/**
+ * Lists the running and the failed version if they do not allow logs at this site. A version that
+ * the hub does not know is not listed, because the site makes the final decision.
+ */
 function withoutLogs({ bundle, digest, failed }: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
   const digests = [...(bundles.get(bundle)?.values() ?? [])].flatMap((version) => {
     if (version.kind !== "accepted" || version.logSites === undefined) return [];

@@ -3,7 +3,9 @@ import type { FactsView, MachineWarning } from "../common/contract/facts.ts";
 import { clockText, nodeState } from "../common/texts/facts-text.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
 
-/** The error also has the time that a report was on its way. */
+/**
+ * The limit is generous, because the measured error includes the time that a report is in transit.
+ */
 const WRONG_CLOCK_SECONDS = 120;
 const CERTIFICATE_SOON_MS = 30 * 86_400_000;
 
@@ -12,7 +14,7 @@ export interface Warning {
   message: string;
 }
 
-/** Undefined where the site has reported none. `now`: the hub's clock, ms. */
+/** Returns undefined if the site has reported no facts. `now` is the hub's time in ms. */
 export function factsView(member: FleetMember, now: number): FactsView | undefined {
   const { report } = member.site;
   if (report?.body.facts === undefined) return undefined;
@@ -20,7 +22,7 @@ export function factsView(member: FleetMember, now: number): FactsView | undefin
   return { ...facts, clockErrorSeconds: clockError(report), root, warnings: machineWarnings(member, now) };
 }
 
-/** Also of an offline site, by its last report. None for a retired one. */
+/** An offline site keeps the warnings of its last report. A retired site has no warnings. */
 export function machineWarnings({ site: { report }, retired }: FleetMember, now: number): Warning[] {
   if (report?.body.facts === undefined || retired === true) return [];
   const { facts } = report.body;
@@ -39,7 +41,9 @@ export function nodeProblem({ nodes }: SiteFacts): string | null {
   return troubled.map((node) => `node ${node.name} is ${nodeState(node)}`).join(", ") || null;
 }
 
-/** The agent's volume is mostly on the disk of a node, and is then not named a second time. */
+/**
+ * The agent's volume is usually on a node's disk, so it is named only if no node's disk is full.
+ */
 export function diskProblem({ nodes, diskFree }: SiteFacts): string | null {
   const ofDisk = (owner: string, free = 100) =>
     free < LOW_DISK ? [`the disk of ${owner} is nearly full: ${describeDisk(free)}`] : [];
@@ -54,7 +58,7 @@ function certificateProblem({ certificateEnds }: SiteFacts, now: number): string
   return `a certificate of its API server or kubelets ${leftMs > 0 ? "ends" : "ended"} at ${certificateEnds}`;
 }
 
-/** Seconds, in whole minutes. */
+/** Returns how far the site's clock is ahead, in seconds, truncated to whole minutes. */
 function clockError({ body, at }: NonNullable<Site["report"]>): number {
   return 60 * Math.trunc((Date.parse(body.at) - at) / 60_000) || 0;
 }

@@ -8,7 +8,7 @@ type BundleDetails = SiteDetails["bundles"][number];
 
 const FAILURE_KINDS: ReadonlySet<string> = new Set(["failed", "reverting", "refused", "prepared"]);
 
-/** What ran at a site, newest first, from its events in the same order. */
+/** Returns the versions that a site has run. Both `events` and the result are newest first. */
 export function pastVersions(
   events: readonly StoredEvent[],
   bundle: string,
@@ -25,7 +25,10 @@ export function pastVersions(
   return history;
 }
 
-/** The newest event that says why a version of the bundle does not run. Waiting is no failure. */
+/**
+ * Returns the newest event that says why a version of the bundle does not run. An event about
+ * waiting does not count as a failure.
+ */
 export function lastFailure(
   events: readonly StoredEvent[],
   bundle: string,

@@ -16,19 +16,19 @@ import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "./version-
 
 export interface SiteQuery {
   selector: LabelSelector;
-  /** Empty: all. */
+  /** An empty list selects all conditions. */
   conditions: readonly Condition[];
-  /** Only sites that run this bundle, or should. With `version`: that run it now. */
+  /** Selects the sites that run this bundle or should. With `version`, they must be running it. */
   bundle?: string | undefined;
   version?: string | undefined;
-  /** Only sites that run a version with this image. */
+  /** Selects the sites that run a version with this image. */
   image?: string | undefined;
-  /** Only sites where a bundle is not where it should be. */
+  /** Selects the sites at which a bundle is not in the desired state. */
   waiting: boolean;
-  /** Label that groups the counts. */
+  /** The counts are grouped by this label. */
   by?: string | undefined;
   limit: number;
-  /** Only sites after this one. */
+  /** The page starts after the site with this id. */
   cursor?: string | undefined;
 }
 
@@ -38,7 +38,7 @@ interface Found extends SiteCondition {
   member: FleetMember;
 }
 
-/** All sites are filtered and counted, but only those of the page get a view. */
+/** All sites are filtered and counted, but views are built only for the sites on the page. */
 export function siteList(snapshot: Snapshot, connections: Connections, query: SiteQuery): SiteList {
   const { selector, conditions, waiting, cursor = "", limit, by } = query;
   const context = conditionContext(snapshot);
@@ -62,12 +62,12 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   };
 }
 
-/** A bundle that the site neither runs nor is assigned has no row, and so no `why`. */
+/** The cause is checked too, because a missing bundle has no row that could have a `why`. */
 function isBehind(cause: SiteCondition["cause"]): boolean {
   return cause?.code === "missing" || cause?.code === "updating" || cause?.code === "delayed";
 }
 
-/** Makes the row of a site. */
+/** Returns a function that builds the row of a site. */
 export function siteRows(snapshot: Snapshot, connections: Connections): (member: FleetMember) => SiteRow {
   const context = siteContext(snapshot, connections);
   const readsLabels = digestsWith("readsLabels", snapshot);
@@ -116,7 +116,7 @@ function countConditions(sites: readonly Found[]): Pick<SiteList, "total" | "con
   return { total: sites.length, conditions };
 }
 
-/** By value; sites without the label come last. */
+/** The groups are sorted by value, and sites without the label come last. */
 function groupByLabel(sites: readonly Found[], label: string): NonNullable<SiteList["groups"]> {
   const groups = Map.groupBy(sites, ({ member: { labels } }) =>
     Object.hasOwn(labels, label) ? (labels[label] ?? null) : null,

@@ -4,7 +4,7 @@ import type { Failure, RunStatus, SiteNote, SiteSample } from "../common/contrac
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 
-/** What people must know of a site in a run, and the gates do not need. */
+/** Returns details about a site in a run that people need to know, but that no gate depends on. */
 export type NoteOf = (site: Pick<Failure, "site" | "outcome">) => { note?: SiteNote; node?: string };
 
 export function siteNotes(bundle: string, members: ReadonlyMap<string, FleetMember>): NoteOf {
@@ -30,7 +30,7 @@ export function siteNotes(bundle: string, members: ReadonlyMap<string, FleetMemb
   };
 }
 
-/** The status with notes at the sites that it waits for. */
+/** Adds notes to the sites that the status names. */
 export function withNotes(status: RunStatus, noteOf: NoteOf): RunStatus {
   const noted = ({ count, first }: SiteSample) => ({
     count,

@@ -17,7 +17,7 @@ export function siteObjectList(site: string, answer: ObjectsAnswer): SiteObjectL
   return { site, at: formatTimestamp(answer.at), missing: null, bundles };
 }
 
-/** `object`: `apps/v1 Deployment shop/till`. */
+/** `object` has the form `apps/v1 Deployment shop/till`. */
 function objectView({ object, health, reason, drift, pods }: SiteObject): ObjectView {
   const [apiVersion = "", kind = "", path = ""] = object.split(" ");
   const slash = path.indexOf("/");

@@ -21,12 +21,12 @@ import { describeStatus } from "../rollout/run-status.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
 
-/** Why a bundle is not where it should be at a site; null where it is. */
+/** Says why a bundle is not in the desired state at a site, or returns null if it is. */
 export type ReasonOf = (bundle: BundleView, site: SiteView) => string | null;
 
 /**
- * Finds the run that decides about a bundle, and its facts for the sentence. `runs`: those that may
- * still assign something, oldest first.
+ * Returns a function that finds the run responsible for a bundle at a site, and explains the site's
+ * state in that run. `runs` holds the runs that may still assign a version, oldest first.
  */
 export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Run[] = []): ReasonOf {
   const newestFirst = runs.toReversed().map(({ run, status, openWave }) => ({
@@ -39,7 +39,8 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
         : describeStatus(status).replace(/\.$/, ""),
     excluded: new Map(run.plan.left.flatMap(({ site, why }) => (run.sites.has(site) ? [] : [[site, why]]))),
     isKeeping: "keeping" in status,
-    // In a rollback, a site should run what it ran before, which is assigned to it.
+    // In a rollback, the site's previous version is assigned to it, so the assignment explains its
+    // state.
     isRollback: run.phase.kind === "reverting" || run.phase.kind === "reverted",
   }));
   return (reported, site) => {
@@ -62,7 +63,7 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const progress = run.sites.get(site.id);
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
     const codeText = progress?.code == null ? null : CODE_TEXT[progress.code];
-    // The words of the site say more than a code, if they are about this version.
+    // The site's own message says more than an error code, provided that it is about this version.
     const ownWords = blocked !== undefined || bundle.digest === digest ? bundle.waitingOn : null;
     const cause =
       progress?.why ??
@@ -89,7 +90,9 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
   };
 }
 
-/** For a site that no run is about to move, and that runs a version which any run has reverted. */
+/**
+ * Explains that a site stays on a version that a run has reverted, if no run is about to move it.
+ */
 export function revertedReasons(snapshot: Snapshot): (member: FleetMember, bundle: BundleView) => string | null {
   const history = historyOf(allRuns(snapshot).filter(({ revert, lifts }) => (revert ?? lifts) !== undefined));
   return ({ assigned, retired }, { bundle, digest, values }) => {
@@ -104,7 +107,7 @@ function wasSentBack(progress: SiteProgress | undefined): boolean {
   return progress?.outcome === "ineligible" && progress.code === "rollback" && progress.notReady !== true;
 }
 
-/** Null unless the site is on its way back. One that cannot go back has that as its cause. */
+/** Returns null unless the site is rolling back. If a site cannot roll back, its cause says so. */
 function reasonInRollback(run: Run, bundle: BundleView, site: SiteView): string | null {
   const progress = run.target.bundle === bundle.bundle ? run.sites.get(site.id) : undefined;
   if (progress?.returnTo == null || progress.outcome === "reverted" || progress.outcome === "ahead") return null;

@@ -16,11 +16,13 @@ import { isForOtherSites, wantedRefusals } from "./wanted-refusals.ts";
 
 export interface SiteContext extends ConditionContext {
   root: RootDocument | null;
-  /** By short digest. */
+  /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
-  /** Short digests of the versions that remove their bundle. */
+  /** Holds the short digests of the versions that remove their bundle. */
   removals: ReadonlySet<string>;
-  /** By site; null for a site that is connected without a proof of its identity. */
+  /**
+   * Holds each site's connection, or null if the site is connected without proof of its identity.
+   */
   connections: ReadonlyMap<string, SiteConnection | null>;
 }
 
@@ -133,7 +135,10 @@ function blockedView({ site, assigned }: FleetMember, bundle: string): BundleVie
   return isAssigned || itemOf(site, bundle) !== undefined ? blocked : undefined;
 }
 
-/** A run also counts a site as `ahead` that another rollout has given an older version. */
+/**
+ * The versions are compared again, because a run also counts a site as `ahead` if another rollout
+ * has given it an older version.
+ */
 function aheadOf(bundle: string, { id, site }: FleetMember, runs: readonly RunSnapshot[]): BundleView["ahead"] {
   const ahead = runs.findLast(({ run: { target, sites } }) => {
     if (target.bundle !== bundle || sites.get(id)?.outcome !== "ahead") return false;

@@ -2,17 +2,19 @@ import type { SiteView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { type SiteContext, siteView } from "./site-view.ts";
 
-/** Time alone changes a view too: a site that was silent for minutes becomes offline. */
+/** A view expires, because time alone can change it. For example, a silent site becomes offline. */
 const MAX_AGE_MS = 60_000;
 
 interface Entry {
   view: SiteView;
   at: number;
-  /** All that the view was made from. */
+  /** Holds everything that the view was built from. */
   inputs: readonly unknown[];
 }
 
-/** Makes the view of a site again only if something that it shows may have changed. */
+/**
+ * Caches the views of sites, and rebuilds a view only if something that it shows may have changed.
+ */
 export class SiteViews {
   private readonly entries = new WeakMap<FleetMember, Entry>();
   private context: SiteContext | null = null;
@@ -34,7 +36,9 @@ export class SiteViews {
     return view;
   }
 
-  /** Keeps an equal text, because one string is compared faster than two. */
+  /**
+   * Keeps the old string if the new one is equal, because comparing a string with itself is faster.
+   */
   private setContext(context: SiteContext): void {
     this.context = context;
     const versions = JSON.stringify([...context.versions]);

@@ -26,73 +26,81 @@ import type { AvailableVerbs } from "../rollout/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../store/store.ts";
 import type { HubProblem } from "./hub-problems.ts";
 
-/** The hub's state as of the last commit. It is shared, so nothing in it may be changed. */
+/**
+ * Holds the hub's state as of its last write to the store. It is shared, and must not be changed.
+ */
 export interface Snapshot {
   fleet: string;
-  /** The hub's clock, ms. */
+  /** This is the time on the hub's clock, in ms. */
   now: number;
-  /** The newest root; null before the first. */
+  /** This is the newest root, or null if the hub has not read one yet. */
   root: RootDocument | null;
-  /** Sites with a verified record, in no order. */
+  /** Holds the sites with a verified record, in no particular order. */
   members: readonly FleetMember[];
-  /** Runs with their sites. Those of a rollout have the oldest first. */
+  /** Holds the runs with their sites. The runs of each rollout are sorted oldest first. */
   runs: readonly RunSnapshot[];
-  /** Summaries of all older runs. */
+  /** Holds summaries of all older runs. */
   archive: readonly ArchivedRun[];
   rollouts: readonly SeenRollout[];
-  /** Versions in the fleet repository, by bundle and version; empty until it was read. */
+  /** Holds the published versions by bundle and name. It is empty until the repository is read. */
   bundles: RepositoryState["bundles"];
-  /** Null until the fleet repository was read. */
+  /** This is null until the fleet repository has been read. */
   rolloutFiles: RepositoryState["rollouts"];
-  /** Commits of `main` up to which the rollout files were processed, the newest first. */
+  /** Lists the commits of `main` whose rollout files have been processed, newest first. */
   mainCommits: RepositoryState["mainCommits"];
-  /** Left out where the fleet is not paused. */
+  /** This is left out if the fleet is not paused. */
   paused?: FleetPause;
   freezes?: readonly Freeze[];
-  /** Why a restored hub starts nothing yet. */
+  /** Says why a restored hub starts nothing yet. */
   restored?: string;
-  /** Sites with a connection to this hub now. Left out: their stored presence counts. */
+  /** Holds the sites connected to this hub. If it is left out, their stored presence is used. */
   connected?: Pick<ReadonlySet<string>, "has">;
-  /** Of the hub itself. */
+  /** Lists the problems of the hub itself. */
   problems?: readonly HubProblem[];
 }
 
-/** Oldest first. */
+/** Returns the archived and the current runs, oldest first. */
 export function allRuns({ runs, archive }: Pick<Snapshot, "runs" | "archive">): AnyRun[] {
   return oldestFirst([...archive, ...runs.map(({ run }) => run)]);
 }
 
 export interface RunSnapshot extends AvailableVerbs {
   run: Run;
-  /** What it waits for, as of its last step. */
+  /** Says what the run is waiting for, as of its last evaluation. */
   status: RunStatus;
-  /** Left out for an archived run. */
+  /** This is left out for an archived run. */
   blockers?: readonly Blocker[];
-  /** Left out where no site prepares it. */
+  /** This is left out if no site prepares the run's version. */
   preview?: Preview;
 }
 
-/** `missing`: why there are none, as a sentence. `at`: when the site answered, ms. */
+/**
+ * `missing` is a sentence that says why there are no objects. `at` is when the site answered, in
+ * ms.
+ */
 export type ObjectsAnswer = { objects: SiteObjects; at: number } | { missing: string };
 
-/** The hub as the API uses it, implemented by the engine. */
+/** The API uses the hub through this interface, which the engine implements. */
 export interface HubPort {
   read(): Snapshot;
-  /** The same, with one page of the newest wanted runs moved from `archive` to `runs`. */
+  /** Is like `read`, but moves one page of the newest wanted runs from `archive` to `runs`. */
   readWithArchived(isWanted: (run: ArchivedRun) => boolean): Promise<Snapshot>;
-  /** Calls back after each commit. Returns a function that ends it. */
+  /** Calls `onChange` after each write to the store. Returns a function that unsubscribes. */
   subscribe(onChange: () => void): () => void;
-  /** What a run would change at the sites that reported this hash; null where it is not stored. */
+  /** Returns what a run would change at the sites with this hash, or null if that is not stored. */
   diff(run: string, hash: string): Promise<Diff | null>;
-  /** What a rollback of the run would do, at all or at these sites; null for an archived run. */
+  /**
+   * Returns what a rollback of the run would do at all sites, or only at `sites`. Returns null for
+   * an archived run.
+   */
   previewRollback(run: string, sites?: Pick<ReadonlySet<string>, "has">): RollbackPreview | null;
-  /** Newest first. `before` is a row number for paging. */
+  /** Returns the newest events first. `before` is a row number for paging. */
   events(query: { site?: string; before?: number; limit: number }): Promise<StoredEvent[]>;
-  /** The owner of the token with this SHA-256. */
+  /** Returns the owner of the token with this SHA-256 hash. */
   findPerson(hash: string): Promise<Person | null>;
-  /** The newest changes of the connection of a site, oldest first. */
+  /** Returns the most recent changes of a site's connection, oldest first. */
   connectionChanges(site: string): Promise<ConnectionChange[]>;
-  /** Asks the site, once for all who want to know at the same time. */
+  /** Asks the site for its objects. Concurrent callers share one request. */
   objects(site: string): Promise<ObjectsAnswer>;
   /** Stores the request in the audit log, and then asks the site. The answer is not stored. */
   logs(command: LogCommand): Promise<SiteLogs>;
@@ -100,12 +108,14 @@ export interface HubPort {
   repair(command: RepairCommand): Promise<RepairOutcome>;
   pollRepository(): void;
   /**
-   * Carries out a command, and resolves with its run once that is stored. Throws `not-found` for an
-   * unknown run, and `usage` with the reason where the run does not allow the verb.
+   * Carries out a command, and resolves with its run once the run is stored. Throws `not-found` for
+   * an unknown run, and `usage` with the reason if the run does not allow the verb.
    */
   act(command: RunCommand): Promise<Run & Repeatable>;
-  /** Resolves with what was done, in words. Throws `not-found`, and `usage` with the reason. */
+  /**
+   * Resolves with a message about what was done. Throws `not-found`, or `usage` with the reason.
+   */
   actOnSite(command: SiteCommand): Promise<string>;
-  /** Throws `usage` with the reason. */
+  /** Throws `usage` with the reason if the command is not possible. */
   actOnFleet(command: FleetCommand): Promise<FleetCommandResult>;
 }

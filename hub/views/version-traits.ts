@@ -1,4 +1,4 @@
-/** What follows for the lists of the hub from the content of published versions. */
+/** This module derives facts for the hub's lists from the content of published versions. */
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
@@ -7,7 +7,7 @@ import { hasPause, type Run } from "../rollout/run.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** Short digests of the published versions with a trait. */
+/** Returns the short digests of the published versions that have this trait. */
 export function digestsWith(trait: "removes" | "readsLabels", { bundles }: Pick<Snapshot, "bundles">): Set<string> {
   const versions = [...bundles.values()].flatMap((each) => [...each.values()]);
   return new Set(
@@ -15,7 +15,7 @@ export function digestsWith(trait: "removes" | "readsLabels", { bundles }: Pick<
   );
 }
 
-/** The site has committed a version that removes the bundle, and should run no other. */
+/** Whether the site has committed a version that removes the bundle, and should run no other. */
 export function hasRemoved(member: FleetMember, bundle: string, removals: ReadonlySet<string>): boolean {
   const item = itemOf(member.site, bundle);
   if (item?.state !== "committed" || !removals.has(item.digest)) return false;
@@ -23,7 +23,7 @@ export function hasRemoved(member: FleetMember, bundle: string, removals: Readon
   return assigned === undefined || removals.has(shortenDigest(assigned.digest));
 }
 
-/** Bundles whose last runs have removed them, and that no site in service has any more. */
+/** Returns the bundles that their last runs have removed, and that no active site still has. */
 export function removedBundles(snapshot: Pick<Snapshot, "bundles" | "runs" | "members">): Set<string> {
   const removals = digestsWith("removes", snapshot);
   const lastRuns = new Map(snapshot.runs.map(({ run }) => [run.rollout, run]));
@@ -39,8 +39,8 @@ export function removedBundles(snapshot: Pick<Snapshot, "bundles" | "runs" | "me
 }
 
 /**
- * Records below this number may have other values for the bundle than the newest one. A hub that
- * has not seen the earlier records cannot tell.
+ * Returns the number below which site records may have other values for the bundle than the newest
+ * record. A hub that has not seen the earlier records assumes that their values differ.
  */
 export function valuesMayDifferBefore(member: FleetMember, bundle: string): number {
   const hasValues = [member.sets, member.recordFloors].some((byBundle) => Object.hasOwn(byBundle ?? {}, bundle));
@@ -56,8 +56,9 @@ export function getsOtherValuesOnResume(run: Run, member: FleetMember): boolean 
 }
 
 /**
- * A site keeps the objects that it rendered with an older record. Null where the version reads
- * nothing of a record, or where the hub has seen that its values are still the same.
+ * Explains that a site may still run objects that it rendered with an older site record. Returns
+ * null if the version uses nothing from the record, or if the hub knows that the values are
+ * unchanged.
  */
 export function outdatedReason(
   member: FleetMember,

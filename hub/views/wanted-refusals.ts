@@ -8,7 +8,8 @@ type Refused = NonNullable<Report["refused"]>[number];
 
 /**
  * A site checks all new versions of the bundles that its record allows, and reports those that it
- * refuses. Only these concern it: what it runs, is assigned, or is asked to prepare.
+ * refuses. Returns only the refusals that matter, which are those of a version that the site runs,
+ * is assigned, or is asked to prepare.
  */
 export function wantedRefusals(member: FleetMember): Refused[] {
   return (member.site.report?.body.refused ?? []).filter((refused) => {
@@ -19,7 +20,10 @@ export function wantedRefusals(member: FleetMember): Refused[] {
   });
 }
 
-/** The version is out of scope, and the site was not told to run it. Nothing is wrong with it. */
+/**
+ * Whether the site refused the version only because it is out of scope and not assigned there. Such
+ * a refusal is not a problem.
+ */
 export function isForOtherSites(member: FleetMember, refused: Refused): boolean {
   return refused.code === "scope" && !isAssigned(member, refused);
 }

@@ -39,7 +39,7 @@ export function fleetStatusCommand(context: CliContext): Command {
     const ending = endingSoon(Date.parse(status.now), joins.batches, metrics, hub.certificateEndsAt);
     if (wantsData(options.output)) return context.printData({ ...status, attention, ending });
     context.print(describeHealth(status.health), "", attention.length === 0 ? "nothing needs you" : "needs you:");
-    // These are no table, because a terminal would cut the sentences that say what to do.
+    // The items are not printed as a table, because a table would cut off the advice.
     context.print(
       attention.flatMap(({ title, reason, next }) => [`  ${title}`, `    ${reason}`, ...(next ? [`    ${next}`] : [])]),
     );
@@ -76,20 +76,20 @@ export interface FleetStatus {
   root: number;
   sites: number;
   health: HealthCounts;
-  /** Sites by condition, without zeros. */
+  /** Counts the sites by condition. Conditions without a site are left out. */
   conditions: Record<string, number>;
-  /** Why people paused all rollouts; null where they did not. */
+  /** Says who paused all rollouts and why, or is null if the fleet is not paused. */
   paused: string | null;
-  /** Pauses with dates that have not ended. */
+  /** Lists the freezes that are in effect or planned. */
   freezes: FreezeView[];
-  /** What runs where: the most sites first. */
+  /** Counts the sites that run each version. Within a bundle, the most common version is first. */
   versions: { bundle: string; version: string | null; sites: number }[];
   rollouts: {
     name: string;
     run: string | null;
     version: string | null;
     phase: RunView["phase"] | null;
-    /** How many sites of the run have the version, of all that are not retired. */
+    /** `done` of the run's `of` sites have the version. Retired sites are not counted. */
     done: number;
     of: number;
     status: string;

@@ -39,7 +39,10 @@ export function rolloutHistoryCommand(context: CliContext): Command {
   });
 }
 
-/** Oldest first. The hub keeps the start and the approvals longer than its events. */
+/**
+ * Returns what people did to the run, oldest first. The start and the approvals come from the run
+ * itself, because the hub keeps runs longer than events.
+ */
 function actionsOf(
   { id, startedAt, startedBy, reason, commit, approvals }: Run,
   events: readonly EventView[],

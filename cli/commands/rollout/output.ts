@@ -6,7 +6,7 @@ import { listFirst } from "../../../shared/list-first.ts";
 import { describeSuspension } from "../../../shared/messages/suspension.ts";
 import { formatTable } from "../../output/table.ts";
 
-/** Of sites with the same reason. */
+/** At most this many sites are named for each reason. */
 const LISTED_SITES = 3;
 
 export function runLine({ id, bundle, version, phase, words }: RunView): string {
@@ -14,7 +14,10 @@ export function runLine({ id, bundle, version, phase, words }: RunView): string 
   return `${id} ${bundle} ${version} ${beginsWithPhase ? phase + words.slice(phase.length) : `${phase}: ${words}`}`;
 }
 
-/** How the sites are now, what happened, and what to do. Older hubs tell only what happened. */
+/**
+ * Says how healthy the sites are, what happened, and what to do next. Older hubs send only what
+ * happened.
+ */
 function summaryLines(run: RunView): string[] {
   const { id, bundle, version, phase, health, words, next } = run;
   const head = health ? [`${id} ${bundle} ${version} ${phase}: ${describeHealth(health)}`, words] : [runLine(run)];
@@ -26,7 +29,7 @@ function summaryLines(run: RunView): string[] {
   ];
 }
 
-/** `revert`: the effect of that verb; null if it is not allowed now. */
+/** `revert` is what a revert would do, or null if the run cannot be reverted at the moment. */
 export function runDetails(run: RunView, revert: ReturnView | null, dryRun: readonly string[] = []): string[] {
   const { values, startedAt, since, left, verbs, waves } = run;
   const hubValues = Object.entries(values).map(([name, value]) => `${name}=${String(value)}`);
@@ -52,7 +55,7 @@ export function runDetails(run: RunView, revert: ReturnView | null, dryRun: read
   ];
 }
 
-/** A site with a note is counted by that. */
+/** A site that has a note is counted under the note instead of its outcome. */
 function outcomesText({ counts, sites }: Pick<WaveView, "counts" | "sites">): string {
   const all = new Map<string, number>(Object.entries(counts));
   for (const { outcome, note } of sites) {
@@ -62,7 +65,7 @@ function outcomesText({ counts, sites }: Pick<WaveView, "counts" | "sites">): st
   return [...all].flatMap(([word, count]) => (count === 0 ? [] : `${count} ${word}`)).join(", ");
 }
 
-/** Why sites failed or are not ready. A hub of version 0.1.0 does not send this. */
+/** Says why sites failed or are not ready. A hub of version 0.1.0 does not send `reasons`. */
 function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): string[] {
   return reasons.map(({ code, words, sites, first }) => {
     return `${listFirst(first, first.length, sites)}: ${code}: ${words}`;

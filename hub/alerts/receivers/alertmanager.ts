@@ -1,10 +1,13 @@
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { Notification } from "../notification.ts";
 
-/** Alertmanager forgets an alert that is not repeated: its documentation asks for 30 s to 3 min. */
+/**
+ * Alertmanager forgets an alert that is not repeated. Its documentation asks for a repeat every 30
+ * s to 3 min.
+ */
 export const REPEAT_MS = 60_000;
 const VALID_MS = 5 * REPEAT_MS;
-/** These can wait for working hours. All other kinds are critical. */
+/** Alerts of these kinds can wait for working hours. All other kinds are critical. */
 const WARNINGS: ReadonlySet<string> = new Set([
   "approval",
   "refused",
@@ -16,7 +19,9 @@ const WARNINGS: ReadonlySet<string> = new Set([
   "kubeCertificate",
 ]);
 
-/** For `POST /api/v2/alerts`. The labels identify the alert, so they never change. */
+/**
+ * Returns the body for `POST /api/v2/alerts`. The labels identify an alert, and must not change.
+ */
 export function alertmanagerAlerts(
   { id, kind, fleet, title, lines, since, endedAt, page }: Notification,
   now: number,

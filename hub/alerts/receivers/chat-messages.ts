@@ -1,10 +1,13 @@
 import type { Notification } from "../notification.ts";
 
-/** For an incoming webhook: https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks */
+/**
+ * Returns the body for an incoming webhook. See
+ * https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks.
+ */
 export function slackMessage({ fleet, title, lines, page }: Notification): object {
   const text = (words: string) => ({ type: "section", text: { type: "plain_text", text: escapeSlack(words) } });
   return {
-    // For notifications and screen readers.
+    // Slack uses this text for notifications and screen readers.
     text: escapeSlack(`${fleet}: ${title}`),
     blocks: [
       { type: "header", text: { type: "plain_text", text: escapeSlack(`${fleet}: ${title}`).slice(0, 150) } },
@@ -14,14 +17,17 @@ export function slackMessage({ fleet, title, lines, page }: Notification): objec
   };
 }
 
-/** So that `<!channel>` in the words of a site calls no people, and `<url|text>` is no link. */
+/**
+ * Escaping keeps a site's message from notifying people with `<!channel>`, and from adding a link
+ * with `<url|text>`.
+ */
 function escapeSlack(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
 }
 
 /**
- * For the trigger "When a Teams webhook request is received" of Workflows: a message with an
- * adaptive card. A `TextRun` shows its text as it is; a `TextBlock` would read it as Markdown.
+ * Returns a message with an adaptive card for the Workflows trigger "When a Teams webhook request
+ * is received". It uses `TextRun`, because a `TextBlock` would interpret the text as Markdown.
  */
 export function teamsMessage({ fleet, title, lines, page, state }: Notification): object {
   const text = (words: string, style = {}) => ({

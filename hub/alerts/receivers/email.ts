@@ -8,7 +8,7 @@ import type { Receiver } from "./receiver.ts";
 
 const TIMEOUT_MS = 30_000;
 
-/** Throws `config` where a file cannot be read. */
+/** Throws `config` if the password file or the CA file cannot be read. */
 export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Receiver {
   const { server, from, to, ...access } = config;
   const { auth, ca } = readCredentials(access);
@@ -19,7 +19,7 @@ export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Recei
     host,
     port: Number(port) || (isSecure ? 465 : 587),
     secure: isSecure,
-    // Without TLS, the network between could read the password and drop the message.
+    // Without TLS, anyone on the network path could read the password or drop the message.
     requireTLS: !isSecure && !isPrivateHost(host),
     ...(auth !== undefined && "basic" in auth && { auth: { user: auth.basic.user, pass: auth.basic.password } }),
     tls: { ...(ca !== undefined && { ca }) },
@@ -29,7 +29,7 @@ export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Recei
     disableFileAccess: true,
     disableUrlAccess: true,
   });
-  /** By message: those who lack it, after the server has taken it for others. */
+  /** Lists, by message id, the recipients that the server deferred while it accepted the others. */
   const deferred = new Map<string, string[]>();
   return {
     name: "email",
@@ -65,12 +65,14 @@ export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Recei
   };
 }
 
-/** RFC 5321, 4.2.1: after 4xx the client tries again, and after 5xx it does not. */
+/** A client tries again after a 4xx reply, but not after a 5xx reply (RFC 5321, section 4.2.1). */
 function isPermanent(error: unknown): boolean {
   return error instanceof Error && "responseCode" in error && Number(error.responseCode) >= 500;
 }
 
-/** Plain text. The same message has the same id, so a mail program shows it once. */
+/**
+ * Returns a plain-text email. A repeated message has the same id, so mail programs show it once.
+ */
 export function emailOf(
   { id, state, fleet, title, lines, page }: Notification,
   from: string,

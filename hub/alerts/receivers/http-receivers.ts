@@ -17,7 +17,7 @@ export interface HttpEnvironment {
   proxy: ProxyEnv;
 }
 
-/** Throws `config` where a file cannot be read. */
+/** Throws `config` if a file that the configuration names cannot be read. */
 export function httpReceivers(config: AlertsConfig, environment: HttpEnvironment): Receiver[] {
   const { webhook, slack, teams, alertmanager } = config;
   return [
@@ -28,7 +28,7 @@ export function httpReceivers(config: AlertsConfig, environment: HttpEnvironment
   ];
 }
 
-/** Signed as GitHub signs its webhooks: HMAC-SHA256 of the body. */
+/** Signs each request as GitHub signs its webhooks, with an HMAC-SHA256 of the body. */
 function webhookReceiver(
   { url, secretFile, caFile }: NonNullable<AlertsConfig["webhook"]>,
   environment: HttpEnvironment,
@@ -46,7 +46,7 @@ function webhookReceiver(
   };
 }
 
-/** The address of such a webhook is its password, so it is in a file and in no message. */
+/** The URL of a chat webhook works as its password, so it is read from a file and never printed. */
 function chatReceiver(
   name: "slack" | "teams",
   urlFile: string,

@@ -20,13 +20,13 @@ export interface AttentionItem {
   sign: Pick<Label, "tone" | "icon">;
   title: string;
   reason: string;
-  /** What a person can do about it, where the hub knows that. */
+  /** Says what a person can do about the item, if the hub knows. */
   next?: string | undefined;
   since: string | null;
   href: string;
 }
 
-/** The text follows the number of sites. */
+/** Each text follows a number of sites, as in "3 sites with a wrong clock". */
 const SITE_STATES = [
   ["failed", "failed"],
   ["unhealthy", "with unhealthy objects"],
@@ -44,7 +44,7 @@ const SITE_STATES = [
   ["flagged", "running a version that the root no longer accepts"],
   ["ahead", "with a newer version than the rollout"],
 ] as const satisfies readonly (readonly [SiteState, string])[];
-/** By code. Sites with such a cause have a line of their own, and not that of their condition. */
+/** Sites with one of these causes get an item for the cause instead of one for their condition. */
 const SITE_CAUSES: ReadonlyMap<string, string> = new Map<SiteCause, string>([
   ["cloned", "with a copied disk"],
   ["storage", "with a disk that cannot be written"],
@@ -60,7 +60,10 @@ const MAX_ALARMS = 5;
 const BAD = { tone: "bad", icon: "cross" } as const satisfies { tone: string; icon: IconName };
 const WAITING = { tone: "moving", icon: "clock" } as const satisfies { tone: string; icon: IconName };
 
-/** The most urgent first. Offline sites are not in the list, because being offline is normal. */
+/**
+ * Returns what needs a person's attention, most urgent first. Offline sites are not listed, because
+ * being offline is normal.
+ */
 export function attentionItems(fleet: FleetView, machines: readonly WaitingMachine[]): AttentionItem[] {
   const byState = sitesByState(fleet.sites);
   const alarms = new Set(machines.flatMap(({ alarm }) => alarm ?? []));
@@ -110,7 +113,7 @@ function isSaidByCause(site: SiteView, state: SiteState): boolean {
   );
 }
 
-/** Rollout files that start no run. */
+/** Returns an item for each rollout file that the hub has refused. */
 export function refusedRollouts({ rollouts }: FleetView): AttentionItem[] {
   return rollouts.flatMap(({ name, refused }) => {
     if (refused === null) return [];
@@ -124,7 +127,10 @@ function runItem(run: RunView, text: string, sign: AttentionItem["sign"]): Atten
   return { key: run.id, sign, title, reason: run.words, next: run.next, since: run.since, href: runHref(run) };
 }
 
-/** One site: its page. Several: the list of them, with what most of them report. */
+/**
+ * The item gives the most common reason. It links to the site's page if there is only one site, and
+ * otherwise to the list of the sites.
+ */
 function sitesItem(state: SiteState, text: string, sites: readonly SiteView[]): AttentionItem {
   const [first, second] = sites;
   const title = `${formatCount(sites.length, "site")} ${text}`;

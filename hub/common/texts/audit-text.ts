@@ -1,7 +1,7 @@
 import { shortenDigestsIn } from "../../../shared/documents/short-digests.ts";
 import type { AuditList } from "../contract/people.ts";
 
-/** One line for each field that differs, such as `phase: rolling → paused`. */
+/** Returns one line for each field that has changed, such as `phase: rolling → paused`. */
 export function auditChanges({ before, after }: Pick<AuditList["entries"][number], "before" | "after">): string[] {
   return Object.entries(after ?? {}).flatMap(([name, value]) => {
     const [old, now] = [textOf(before?.[name]), textOf(value)];
@@ -10,7 +10,9 @@ export function auditChanges({ before, after }: Pick<AuditList["entries"][number
   });
 }
 
-/** The log stores the parts of a root as JSON texts. They are written out here. */
+/**
+ * The audit log stores the parts of a root as JSON strings, so these are parsed and formatted too.
+ */
 function textOf(value: unknown): string {
   if (Array.isArray(value))
     return value.map((item) => (isObject(item) ? `(${textOf(item)})` : textOf(item))).join(", ");
@@ -37,7 +39,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** `signedBy` becomes `signed by`. Names that people chose, such as those of keys, stay. */
+/** Turns a camel-case name such as `signedBy` into `signed by`. Any other name is unchanged. */
 function label(name: string): string {
   return /^[a-z]+(?:[A-Z][a-z]+)+$/.test(name)
     ? name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)

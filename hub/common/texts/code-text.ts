@@ -1,6 +1,6 @@
 import type { ErrorCode } from "../../../shared/errors.ts";
 
-/** What an error code means, for where a site has sent no message with it. */
+/** Explains each error code. These texts are shown if a site has sent a code without a message. */
 export const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
   "too-large": "a file or a message is too large",
   malformed: "a file is damaged, or has the wrong format",

@@ -3,10 +3,10 @@ import { describeDisk, type NodeFacts } from "../../../shared/messages/facts.ts"
 import type { FactsView } from "../contract/facts.ts";
 import { formatDuration } from "./labels.ts";
 
-/** What the nodes of a fleet can be searched and compared by. */
+/** People can search and compare the nodes of a fleet by these facts. */
 export const NODE_TRAITS = ["kubernetes", "os", "kernel", "architecture"] as const;
 
-/** Follows "is": `ready`, or what is wrong. */
+/** Returns `ready` or what is wrong with the node, as a text that can follow "is". */
 export function nodeState({ notReadySince, pressure }: NodeFacts): string {
   if (notReadySince !== undefined) return `not ready since ${notReadySince}`;
   return pressure === undefined ? "ready" : `under ${pressure.join(" and ")}`;
@@ -23,7 +23,7 @@ export function clockText(errorSeconds: number): string {
 
 const STAYS = `stays there if its volume does: run \`${SET_UP_FAILOVER}\` at the site`;
 
-/** The facts that are not of a single node. */
+/** Returns the facts about the whole site, as opposed to those about a single node. */
 export function siteFactRows(facts: FactsView): [title: string, text: string][] {
   const { moreNodes, agent, diskFree, certificateEnds, clockErrorSeconds, root, forbidden } = facts;
   return Object.entries({

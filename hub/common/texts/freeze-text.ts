@@ -1,16 +1,19 @@
 import type { FleetView, FreezeView } from "../contract/fleet.ts";
 
-/** `from 2026-12-20T00:00:00Z until 2027-01-04T00:00:00Z, by ada: holidays`. */
+/** For example: `from 2026-12-20T00:00:00Z until 2027-01-04T00:00:00Z, by ada: holidays`. */
 export function freezeText({ from, until, who, reason }: Omit<FreezeView, "hasBegun">): string {
   return `from ${from} until ${until ?? "a person resumes"}, by ${who}: ${reason}`;
 }
 
-/** `by ada: the tills do not print`. */
+/** For example: `by ada: the tills do not print`. */
 export function pauseText({ by }: NonNullable<FleetView["paused"]>): string {
   return by.map(({ who, reason }) => `by ${who}: ${reason}`).join("; ");
 }
 
-/** `fleet resume` ends freezes only where it has no other pause, and no restore, to end. */
+/**
+ * Returns the freezes that `fleet resume` would end. The command ends freezes only if there is
+ * neither another pause of the fleet nor a pause after a restore.
+ */
 export function freezesEndedByResume({
   paused,
   freezes = [],

@@ -3,7 +3,7 @@ import { formatCount, formatDuration } from "./labels.ts";
 
 type Away = { count: number };
 
-/** The arithmetic of the gate that the run waits for, a sentence for each number. */
+/** Explains the numbers at the gate that the run waits for, with one sentence for each number. */
 export function gateSentences(run: Pick<RunView, "because" | "waves">): string[] {
   const { because } = run;
   if ("offline" in because && because.partial) {
@@ -59,7 +59,9 @@ function notCounted({ offline, held, deferred }: { offline: Away; held: Away; de
   return present.length === 0 ? [] : [`Not counted: ${present.join(", ")}.`];
 }
 
-/** A wave stays `open` in a run that has stopped there. */
+/**
+ * Returns the state to show for a wave. The API still calls a wave `open` if its run has stopped.
+ */
 export function waveState({ phase }: Pick<RunView, "phase">, { state }: Pick<WaveView, "state">): string {
   if (state === "passed") return state;
   if (phase === "paused") return state === "open" ? "paused" : state;

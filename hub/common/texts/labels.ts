@@ -8,7 +8,7 @@ import type { SiteObjectList } from "../contract/site.ts";
 
 type Pod = SiteObjectList["bundles"][number]["objects"][number]["pods"][number];
 
-/** The meaning of a colour. Each colour is always combined with an icon and a text. */
+/** A tone is the meaning of a colour. A colour is always combined with an icon and a text. */
 export type Tone = "good" | "moving" | "bad" | "warn" | "away" | "unknown" | "none";
 
 export type IconName =
@@ -33,7 +33,7 @@ export interface Label {
   tone: Tone;
 }
 
-/** The most urgent first. */
+/** The conditions are ordered by urgency, with the most urgent first. */
 export const CONDITION = {
   failed: { text: "failed", icon: "cross", tone: "bad" },
   unhealthy: { text: "unhealthy", icon: "bang", tone: "bad" },
@@ -47,7 +47,10 @@ export const CONDITION = {
   retired: { text: "retired", icon: "dash", tone: "none" },
 } as const satisfies Record<Condition | "rolledBack" | "refused", Label>;
 
-/** The API calls a site `failed` also where it has rolled back or refused, and works well. */
+/**
+ * Adds `rolledBack` and `refused` to the API's conditions, because the API calls such a site
+ * `failed` even if its applications work.
+ */
 export type ShownCondition = keyof typeof CONDITION;
 
 export const WARNING = {
@@ -120,12 +123,12 @@ export const PHASE: Readonly<Record<RunView["phase"], Label>> = {
   superseded: { text: "superseded", icon: "ahead", tone: "away" },
 };
 
-/** A pause by a person is no failure, so it does not get the colour of one. */
+/** A pause by a person is not a failure, so it does not get the colour of a failure. */
 export function phaseLabel(run: Pick<RunView, "phase" | "because">): Label {
   return run.phase === "paused" && !hasFailed(run) ? { ...PHASE.paused, tone: "away" } : PHASE[run.phase];
 }
 
-/** A newer run supersedes each old one, so lists show how the run had ended before that. */
+/** Every old run is superseded in the end, so lists show how the run had ended before that. */
 export function resultLabel({ phase, result }: Pick<RunSummary, "phase" | "result">): Label {
   return result === "failed" ? CONDITION.failed : PHASE[result ?? phase];
 }
@@ -135,7 +138,7 @@ export function hasFailed({ because }: Pick<RunView, "because">): boolean {
   return because.kind === "paused" && [because.why, ...(because.also ?? [])].some(({ kind }) => kind !== "person");
 }
 
-/** Sorts failed runs first, then those that roll back, and keeps the order of the others. */
+/** Sorts failed runs first and runs that are rolling back second. The others keep their order. */
 export function failedFirst<T>(items: readonly T[], runOf: (item: T) => RunView | null | undefined): T[] {
   const rank = (run: RunView | null | undefined) => (run && hasFailed(run) ? 0 : run?.phase === "reverting" ? 1 : 2);
   return items.toSorted((a, b) => rank(runOf(a)) - rank(runOf(b)));
@@ -185,14 +188,17 @@ export function isPresentFailure(bundle: BundleView, digest: string | null): boo
   return failed?.digest === digest && isStillFailed(bundle) && (wanted !== null || state !== "reverted");
 }
 
-/** A site reports its last failure for ever, also after it went on to another version. */
+/**
+ * Whether the bundle's last failure still matters. A site keeps reporting that failure even after
+ * it has moved on to another version.
+ */
 export function isStillFailed(bundle: BundleView): boolean {
   const { wanted, state } = bundle;
   const isWanted = hasWantedFailed(bundle);
   return isWanted || ["reverting", "failed", "stuck"].includes(state) || (state === "reverted" && wanted === null);
 }
 
-/** `Running, 1 of 2 ready, 5 restarts`. */
+/** For example: `Running, 1 of 2 ready, 5 restarts`. */
 export function podText({ phase, ready, containers, restarts }: Pod): string {
   const counts = phase === "Succeeded" ? [] : [`${ready} of ${containers} ready`];
   return [phase, ...counts, ...(restarts === 0 ? [] : [formatCount(restarts, "restart")])].join(", ");
@@ -210,8 +216,8 @@ export function flagText(flag: BundleFlag, epoch: number | null): string {
 }
 
 /**
- * Whether the site knows the newest versions; null if that is unknown, for example because its last
- * report is old.
+ * Says whether the site knows the newest versions. Returns null if the hub cannot tell, for example
+ * because the last report is old.
  */
 export function headText({ head, withheld, synced, stale }: SiteView): string | null {
   if (withheld !== null) return `updates may be withheld since ${formatMinute(withheld)}`;
@@ -219,7 +225,7 @@ export function headText({ head, withheld, synced, stale }: SiteView): string | 
   return synced ? `up to date (head ${head})` : `head ${head}; clock not synced`;
 }
 
-/** `2026-11-02 08:00 UTC`. */
+/** For example: `2026-11-02 08:00 UTC`. */
 function formatMinute(time: string): string {
   return `${time.slice(0, 10)} ${time.slice(11, 16)} UTC`;
 }
@@ -228,7 +234,7 @@ export function ago(seconds: number): string {
   return seconds < 2 ? "now" : `${formatDuration(seconds)} ago`;
 }
 
-/** One unit, rounded down. */
+/** Formats a duration in a single unit, rounded down. */
 export function formatDuration(seconds: number): string {
   if (seconds < 120) return `${Math.floor(seconds)} s`;
   if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
@@ -236,17 +242,20 @@ export function formatDuration(seconds: number): string {
   return `${Math.floor(seconds / 86_400)} d`;
 }
 
-/** `1 site`, `3 sites`. */
+/** For example: `1 site` or `3 sites`. */
 export function formatCount(count: number, noun: string): string {
   return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** The text of an event without its code, which is shown before it. */
+/** Returns the message of an event without its error code, because the code is shown separately. */
 export function eventText({ code, words }: { code: string | null; words: string | null }): string | null {
   return code === null ? words : (words?.replace(new RegExp(`(^|: )${code}: `), "$1") ?? null);
 }
 
-/** The assigned revision has failed, and does not run. Another site record makes it another one. */
+/**
+ * Whether the assigned revision has failed and is not running. The same version with another site
+ * record is a different revision.
+ */
 export function hasWantedFailed({ failed, wanted, ...running }: BundleView): boolean {
   if (failed === null || wanted === null) return false;
   const isWanted = ({ digest, values, record }: Pick<BundleView, "digest" | "values" | "record">) =>

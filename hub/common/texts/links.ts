@@ -1,14 +1,14 @@
 import type { RunView } from "../contract/fleet.ts";
 import type { SiteState } from "./labels.ts";
 
-/** Addresses of the pages. The names in them are DNS labels, so they need no encoding. */
+/** These functions return paths in the web UI. Names are DNS labels, so they need no encoding. */
 
 export const siteHref = (site: string) => `/sites/${site}`;
 export const bundleHref = (bundle: string) => `/bundles/${bundle}`;
 export const rolloutHref = (rollout: string) => `/rollouts/${rollout}`;
 export const runHref = ({ rollout, id }: Pick<RunView, "rollout" | "id">) => `/rollouts/${rollout}/${id}`;
 
-/** The sites of the fleet with this state, or with this text in their id, labels or versions. */
+/** Links to the sites that have the state `is`, and `find` in their id, labels or versions. */
 export function sitesHref({ is, find }: { is?: SiteState; find?: string }): string {
   const query = new URLSearchParams({ ...(find !== undefined && { find }), ...(is !== undefined && { is }) });
   return `/?${query}#sites`;

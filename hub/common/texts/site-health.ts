@@ -2,8 +2,8 @@ import { isHealthy } from "../../../shared/messages/report.ts";
 import type { BundleState, BundleView, HealthCounts, SiteView } from "../contract/fleet.ts";
 
 /**
- * Answers the first question in an incident: do the applications at a site work right now? That
- * differs from its condition, because a site that has rolled back is `failed` and works well.
+ * Health answers the first question in an incident: do the site's applications work right now? It
+ * differs from the site's condition, which is `failed` even after a successful rollback.
  */
 export type Health = "healthy" | "updating" | "unhealthy" | "silent";
 

@@ -8,26 +8,29 @@ import { flagText, hasWantedFailed, headText, isStillFailed, type SiteWarning } 
 import { SITE_WARNINGS } from "./site-warnings.ts";
 
 /**
- * Why a site, or one of its bundles, is not as it should be: for the API, the page and `skerry`.
- * The sentences lack their subject, which is the site: `waits for wave rest of pos-3 ...`.
+ * This module explains why a site or one of its bundles is not in the desired state. The API, the
+ * web UI and `skerry` share these texts. Each text leaves out its subject, which is the site, as in
+ * `waits for wave rest of pos-3 ...`.
  */
 
-/** Why the hub has no fresh report. */
+/** These texts say why the hub has no recent report from a site. */
 export const SILENCE = {
   offline: "is not connected",
   never: "has never connected",
   stale: "is connected, but sends no reports",
 } as const;
 
-/** Why a site is not as it should be, and since when if that is known. */
+/** Says why a site is not in the desired state, and since when if that is known. */
 export interface Reason {
   text: string;
   since: string | null;
-  /** The warning that it explains; null for the condition of the site. */
+  /**
+   * Names the warning that this reason explains, or is null if it explains the site's condition.
+   */
   warning: SiteWarning | null;
 }
 
-/** These causes are explained by the bundles of the site, its connection or its facts. */
+/** The site's bundles, connection or machine facts already explain these causes. */
 const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set<SiteCause>([
   "failed",
   "offline",
@@ -38,12 +41,12 @@ const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set<SiteCause>([
   "node",
 ]);
 
-/** The cause, where nothing else in the view of the site shows it. */
+/** Returns the cause of the site's condition, unless another part of the site's view shows it. */
 export function ownCause({ cause }: Pick<SiteView, "cause">): NonNullable<SiteView["cause"]> | null {
   return cause == null || SHOWN_ELSEWHERE.has(cause.code) ? null : cause;
 }
 
-/** The most important first; empty for a site that is well. */
+/** Returns the most important reason first. The list is empty if nothing is wrong with the site. */
 export function reasonsOf(site: SiteView): Reason[] {
   const found: Reason[] = [];
   const add = (text: string | null | undefined, { since = null, warning = null }: Partial<Reason> = {}) => {
@@ -86,7 +89,7 @@ export function reasonsOf(site: SiteView): Reason[] {
   return found;
 }
 
-/** All that the site reports against the bundle. A suspension has a line of its own. */
+/** Returns all problems that the site reports for the bundle. A suspension is listed separately. */
 function bundleProblems(bundle: BundleView, isSuspended: boolean): string[] {
   const { failed, refused, blocked, images } = bundle;
   const problem = runningProblem(bundle);
@@ -105,16 +108,16 @@ function bundleProblems(bundle: BundleView, isSuspended: boolean): string[] {
 interface RunFacts {
   bundle: BundleView;
   site: SiteView;
-  /** That the run brings. */
+  /** This is the version that the run rolls out. */
   version: string;
   run: string;
   wave: string;
   isOpen: boolean;
-  /** What the run waits for. */
+  /** Says what the run is waiting for. */
   status: string;
-  /** Why the site does not run the version. */
+  /** Says why the site does not run the version. */
   cause: string | null;
-  /** The cause is a delay or a requirement that the owners have signed. */
+  /** Is true if the cause is a delay or a requirement that the bundle's owners have signed. */
   isSigned: boolean;
 }
 
@@ -138,7 +141,7 @@ const failed = ({ version, cause }: RunFacts) => failedWith(version, cause);
 const downloads = ({ version, bundle: { images } }: RunFacts): string | null =>
   images?.state === "downloading" ? `downloads the images of ${version}: ${images.message}` : null;
 
-/** By the outcome of the site in the run. */
+/** Explains for each outcome in a run why the site is not in the desired state. */
 export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => string | null>> = {
   pending: waits,
   ready: waits,
@@ -180,7 +183,9 @@ export function keepsReverted(version: string, run: string): string {
   return `stays on ${version}, which was reverted in run ${run}; release a fix`;
 }
 
-/** Null where the rollback has assigned `version` to the site. */
+/**
+ * Says why a site still waits in a rollback. Returns null once `version` is assigned to the site.
+ */
 export function reasonOnWayBack(
   outcome: SiteOutcome,
   version: string,
@@ -191,7 +196,7 @@ export function reasonOnWayBack(
   return outcome === "pending" ? `waits for its turn to go back to ${version}` : null;
 }
 
-/** Compares what runs with the assignment alone. */
+/** Explains how the running version differs from the assignment, without looking at any run. */
 export function reasonByAssignment(bundle: BundleView, site: SiteView): string | null {
   const { wanted, state, failed: last, refused, waitingOn } = bundle;
   const isSame = wanted?.digest === bundle.digest && wanted.values === bundle.values;

@@ -13,7 +13,7 @@ export function shownCondition(site: SiteView): ShownCondition {
   return bundles.some(hasWantedFailed) ? "rolledBack" : "refused";
 }
 
-/** None for a retired site. */
+/** A retired site has no warnings. */
 export function warningsOf({
   condition,
   barred,

@@ -4,15 +4,15 @@ import type { FleetView, ReturnView, RunView } from "../contract/fleet.ts";
 import { nextWave } from "./gate-text.ts";
 import { formatCount } from "./labels.ts";
 
-/** For the answer to a request that the hub had already. */
+/** This message is shown if the hub has already received the same request. */
 export const REPEATED_REQUEST =
   "nothing was changed, because you sent this request before; to send it once more, give another reason";
 
 const FAILED: readonly SiteOutcome[] = ["failed", "reverted", "timedOut"];
-/** These have not got the version yet. */
+/** Sites with these outcomes have not been given the version yet. */
 const WITHOUT: readonly SiteOutcome[] = ["pending", "preparing", "ready"];
 
-/** What will happen to all runs together. */
+/** Says what pausing or resuming the whole fleet will do. */
 export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paused">, verb: FleetVerb): string {
   const kinds = new Set(paused?.by.map(({ isFreeze }) => isFreeze === true));
   if (verb === "resume" && kinds.size > 1)
@@ -42,12 +42,11 @@ export function revertEffect({
   return alreadyBack === 0 ? moving : `${back} ${moving}`;
 }
 
-/** For people who are about to revert a run. */
 export function migrationWarning(sites: number): string {
   return `${formatCount(sites, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`;
 }
 
-/** What will happen to how many sites. `revert` asks the hub instead. */
+/** Says what a verb will do, and to how many sites. For `revert`, only the hub has the numbers. */
 export function verbEffect(run: RunView, verb: Verb): string {
   const countOf = (outcomes: readonly SiteOutcome[], waves = run.waves) =>
     waves.reduce(

@@ -5,11 +5,16 @@ type Request = JoinList["requests"][number];
 
 export interface WaitingMachine extends Pick<Request, "batch" | "firstSeen" | "lastSeen" | "address"> {
   statement: JoinStatement;
-  /** Why an operator must not accept it before they know which machine is right. */
+  /**
+   * Says why an operator must first find out which machine is the right one before accepting it.
+   */
   alarm: string | null;
 }
 
-/** One entry for each machine, those with an alarm first. The hub has checked each statement. */
+/**
+ * Returns one entry for each machine, starting with the machines that have an alarm. The hub has
+ * already checked each statement.
+ */
 export function waitingMachines({ requests }: JoinList): WaitingMachine[] {
   const machines = new Map<string, WaitingMachine>();
   for (const { request, ...rest } of requests) {

@@ -9,7 +9,7 @@ import { VersionPlot } from "../parts/version-plot.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { fleetView, hubMessages } from "../state/hub-stream.ts";
 
-/** Versions, who signed them, what they were built from, and where they run. */
+/** Lists a bundle's versions, who signed them, what they were built from, and where they run. */
 export function BundlePage({ name }: { name: string }) {
   const { data, refusal } = useHub<BundleDetails>(`/api/v1/bundles/${name}`, hubMessages.value);
   return (

@@ -22,7 +22,7 @@ const PROOF: Readonly<Record<Entry["by"], string>> = {
   none: "not signed in",
 };
 
-/** Who changed what, from where and why; the newest first. */
+/** Shows who changed what, from where and why, with the newest entry first. */
 export function AuditPage() {
   const before = Number(queryValue("before")) || null;
   const path = `/api/v1/audit?limit=${PAGE_ROWS}${before === null ? "" : `&before=${before}`}`;

@@ -10,18 +10,18 @@ import { hubMessages } from "../state/hub-stream.ts";
 import { hrefWith, queryValue, setQuery } from "../state/router.ts";
 
 const KINDS = Object.keys(EVENT_STYLE) as EventKind[];
-/** Values of `since` in the address, in hours. */
+/** The keys are the values of the query parameter `since`, in hours. */
 const SINCE = { "1": "the last hour", "12": "the last 12 hours", "24": "the last day", "168": "the last 7 days" };
 const PAGE_ROWS = 100;
 const MAX_ROWS = 200;
-/** The API gives at most this number at once. */
+/** The API returns at most this many events for one request. */
 const MOST = 1000;
 
 export function EventsPage() {
   const site = queryValue("site") ?? "";
   const text = queryValue("find") ?? "";
   const kind = queryValue("kind");
-  // A search looks at more events than a list shows.
+  // A search loads more events than the list shows.
   const hours = queryValue("since");
   const limit = text !== "" || kind !== null || hours !== null ? MOST : PAGE_ROWS;
   const before = Number(queryValue("before")) || null;
@@ -99,7 +99,7 @@ export function EventsPage() {
   );
 }
 
-/** For the request; empty for a value that the page does not offer. */
+/** Returns the `since` parameter for the API, or nothing if the page does not offer this value. */
 function sinceText(hours: string | null): string {
   if (hours === null || !Object.hasOwn(SINCE, hours)) return "";
   const start = new Date(Date.now() - Number(hours) * 3_600_000);

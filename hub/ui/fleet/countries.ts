@@ -5,7 +5,10 @@ import { type Outline, outlineOf } from "./outlines.ts";
 type Topology = Parameters<typeof feature>[0];
 type Collection = Extract<Topology["objects"][string], { type: "GeometryCollection" }>;
 
-/** Made with Natural Earth, at 1:50 million. This file is large, so only a map loads it. */
+/**
+ * The outlines come from Natural Earth, at a scale of 1:50 million. The data is large, so this
+ * module is loaded only when a map is shown.
+ */
 export const COUNTRIES: readonly Outline[] = feature(
   atlas as unknown as Topology,
   atlas.objects.countries as Collection,

@@ -6,9 +6,9 @@ import { sitesByState } from "../../common/texts/site-warnings.ts";
 import { queryValue, setQuery } from "../state/router.ts";
 import { areaOf, isInside, positionOf } from "./position.ts";
 
-/** Which sites the page shows. It is part of the address, so a link shows the same sites. */
+/** Selects the sites that the page shows. It is kept in the URL, so a link shows the same sites. */
 export interface Filter {
-  /** Terms that must all match. */
+  /** Holds search terms, all of which must match. */
   text: string;
   state: SiteState | null;
 }
@@ -18,7 +18,7 @@ export function currentFilter(): Filter {
   return { text: queryValue("find") ?? "", state: isSiteState(state) ? state : null };
 }
 
-/** A new filter starts at the first site again. */
+/** Changing the filter returns to the first page of the list. */
 export function setFilter(change: Readonly<Record<string, string | null>>, how: "push" | "replace" = "push"): void {
   setQuery({ from: null, ...change }, how);
 }
@@ -27,7 +27,7 @@ function isSiteState(word: string): word is SiteState {
   return Object.hasOwn(CONDITION, word) || Object.hasOwn(WARNING, word);
 }
 
-/** The sites that match text and area, by state. */
+/** Returns the sites that match the search text and the area on the map, also grouped by state. */
 export function matchingSites(
   { sites, images = {} }: Pick<FleetView, "sites" | "images">,
   text: string,
@@ -43,9 +43,10 @@ export function matchingSites(
 }
 
 /**
- * A term is a part of the id, name, address, `label=value`, `fact=value` or `bundle@version`. A
- * whole label or version selects only that one: `region=south` does not find `region=southwest`.
- * It may also be `suspended`, or an image: `withImage` has the digests of the versions with it.
+ * A term matches part of a site's id, name, address, `label=value`, `fact=value` or
+ * `bundle@version`. An exact match of a label or version wins, so `region=south` does not find
+ * `region=southwest`. A term can also be `suspended` or an image. `withImage` holds the digests of
+ * the versions that contain that image.
  */
 function withTerm(sites: readonly SiteView[], term: string, withImage: ReadonlySet<string>): readonly SiteView[] {
   if (/[=@]/.test(term)) {

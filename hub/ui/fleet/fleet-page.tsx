@@ -12,7 +12,7 @@ import { Sites } from "./sites.tsx";
 import { StateBar } from "./state-bar.tsx";
 import { WaitingList } from "./waiting-list.tsx";
 
-/** What needs me now comes first, then what moves, then the sites. */
+/** The page shows what needs attention first, then the rollouts, and then the sites. */
 export function FleetPage({ fleet }: { fleet: FleetView }) {
   return (
     <>
@@ -35,7 +35,7 @@ function AttentionList({ fleet }: { fleet: FleetView }) {
   return (
     <section aria-labelledby="needs-title" class="needs">
       <h2 id="needs-title">Needs attention</h2>
-      {/* Without the times in the list, which change every second. */}
+      {/* Screen readers announce this summary, because the list changes every second. */}
       <p class="hidden" role="status">
         {items.length === 0 ? "Nothing needs attention." : `${formatCount(items.length, "thing")} to look at.`}
       </p>

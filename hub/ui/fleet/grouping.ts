@@ -9,7 +9,9 @@ export function labelKeys(sites: readonly SiteView[]): string[] {
   return [...keys].toSorted();
 }
 
-/** The label with the most values, up to `MAX_GROUPS`; "" if there is none. */
+/**
+ * Returns the label that gives the most groups, up to `MAX_GROUPS`, or "" if no label is suitable.
+ */
 export function defaultGrouping(sites: readonly SiteView[], keys: readonly string[]): string {
   let best = { key: "", groups: 1 };
   for (const key of keys) {
@@ -19,7 +21,9 @@ export function defaultGrouping(sites: readonly SiteView[], keys: readonly strin
   return best.key;
 }
 
-/** Sorted by value. Sites without the label are the last group, "". */
+/**
+ * The groups are sorted by value. Sites without the label form the last group, whose value is "".
+ */
 export function groupSites(sites: readonly SiteView[], key: string): [value: string, sites: SiteView[]][] {
   const groups = new Map<string, SiteView[]>();
   for (const site of sites) {

@@ -1,12 +1,12 @@
 import type { SiteView } from "../../common/contract/fleet.ts";
 import { type Area, positionOf } from "./position.ts";
 
-/** Sites that are near each other on the map. */
+/** A cell combines sites that are close to each other on the map. */
 export interface MapCell {
   x: number;
   y: number;
   sites: SiteView[];
-  /** Around these sites only. */
+  /** This is the bounding box of the cell's sites. */
   area: Area;
 }
 
@@ -21,7 +21,10 @@ export interface Projection {
 const MARGIN_PX = 36;
 const MIN_DEGREES = 0.02;
 
-/** Equirectangular, with true proportions at the middle latitude. The whole of `area` fits. */
+/**
+ * Returns an equirectangular projection that fits all of `area`, and has true proportions at the
+ * middle latitude.
+ */
 export function projectionFor(area: Area, width: number, height: number): Projection {
   const [lat, lon] = [(area.north + area.south) / 2, (area.east + area.west) / 2];
   const shrink = Math.max(0.1, Math.cos((lat * Math.PI) / 180));
@@ -38,7 +41,7 @@ export function projectionFor(area: Area, width: number, height: number): Projec
   };
 }
 
-/** Null where no site has a position. */
+/** Returns the bounding box of the sites, or null if no site has a position. */
 export function areaAround(sites: readonly SiteView[]): Area | null {
   let area: Area | null = null;
   for (const site of sites) {
@@ -54,7 +57,7 @@ export function areaAround(sites: readonly SiteView[]): Area | null {
   return area;
 }
 
-/** Sites in the same square of `size` pixels are one cell, in the middle of its sites. */
+/** Sites in the same square of `size` pixels form one cell, which is centred on those sites. */
 export function mapCells(sites: readonly SiteView[], { x, y }: Projection, size: number): MapCell[] {
   const bySquare = new Map<string, SiteView[]>();
   for (const site of sites) {
@@ -71,7 +74,7 @@ export function mapCells(sites: readonly SiteView[], { x, y }: Projection, size:
   });
 }
 
-/** Round degrees for the lines of the map: about `count` of them. */
+/** Returns round values in degrees for about `count` grid lines. */
 export function gridLines(from: number, to: number, count: number): number[] {
   const steps = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30];
   const step = steps.find((size) => (to - from) / size <= count) ?? 45;

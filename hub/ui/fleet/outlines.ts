@@ -1,16 +1,22 @@
 import type { Projection } from "./map-cells.ts";
 import type { Area, Position } from "./position.ts";
 
-/** A closed line around land. Its longitudes do not jump at 180 degrees, but go beyond. */
+/**
+ * An outline is a closed line around land. Its longitudes continue beyond 180 degrees instead of
+ * wrapping around.
+ */
 export interface Outline {
   points: readonly Position[];
   area: Area;
 }
 
-/** The outlines can be kilometres off. On a smaller map, a harbour town would lie in the sea. */
+/**
+ * A map that covers fewer degrees of latitude shows no land. The outlines can be off by kilometres,
+ * so a harbour town would appear in the sea.
+ */
 const MIN_DEGREES_HIGH = 0.5;
 
-/** `ring`: pairs of longitude and latitude, as in GeoJSON. */
+/** `ring` holds pairs of longitude and latitude, as in GeoJSON. */
 export function outlineOf(ring: readonly (readonly number[])[]): Outline {
   const start = ring[0]?.[0] ?? 0;
   let last = start;
@@ -18,14 +24,16 @@ export function outlineOf(ring: readonly (readonly number[])[]): Outline {
     last = lon + 360 * Math.round((last - lon) / 360);
     return { lon: last, lat };
   });
-  // Only Antarctica goes once around the globe. It is closed at the pole.
+  // Only Antarctica goes all the way around the globe. Its outline is closed at the pole.
   if (Math.abs(last - start) > 180) points.push({ lon: last, lat: -90 }, { lon: start, lat: -90 });
   const [lons, lats] = [points.map(({ lon }) => lon), points.map(({ lat }) => lat)];
   const [west, east, south, north] = [Math.min(...lons), Math.max(...lons), Math.min(...lats), Math.max(...lats)];
   return { points, area: { west, east, south, north } };
 }
 
-/** An SVG path of the outlines that are in view; null where the map is too small for them. */
+/**
+ * Returns an SVG path of the outlines in view, or null if the map is zoomed in too far for them.
+ */
 export function landPath(outlines: readonly Outline[], projection: Projection): string | null {
   const view = projection.area;
   if (view.north - view.south < MIN_DEGREES_HIGH) return null;
@@ -39,7 +47,9 @@ export function landPath(outlines: readonly Outline[], projection: Projection): 
     .join("");
 }
 
-/** Points far outside of the map move to a frame around it, and equal points are drawn once. */
+/**
+ * Points far outside the map are moved to a frame around it, and repeated points are drawn once.
+ */
 function ringPath(points: readonly Position[], turn: number, { x, y, width, height }: Projection): string {
   const pixel = (at: number, size: number) => Math.round(2 * Math.min(2 * size, Math.max(-size, at))) / 2;
   const pixels = points.map(({ lon, lat }) => `${pixel(x(lon + turn), width)} ${pixel(y(lat), height)}`);

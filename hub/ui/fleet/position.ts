@@ -1,6 +1,6 @@
 import type { SiteView } from "../../common/contract/fleet.ts";
 
-/** Degrees: north and east are positive. */
+/** Both values are in degrees. North and east are positive. */
 export interface Position {
   lat: number;
   lon: number;
@@ -15,7 +15,7 @@ export interface Area {
 
 const positions = new WeakMap<SiteView["labels"], Position | null>();
 
-/** From the labels `lat` and `lon`; null where one is missing or is no coordinate. */
+/** Reads the labels `lat` and `lon`. Returns null if either is missing or is not a coordinate. */
 export function positionOf({ labels }: Pick<SiteView, "labels">): Position | null {
   const known = positions.get(labels);
   if (known !== undefined) return known;
@@ -26,14 +26,14 @@ export function positionOf({ labels }: Pick<SiteView, "labels">): Position | nul
   return position;
 }
 
-/** `54.32`, `54.32N` or `33.87S`: the value of a label cannot begin with a minus. */
+/** Parses `54.32`, `54.32N` or `33.87S`. A label's value cannot begin with a minus sign. */
 function degrees(text: string | undefined, [plus = "", minus = ""]: string, max: number): number | null {
   const [, number = "", side = plus] = /^(\d{1,3}(?:\.\d+)?)([NSEWnsew]?)$/.exec(text ?? "") ?? [];
   const sign = side === "" || side.toUpperCase() === plus ? 1 : side.toUpperCase() === minus ? -1 : 0;
   return number === "" || sign === 0 || Number(number) > max ? null : sign * Number(number);
 }
 
-/** `west,south,east,north`; null for anything else. */
+/** Parses `west,south,east,north`, and returns null for any other text. */
 export function areaOf(text: string | null): Area | null {
   const [west, south, east, north, ...more] = (text ?? "")
     .split(",")
@@ -42,7 +42,7 @@ export function areaOf(text: string | null): Area | null {
   return more.length === 0 && Object.values(parts).every(Number.isFinite) ? (parts as Area) : null;
 }
 
-/** A little larger, because it is rounded. */
+/** The area is enlarged slightly, so that rounding does not cut off the sites at its edge. */
 export function areaText({ west, south, east, north }: Area): string {
   return [west - 0.001, south - 0.001, east + 0.001, north + 0.001].map((degree) => degree.toFixed(3)).join(",");
 }

@@ -9,11 +9,11 @@ import { StateBar } from "./state-bar.tsx";
 
 /** With more sites than this, the cells show no names. */
 const MAX_NAMED = 120;
-/** With more, each group is one bar: a page with a cell for each of 10,000 sites is slow. */
+/** With more sites than this, each group is drawn as a bar, because thousands of cells are slow. */
 const MAX_CELLS = 300;
 const MAX_GROUPS = 40;
 
-/** Few sites: a cell for each. Many: counts for each group. */
+/** Shows a cell for each site, or only the counts of each group if there are many sites. */
 export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label: string }) {
   const groups: [string, readonly SiteView[]][] = label === "" ? [["", sites]] : groupSites(sites, label);
   const asBars = sites.length > MAX_CELLS;

@@ -11,7 +11,9 @@ import { areaText } from "./position.ts";
 const CELL_PX = 46;
 const TONES: readonly Tone[] = ["bad", "warn", "unknown", "away", "moving", "good", "none"];
 
-/** Sites at their coordinates. Sites near each other are one circle, which opens that area. */
+/**
+ * Shows sites at their coordinates. Nearby sites share one circle, which zooms in on their area.
+ */
 export function SiteMap({ sites }: { sites: readonly SiteView[] }) {
   const [box, width] = useWidth();
   const around = areaAround(sites);
@@ -49,7 +51,7 @@ export function SiteMap({ sites }: { sites: readonly SiteView[] }) {
   );
 }
 
-/** The sites are shown first. If the outlines cannot be loaded, the map stays without land. */
+/** The outlines are loaded after the sites are shown. If loading fails, the map shows no land. */
 function Land({ projection }: { projection: Projection }) {
   const [outlines, setOutlines] = useState<readonly Outline[] | null>(null);
   useEffect(() => {
@@ -75,7 +77,7 @@ function Land({ projection }: { projection: Projection }) {
   );
 }
 
-/** A ring with the share of each state, and the number of sites. */
+/** Draws a ring with the share of each state, around the number of sites. */
 function Cell({ cell: { x, y, sites, area } }: { cell: MapCell }) {
   const [first] = sites;
   const isOne = sites.length === 1 && first !== undefined;
@@ -99,7 +101,7 @@ function Cell({ cell: { x, y, sites, area } }: { cell: MapCell }) {
       </title>
       <circle class="map-ground" cx={x} cy={y} r={radius} />
       {states.map(({ tone, count }) => {
-        // A single failure among thousands is still visible.
+        // The minimum share keeps a single failure among thousands of sites visible.
         const share = Math.max(6, (100 * count) / sites.length);
         const offset = -before;
         before += share;

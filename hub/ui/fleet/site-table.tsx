@@ -23,7 +23,7 @@ const WARNING_RANK = ORDER.indexOf("offline") - 0.5;
 
 interface Column {
   title: string;
-  /** Its value in the address; null for the order without one. */
+  /** This is the value of the query parameter `sort`, or null for the default order. */
   sort: string | null;
   keyOf(site: SiteView): string | number;
 }
@@ -36,8 +36,9 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /**
- * One row for each site, those that need attention first. The roles repeat the meaning of the
- * elements: on a narrow screen the rows are cards, which browsers may not expose as a table.
+ * Shows one row for each site, starting with the sites that need attention. The ARIA roles are
+ * explicit, because a narrow screen shows the rows as cards, which browsers may not expose as a
+ * table.
  */
 export function SiteTable({ sites }: { sites: readonly SiteView[] }) {
   const sort = queryValue("sort");
@@ -131,7 +132,7 @@ function Row({ site }: { site: SiteView }) {
   );
 }
 
-/** `pos 1.1.0 → 1.2.0`: what runs, and what should. */
+/** Shows the running version and the assigned version, as in `pos 1.1.0 → 1.2.0`. */
 function Versions({ bundle: view }: { bundle: BundleView }) {
   const { bundle, version, digest, wanted } = view;
   // An arrow to a version that the site has given up would look like an update in progress.
@@ -150,7 +151,7 @@ function Versions({ bundle: view }: { bundle: BundleView }) {
   );
 }
 
-/** The keys are made once, because there are many more comparisons than sites. */
+/** Each sort key is computed only once, because there are many more comparisons than sites. */
 function sortedBy(sites: readonly SiteView[], { keyOf }: Column): SiteView[] {
   return sites
     .map((site) => ({ site, key: keyOf(site) }))
@@ -163,7 +164,7 @@ function compareKeys(a: string | number, b: string | number): number {
   return a < b ? -1 : 1;
 }
 
-/** With numbers of the same length, so that 1.9.0 comes before 1.10.0. */
+/** Numbers are padded to the same length, so that 1.9.0 sorts before 1.10.0. */
 function versionsOf({ bundles }: SiteView): string {
   const versions = bundles.map(({ bundle, version, digest }) => `${bundle} ${version ?? digest ?? ""}`).join(" ");
   return versions.replace(/\d+/g, (digits) => digits.padStart(10, "0"));
@@ -171,6 +172,7 @@ function versionsOf({ bundles }: SiteView): string {
 
 function rankOf(site: SiteView): number {
   const rank = ORDER.indexOf(shownCondition(site));
-  // A whole fleet in a private network can be without proof.
+  // `unproven` does not affect the order, because it can apply to a whole fleet in a private
+  // network.
   return warningsOf(site).some((warning) => warning !== "unproven") ? Math.min(rank, WARNING_RANK) : rank;
 }

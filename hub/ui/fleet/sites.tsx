@@ -14,13 +14,13 @@ import { SiteTable } from "./site-table.tsx";
 
 const SITE_STATES: readonly SiteState[] = [...(Object.keys(CONDITION) as (keyof typeof CONDITION)[]), ...SITE_WARNINGS];
 
-/** These need all sites, and a filter does not change them. */
+/** These values depend on all sites, so they are not computed again when the filter changes. */
 const allSites = computed(() => fleetView.value?.sites ?? []);
 const keys = computed(() => labelKeys(allSites.value).filter((key) => key !== "lat" && key !== "lon"));
 const grouping = computed(() => defaultGrouping(allSites.value, keys.value));
 const hasMap = computed(() => allSites.value.some((site) => positionOf(site) !== null));
 
-/** First counts for each group or place, then single sites. */
+/** Shows an overview by group or on a map, followed by the list of sites. */
 export function Sites({ fleet }: { fleet: FleetView }) {
   if (fleet.sites.length === 0) {
     return (

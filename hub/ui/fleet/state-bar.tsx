@@ -5,7 +5,7 @@ import { hrefWith } from "../state/router.ts";
 
 const CONDITIONS = Object.keys(CONDITION) as (keyof typeof CONDITION)[];
 
-/** The states of these sites as shares of a bar, and as links to the sites with each. */
+/** Shows the share of each condition in a bar, with a link to the sites in each condition. */
 export function StateBar({ sites, find }: { sites: readonly SiteView[]; find: string }) {
   const byCondition = Map.groupBy(sites, shownCondition);
   const shown = CONDITIONS.flatMap((condition) => {

@@ -10,7 +10,7 @@ const DEFAULT_ROWS = 20;
 const MAX_ROWS = 100;
 const showAll = signal(false);
 
-/** Machines that asked to join the fleet. Only the command line can accept them. */
+/** Lists the machines that have asked to join the fleet. Only the command line can accept them. */
 export function WaitingList() {
   const machines = joiningMachines.value;
   const rows = machines.slice(0, showAll.value ? MAX_ROWS : DEFAULT_ROWS);

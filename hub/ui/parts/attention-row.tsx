@@ -3,7 +3,7 @@ import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 import { WithCode } from "./summary.tsx";
 
-/** What is wrong, since when, and why. The link leads to where something can be done. */
+/** Shows what is wrong, since when, and why. The link leads to the page where a person can act. */
 export function AttentionRow({ sign, title, reason, next, since, href }: Omit<AttentionItem, "key">) {
   return (
     <li class={`need tone-${sign.tone}`}>

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import { ago } from "../../common/texts/labels.ts";
 
-/** The time of the hub, because the clock of this machine may be wrong. */
+/** Follows the hub's clock, because the browser's clock may be wrong. */
 const now = signal(Date.now());
 let offset = 0;
 
@@ -15,7 +15,7 @@ export function setHubTime(text: string): void {
   now.value = Date.now() + offset;
 }
 
-/** `12 s ago`, counting on; the exact time on hover. */
+/** Shows a text such as `12 s ago` that keeps counting, and the exact time on hover. */
 export function TimeAgo({ at }: { at: string }) {
   return (
     <time dateTime={at} title={at}>

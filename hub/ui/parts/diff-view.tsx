@@ -4,7 +4,7 @@ import { formatCount } from "../../common/texts/labels.ts";
 import { useHub } from "../state/hub-answer.ts";
 import { Loading } from "./states.tsx";
 
-/** What a run changes at the sites that reported this hash. */
+/** Shows what a run changes at the sites that reported this hash. */
 export function DiffView({ rollout, run, hash }: { rollout: string; run: string; hash: string }) {
   const { data: diff, refusal } = useHub<Diff>(`/api/v1/rollouts/${rollout}/runs/${run}/diffs/${hash}`, null);
   if (refusal?.status === 404) {

@@ -25,7 +25,7 @@ export const EVENT_STYLE: Readonly<Record<EventKind, readonly [Tone, IconName]>>
   run: ["moving", "dot"],
 };
 
-/** Newest first, as the hub stored them. `ofSite`: all are of one site, so it is not repeated. */
+/** Lists events in the given order. With `ofSite`, the rows leave out the name of the site. */
 export function EventList({ events, ofSite = false }: { events: readonly EventView[]; ofSite?: boolean }) {
   return (
     <ol class={ofSite ? "events events-of-site" : "events"}>

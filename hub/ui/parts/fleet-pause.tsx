@@ -4,7 +4,7 @@ import { isLimitedFor } from "../state/person.ts";
 import { TimeAgo } from "./clock.tsx";
 import { openFleetVerb, openFreeze } from "./verb-dialog.tsx";
 
-/** An incident can come during a freeze, so only a pause without dates hides `Pause all`. */
+/** An incident can happen during a freeze, so only a pause without dates hides "Pause all". */
 export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) {
   if (isLimitedFor("pause") || runs.length === 0) return null;
   return (
@@ -21,7 +21,7 @@ export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) 
   );
 }
 
-/** The pause of the fleet, and the freezes that have not begun. */
+/** Shows the current pause of the fleet, and the freezes that have not begun. */
 export function FleetPauses({ fleet: { paused, freezes = [] } }: { fleet: FleetView }) {
   const mayResume = !isLimitedFor("resume");
   return (

@@ -3,13 +3,13 @@ import { useRef } from "preact/hooks";
 import { queryValue, setQuery } from "../state/router.ts";
 
 interface Props {
-  /** In the address, if a person has opened or closed it. */
+  /** The URL records this name once a person has opened or closed the section. */
   name: string;
   summary: ComponentChildren;
   class?: string;
-  /** Once it was true, only a person closes the part. */
+  /** Once this has been true, the section stays open until a person closes it. */
   isOpenAtFirst?: boolean;
-  /** Rendered only while it is open. */
+  /** The children are rendered only while the section is open. */
   children: ComponentChildren;
 }
 

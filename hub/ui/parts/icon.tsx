@@ -1,6 +1,6 @@
 import type { IconName, Label } from "../../common/texts/labels.ts";
 
-/** On a grid of 12 by 12. A state must be recognizable without its colour. */
+/** The icons use a grid of 12 by 12. Each state must be recognizable without its colour. */
 const PATHS: Readonly<Record<IconName, string>> = {
   check: "M2.5 6.5 5 9l4.5-6",
   arrow: "M2 6h7M6.5 3 9.5 6l-3 3",

@@ -5,7 +5,7 @@ export function columnTitles(titles: readonly string[]): Record<string, string> 
   return Object.fromEntries(titles.map((title, index) => [`--column-${index + 1}`, JSON.stringify(title)]));
 }
 
-/** A table with at most five columns. The children are its rows. */
+/** The style sheet supports at most five columns. The children are the rows of the table. */
 export function ListTable({ columns, children }: { columns: readonly string[]; children: ComponentChildren }) {
   return (
     <table class="list-table" style={columnTitles(columns)}>

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 
-/** The heading of a page, which is also the title of the browser's tab. */
+/** Shows the heading of a page, and also sets it as the title of the browser tab. */
 export function PageTitle({
   title,
   above,

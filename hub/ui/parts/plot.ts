@@ -5,7 +5,7 @@ import { colourOf } from "./plot-colour.ts";
 const HEIGHT_PX = 200;
 const DAY_SECONDS = 86_400;
 
-/** `onPoint` gets the index of the time under the pointer, and null when it leaves. */
+/** `onPoint` receives the index of the time under the pointer, or null when the pointer leaves. */
 export function drawPlot(box: HTMLElement, onPoint: (index: number | null) => void) {
   let shown: BundleDetails["history"] = { times: [], versions: [] };
   let plot: uPlot | null = null;
@@ -31,7 +31,10 @@ export function drawPlot(box: HTMLElement, onPoint: (index: number | null) => vo
   };
 }
 
-/** Each area begins on the one of the next version, and covers it down to the axis. */
+/**
+ * Stacks the versions. Each series is the sum of its own version and all later versions, whose
+ * areas are then drawn over it.
+ */
 function stacked({ times, versions }: BundleDetails["history"]): uPlot.AlignedData {
   const sums = versions.map((_, first) =>
     times.map((_time, index) => versions.slice(first).reduce((sum, { sites }) => sum + (sites[index] ?? 0), 0)),

@@ -14,7 +14,7 @@ const ENDED: ReadonlySet<RunView["phase"]> = new Set<RunView["phase"]>([
   "reverted",
 ]);
 
-/** Runs that may still change something with their waves, then the last ones that have ended. */
+/** Shows the runs in progress with their waves, followed by the latest runs that have ended. */
 export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeading?: boolean }) {
   const runs = failedFirst(fleet.runs.toReversed(), (run) => run);
   const open = runs.filter(({ phase }) => !ENDED.has(phase));

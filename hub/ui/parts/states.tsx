@@ -3,7 +3,7 @@ import type { Refusal } from "../state/hub-answer.ts";
 import { signInHref } from "../state/person.ts";
 import { Icon } from "./icon.tsx";
 
-/** Grey bars in the place of what is loading. */
+/** Shows grey bars as a placeholder while content is loading. */
 export function Loading({ what }: { what: string }) {
   return (
     <div class="loading" role="status">
@@ -15,7 +15,7 @@ export function Loading({ what }: { what: string }) {
   );
 }
 
-/** Instead of a page, or of a part of it. */
+/** Shows a message in place of a page, or of a part of a page. */
 export function Notice({ title, children }: { title: string; children: ComponentChildren }) {
   return (
     <div class="notice" role="alert">
@@ -28,7 +28,7 @@ export function Notice({ title, children }: { title: string; children: Component
   );
 }
 
-/** Why the hub did not answer, and what to do. */
+/** Shows why a request to the hub failed, and what to do. */
 export function Refused({ refusal: { status, detail, fix } }: { refusal: Refusal }) {
   if (status === 401) return <SignedOut />;
   return (

@@ -2,7 +2,10 @@ import type { HealthCounts, RunView } from "../../common/contract/fleet.ts";
 import { describeHealth } from "../../common/texts/site-health.ts";
 import { Icon } from "./icon.tsx";
 
-/** The first line in an incident. Its colour is that of the sites, and not that of any rollout. */
+/**
+ * People read this line first in an incident. Its colour reflects the health of the sites, and not
+ * the state of any rollout.
+ */
 export function HealthLine({ health }: { health: HealthCounts }) {
   const [tone, icon] =
     health.unhealthy > 0
@@ -18,7 +21,7 @@ export function HealthLine({ health }: { health: HealthCounts }) {
   );
 }
 
-/** What a person can do next about a run; nothing if it needs nobody. */
+/** Shows what a person can do next about a run, or nothing if no action is needed. */
 export function NextStep({ next }: Pick<RunView, "next"> | { next: undefined }) {
   return next === undefined ? null : (
     <p class="next-step">
@@ -27,7 +30,7 @@ export function NextStep({ next }: Pick<RunView, "next"> | { next: undefined }) 
   );
 }
 
-/** The hub's texts put commands between backticks, as the command line prints them. */
+/** Renders text between backticks as code. The hub's messages mark commands in this way. */
 export function WithCode({ text }: { text: string }) {
   return <>{text.split("`").map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))}</>;
 }

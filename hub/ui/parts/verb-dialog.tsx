@@ -22,7 +22,7 @@ type VerbRequest =
   | { freeze: FreezeView | null };
 
 const openedVerb = signal<VerbRequest | null>(null);
-/** Null while it loads. */
+/** This is null while the preview is loading. */
 const revertPreview = signal<Answer<ReturnView> | null>(null);
 
 export function openRunVerb(run: RunView, verb: Verb): void {
@@ -43,12 +43,11 @@ export function openRepair(request: RepairRequest): void {
   open(request);
 }
 
-/** For all rollouts. */
 export function openFleetVerb(fleetVerb: FleetVerb): void {
   open({ fleetVerb });
 }
 
-/** Cancels this freeze; null: plans a new one. */
+/** Opens the dialog that cancels this freeze, or that plans a new freeze if `freeze` is null. */
 export function openFreeze(freeze: FreezeView | null): void {
   open({ freeze });
 }
@@ -134,7 +133,7 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
   const title = VERB[verb];
   const request = (field: (name: string) => string) => ({
     path: `/api/v1/rollouts/${run.rollout}/runs/${run.id}/${verb}`,
-    // The hub refuses the verb if another wave is open by now.
+    // The hub refuses the verb if another wave has opened in the meantime.
     body: { ...(run.wave !== null && { wave: run.wave }), ...(verb === "skip" && { site: field("site") }) },
   });
   return (
@@ -211,7 +210,7 @@ function RepairForm({ site, repair, ...target }: RepairRequest) {
 function FleetForm({ fleetVerb: verb }: Extract<VerbRequest, { fleetVerb: FleetVerb }>) {
   const request = () => ({ path: `/api/v1/fleet/${verb}`, body: {} });
   const fleet = fleetView.value ?? { runs: [] };
-  // A freeze can appear here while the dialog is open, so the button alone is no consent.
+  // A freeze can begin while the dialog is open, so a click on the button is not enough consent.
   const freezes = verb === "resume" ? freezesEndedByResume(fleet).map(freezeText) : [];
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={VERB[verb]} title={`${VERB[verb]} all rollouts`}>

@@ -5,10 +5,10 @@ import { type Refusal, refusalOf } from "../state/hub-answer.ts";
 import { me } from "../state/person.ts";
 
 const problem = signal<Pick<Refusal, "detail" | "fix"> | null>(null);
-/** The answer of the hub. */
+/** Holds the hub's response to the request. */
 const result = signal<string | null>(null);
 const sending = signal(false);
-/** Of somebody who is not signed in. Remembered until the page is closed. */
+/** Keeps the credentials of a person who is not signed in until the page is closed. */
 const person = signal({ who: "", token: "" });
 
 const REPEATED = {
@@ -28,9 +28,9 @@ interface FormProps {
   verb: string;
   children: ComponentChildren;
   close(): void;
-  /** Show the answer of the hub, because the page does not show the effect. */
+  /** Makes the form show the hub's response, for actions whose effect the page does not show. */
   showsResult?: boolean;
-  /** The path, and the fields of the body besides `who` and `reason`. */
+  /** Returns the path of the request, and the fields of its body other than `who` and `reason`. */
   request(field: (name: string) => string): { path: string; body: object };
 }
 

@@ -7,10 +7,10 @@ import { colourOf } from "./plot-colour.ts";
 
 type History = BundleDetails["history"];
 
-/** The colours repeat, so more would not be told apart. */
+/** There are only this many colours, so more versions could not be told apart. */
 const MAX_VERSIONS = 6;
 
-/** How many sites were on each version, as areas above each other. */
+/** Shows as a stacked area chart how many sites ran each version over time. */
 export function VersionPlot({ history }: { history: History }) {
   const now = fleetView.value?.now ?? history.times.at(-1) ?? "";
   const box = useRef<HTMLDivElement>(null);
@@ -56,7 +56,7 @@ export function VersionPlot({ history }: { history: History }) {
   );
 }
 
-/** The newest versions, up to now. */
+/** Keeps only the newest versions, and extends their last counts to the present. */
 function lastVersions({ times, versions }: History, now: string): History {
   return {
     times: [...times, now],

@@ -3,7 +3,7 @@ import type { RunView, WaveView } from "../../common/contract/fleet.ts";
 import { waveState } from "../../common/texts/gate-text.ts";
 import { CONDITION, formatCount, formatDuration, type Tone } from "../../common/texts/labels.ts";
 
-/** How a wave is filled, from left to right. What is left is pending. */
+/** These parts fill a wave's bar from left to right. The rest of the bar is the pending sites. */
 const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome[] }[] = [
   { tone: "good", text: "succeeded", outcomes: ["succeeded"] },
   { tone: "moving", text: "updating", outcomes: ["notified", "applying", "verifying"] },
@@ -12,7 +12,7 @@ const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome
   { tone: "away", text: "not counted", outcomes: ["offline", "held", "deferred", "ahead", "skipped", "ineligible"] },
 ];
 
-/** The waves side by side, with a gate after each: the front is where the colours end. */
+/** Shows the waves side by side, each with its gate. The colours end where the run has got to. */
 export function WaveTrack({ run }: { run: RunView }) {
   return (
     <ol class="track" aria-label={`Waves of ${run.bundle} ${run.version}`}>
@@ -36,7 +36,7 @@ function TrackWave({ run, wave }: { run: RunView; wave: WaveView }) {
   }).filter(({ count }) => count > 0);
   const soak = soakSeconds === 0 ? "" : ` for ${formatDuration(soakSeconds)}`;
   return (
-    // A wave of 5,000 sites is wider than one of 5, but not a thousand times.
+    // A wave of 5,000 sites is drawn wider than a wave of 5, but not a thousand times as wide.
     <li class={`track-wave track-${state}`} style={{ flexGrow: 2 + Math.log10(Math.max(1, sites.length)) }}>
       <span class="track-name">
         <b>{name}</b> <span class="track-state">{waveState(run, wave)}</span>

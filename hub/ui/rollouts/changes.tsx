@@ -5,11 +5,11 @@ import { ObjectChanges } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { useHub } from "../state/hub-answer.ts";
 
-/** More would push the waves off the screen. */
+/** A longer list of changes starts collapsed, because it would push the waves off the screen. */
 const MAX_OPEN_LINES = 8;
 const MAX_IMAGES = 6;
 
-/** What the signed content of the version changes. The dry run shows the effect at each site. */
+/** Shows what has changed in the signed content. The dry run shows the effect at each site. */
 export function Changes({ run }: { run: RunView }) {
   const { data, refusal } = useHub<RunChanges>(`/api/v1/rollouts/${run.rollout}/runs/${run.id}/changes`, run.phase);
   if (data === null && refusal === null) return null;
@@ -60,12 +60,14 @@ function Images({ added, removed }: RunChanges["images"]) {
   );
 }
 
-/** Of `name:tag@digest`. */
+/** Returns `name` for an image reference of the form `name:tag@digest`. */
 function repositoryOf(image: string): string {
   return image.replace(/(:[^:/@]+)?@.*$/, "");
 }
 
-/** With the start of the digest where a tag has moved, or where there is none. */
+/**
+ * Adds the start of the digest if an image has no tag, or if its tag has moved to another image.
+ */
 function tagsOf(images: readonly string[], others: readonly string[]): string {
   const tagOf = (image: string) => /:([^:/@]+)@/.exec(image)?.[1] ?? "";
   const texts = images.map((image) => {

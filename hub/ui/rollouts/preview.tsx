@@ -4,7 +4,7 @@ import { formatCount } from "../../common/texts/labels.ts";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
 
-/** The results of the dry run, with one row for all sites with the same result. */
+/** Shows the results of the dry run. Sites with the same result share one row. */
 export function Preview({ run }: { run: RunView }) {
   const { preview } = run;
   if (preview === null) return null;

@@ -19,7 +19,7 @@ import { RunActions } from "./run-actions.tsx";
 import { RunSites } from "./run-sites.tsx";
 import { RunTable } from "./run-table.tsx";
 
-/** Without `id` the last run of the rollout. */
+/** Shows the run with this `id`, or the rollout's last run if `id` is undefined. */
 export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: string; id: string | undefined }) {
   const current = fleet.runs.findLast((run) => run.rollout === name && (id === undefined || run.id === id));
   const older = useHub<RunView>(
@@ -110,14 +110,16 @@ function Run({ run }: { run: RunView }) {
   );
 }
 
-/** Each is null until the hub has answered. */
+/** `bundle` and `rollout` are null until the hub has responded. */
 interface Surroundings {
   run: RunView;
   bundle: BundleDetails | null;
   rollout: RolloutDetails | null;
 }
 
-/** Who released it. Git does not verify an author, so the keys that signed are named, too. */
+/**
+ * Shows who released the version. Git does not verify authors, so the signing keys are named too.
+ */
 function Origin({ run, bundle, rollout }: Surroundings) {
   const summary = rollout?.runs.find(({ id }) => id === run.id);
   if (summary === undefined) return null;
@@ -142,7 +144,7 @@ function Origin({ run, bundle, rollout }: Surroundings) {
   );
 }
 
-/** The share of the fleet on each version, and the other runs of the rollout. */
+/** Shows how many sites ran each version, and the other runs of the rollout. */
 function History({ run, bundle, rollout }: Surroundings) {
   const others = (rollout?.runs ?? []).filter(({ id }) => id !== run.id);
   return (
@@ -178,7 +180,7 @@ function Gate({ run }: { run: RunView }) {
   );
 }
 
-/** Why sites failed or are not ready. */
+/** Shows why sites failed or are not ready. */
 function Reasons({ reasons }: Pick<RunView, "reasons">) {
   if (reasons.length === 0) return null;
   return (

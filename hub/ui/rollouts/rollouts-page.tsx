@@ -6,7 +6,7 @@ import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
 import { HealthLine } from "../parts/summary.tsx";
 
-/** The last run of each rollout, and files that start none. */
+/** Shows the last run of each rollout, and the rollout files that the hub has refused. */
 export function RolloutsPage({ fleet }: { fleet: FleetView }) {
   const refused = refusedRollouts(fleet);
   return (

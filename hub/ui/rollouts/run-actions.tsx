@@ -4,10 +4,10 @@ import { VERB } from "../../common/texts/labels.ts";
 import { Fold } from "../parts/fold.tsx";
 import { openRunVerb } from "../parts/verb-dialog.tsx";
 
-/** For a version that has failed, in this order. */
+/** These verbs are offered first, and in this order, if the version has failed. */
 const STOPPING: readonly Verb[] = ["revert", "abort"];
 
-/** What is possible now, and why the rest is not. */
+/** Shows a button for each allowed verb, and says why the other verbs are not allowed. */
 export function RunActions({ run }: { run: RunView }) {
   const first = hasFailed(run) ? STOPPING.filter((verb) => run.verbs.includes(verb)) : [];
   const others = run.verbs.filter((verb) => !first.includes(verb));
@@ -45,7 +45,7 @@ export function RunActions({ run }: { run: RunView }) {
   );
 }
 
-/** Failures have paused the run, or a rollback has left the version at some sites. */
+/** Whether failures have paused the run, or the run is being reverted or has been reverted. */
 function hasFailed({ because }: RunView): boolean {
   if (because.kind === "reverting" || because.kind === "reverted") return true;
   return because.kind === "paused" && ["failures", "cannotPass", "notReady"].includes(because.why.kind);

@@ -10,7 +10,7 @@ import { ListTable } from "../parts/list-table.tsx";
 import { siteById } from "../state/hub-stream.ts";
 import { hrefWith, queryValue } from "../state/router.ts";
 
-/** In the order in which a person looks at them. */
+/** The list shows sites with these outcomes, in this order of urgency. */
 const WAITING: readonly SiteOutcome[] = [
   "failed",
   "reverted",
@@ -28,7 +28,7 @@ const FAILED: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOu
 const MAX_ROWS = 20;
 const ALL_ROWS = 200;
 
-/** The sites that have begun or been passed over, and do not run the version. */
+/** Lists the sites that the run has reached or passed over, but that have not succeeded. */
 export function RunSites({ run }: { run: RunView }) {
   // In a rollback, a site that is back on its previous version is done.
   const isRollback = run.phase === "reverting" || run.phase === "reverted";
@@ -75,7 +75,7 @@ export function RunSites({ run }: { run: RunView }) {
   );
 }
 
-/** What the site reports about this bundle, or about itself. */
+/** Returns the site's reason for this bundle, or else its most important other reason. */
 function whyOf(run: RunView, id: string): string | null {
   const site = siteById.value.get(id);
   if (site === undefined) return null;

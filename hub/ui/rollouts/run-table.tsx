@@ -9,7 +9,7 @@ import { hrefWith, queryValue } from "../state/router.ts";
 const MAX_ROWS = 10;
 const ALL_ROWS = 100;
 
-/** Who brought which version, and how it ended; the newest first. */
+/** Shows who rolled out which version and how the run ended, with the newest run first. */
 export function RunTable({ rollout, runs }: { rollout: string; runs: RolloutDetails["runs"] }) {
   const maxRows = queryValue("runs") === "all" ? ALL_ROWS : MAX_ROWS;
   return (

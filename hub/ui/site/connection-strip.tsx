@@ -4,7 +4,7 @@ import { formatDuration } from "../../common/texts/labels.ts";
 const DAYS = 30;
 const DAY_MS = 86_400_000;
 
-/** When the site was connected in the last 30 days, on a line of time. */
+/** Shows on a timeline when the site was connected during the last 30 days. */
 export function ConnectionStrip({ connections, now }: Pick<SiteDetails, "connections" | "now">) {
   const end = Date.parse(now);
   const earliest = end - DAYS * DAY_MS;

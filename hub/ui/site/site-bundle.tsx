@@ -16,12 +16,12 @@ import { RepairButtons } from "./site-repair.tsx";
 interface Props {
   site: SiteView;
   bundle: BundleView;
-  /** Null until the hub has answered. */
+  /** This is null until the hub has responded. */
   details: SiteDetails["bundles"][number] | null;
   now: string;
 }
 
-/** What runs, what should and why not, and what ran before. */
+/** Shows the running version, the assigned version, why they differ, and the earlier versions. */
 export function SiteBundle({ site: view, bundle, details, now }: Props) {
   const site = view.id;
   const { bundle: name, version, digest, values, record, state, since, objects, images, wanted } = bundle;
@@ -123,7 +123,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
   );
 }
 
-/** The text ends with words of the site that the top of the page has already. */
+/** Whether the text ends with a message from the site that the top of the page already shows. */
 function isSaidAbove(text: string, site: SiteView, { failed, refused, blocked, waitingOn }: BundleView): boolean {
   const quotes = [failed?.words, blocked?.message, waitingOn, ...refused.map(({ words }) => words)];
   const said = reasonsOf(site).map((reason) => reason.text);

@@ -7,7 +7,7 @@ type Bundle = SiteDetails["bundles"][number];
 
 const MAX_VERSIONS = 8;
 
-/** From left to right, longer where a version ran longer. */
+/** Shows the versions from oldest to newest. A version that ran longer gets a wider box. */
 export function VersionHistory({ history, now }: { history: Bundle["history"]; now: string }) {
   if (history.length === 0) return null;
   return (
@@ -34,11 +34,11 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
 interface FailureProps {
   failure: NonNullable<Bundle["lastFailure"]>;
   isPast: boolean;
-  /** The top of the page has its message. */
+  /** Is true if the top of the page already shows the failure's message. */
   isSaidAbove: boolean;
 }
 
-/** `message` is quoted as the API server, or who else refused it, wrote it. */
+/** The message is quoted exactly as its source, such as the API server, wrote it. */
 export function LastFailure({ failure, isPast, isSaidAbove }: FailureProps) {
   const { at, version, digest, code, object, message } = failure;
   return (

@@ -8,11 +8,14 @@ import { type Answer, askHub } from "../state/hub-answer.ts";
 
 interface Props {
   site: string;
-  /** By the text of their button. */
+  /** Each key is the text of the button that sends the request. */
   requests: Readonly<Record<string, LogRequest>>;
 }
 
-/** Only a click asks for logs, because each request is audited and uses the link of the site. */
+/**
+ * Logs are requested only on a click, because each request is audited and uses the site's
+ * bandwidth.
+ */
 export function SiteLogs({ site, requests }: Props) {
   const [answer, setAnswer] = useState<Answer<LogList> | "loading" | null>(null);
   const load = async (request: LogRequest): Promise<void> => {

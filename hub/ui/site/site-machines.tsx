@@ -3,7 +3,7 @@ import { diskText, NODE_TRAITS, nodeState, siteFactRows } from "../../common/tex
 import { sitesHref } from "../../common/texts/links.ts";
 import { Badge } from "../parts/icon.tsx";
 
-/** Each fact of a node is a link to all sites that have it. */
+/** Each fact of a node links to all sites that have the same fact. */
 export function SiteMachines({ facts }: { facts: FactsView }) {
   return (
     <section aria-labelledby="machines">

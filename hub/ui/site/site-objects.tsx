@@ -21,12 +21,14 @@ const HEALTH: Readonly<Record<KubeObject["health"], Label>> = {
 interface TreeProps {
   site: string;
   bundle: string;
-  /** A value that is another one when the numbers in the report are. */
+  /** The tree is loaded again whenever this value changes. */
   changed: unknown;
   hasLogs: boolean;
 }
 
-/** The tree is asked from the site when it is opened, because reports have only numbers. */
+/**
+ * The objects are requested from the site when the section opens, because reports have only counts.
+ */
 export function SiteObjects({ isOpenAtFirst, ...tree }: TreeProps & { isOpenAtFirst: boolean }) {
   return (
     <Fold name={`objects-${tree.bundle}`} summary="Objects with health and drift" isOpenAtFirst={isOpenAtFirst}>

@@ -21,7 +21,7 @@ import { SiteMachines } from "./site-machines.tsx";
 const EVENTS = 30;
 const PROBLEMS: ReadonlySet<SiteView["condition"]> = new Set<SiteView["condition"]>(["failed", "unhealthy", "unknown"]);
 
-/** What is wrong here comes first, then what runs, then what happened. */
+/** The page shows what is wrong first, then what runs, and then what has happened. */
 export function SitePage({ id }: { id: string }) {
   const site = siteById.value.get(id);
   const { data } = useHub<Events>(site === undefined ? null : `/api/v1/events?site=${id}&limit=${EVENTS}`, site?.event);

@@ -26,7 +26,7 @@ interface RepairProps {
   site: string;
   bundle: string;
   isSuspended: boolean;
-  /** The site runs the version that it is assigned, and may have one to go back to. */
+  /** Is true if the site runs its assigned version, and may have an earlier one to roll back to. */
   canRevert: boolean;
 }
 

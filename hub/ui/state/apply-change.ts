@@ -1,7 +1,7 @@
 import type { FleetChange, RunChange } from "../../common/contract/change.ts";
 import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 
-/** The view after a change. What has not changed stays the same object. */
+/** Returns the view with the change applied. Unchanged parts keep their object identity. */
 export function applyChange(fleet: FleetView, { sites, removed, runs, ...fields }: FleetChange): FleetView {
   return {
     ...fleet,

@@ -3,7 +3,7 @@ import type { Problem } from "../../common/contract/verb.ts";
 
 export type Refusal = Pick<Problem, "detail" | "fix"> & { status: number };
 
-/** What the hub answered to a GET. `data` stays while a later request fails. */
+/** Holds the result of a request to the hub. `useHub` keeps `data` if a later request fails. */
 export interface Answer<T> {
   data: T | null;
   refusal: Refusal | null;
@@ -12,7 +12,7 @@ export interface Answer<T> {
 /** An open page repeats its request at most this often. */
 const GAP_MS = 2_000;
 
-/** Loads an answer of the hub, and loads it again when `changed` is another value. */
+/** Loads `path` from the hub, and loads it again whenever `changed` gets a new value. */
 export function useHub<T>(path: string | null, changed: unknown): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T> & { path: string | null }>({ path, data: null, refusal: null });
   const loading = useRef<Repeated | null>(null);
@@ -52,7 +52,9 @@ export async function refusalOf(response: Response): Promise<Refusal> {
   }
 }
 
-/** One piece of work at a time, with a gap; what is asked for in between is done once. */
+/**
+ * Runs one job at a time, with a gap after each. All calls in the meantime cause a single rerun.
+ */
 class Repeated {
   readonly #work: () => Promise<void>;
   #isBusy = false;

@@ -8,19 +8,23 @@ export type ConnectionState =
   | { kind: "connecting" }
   | { kind: "live" }
   | { kind: "lost"; since: number }
-  /** The hub answers with this HTTP status instead of the fleet. */
+  /** The hub has responded with this HTTP status instead of the stream. */
   | { kind: "refused"; status: number };
 
 export const connection = signal<ConnectionState>({ kind: "connecting" });
 export const fleetView = signal<FleetView | null>(null);
-/** Counts the messages of the hub: after each, other answers may have changed. */
+/**
+ * Counts the hub's messages. Pages reload their data after each one, because it may have changed.
+ */
 export const hubMessages = signal(0);
 
 export const siteById = computed<ReadonlyMap<string, SiteView>>(
   () => new Map(fleetView.value?.sites.map((site) => [site.id, site])),
 );
 
-/** The hub sends a beat every 10 s. After two missing ones, the connection counts as lost. */
+/**
+ * The hub sends a heartbeat every 10 s. After two missed heartbeats, the connection counts as lost.
+ */
 const SILENT_MS = 25_000;
 const RETRY_MS = 2_000;
 
@@ -40,7 +44,7 @@ export function connect(): void {
   source.addEventListener("beat", ({ data }: MessageEvent<string>) =>
     onHubTime((JSON.parse(data) as { now: string }).now),
   );
-  // The browser reconnects on its own, except after an answer that is not a stream.
+  // The browser reconnects by itself, except after a response that is not a stream.
   source.addEventListener("error", () => onLost(source?.readyState === EventSource.CLOSED));
   restartWatchdog();
 }
@@ -66,14 +70,14 @@ function onLost(reopen: boolean): void {
   void findRefusal();
 }
 
-/** An event source does not tell why it failed. */
+/** An `EventSource` does not say why it failed, so a separate request finds out the HTTP status. */
 async function findRefusal(): Promise<void> {
   try {
     const { ok, status } = await fetch("/api/v1/changes", { method: "HEAD" });
-    // Other statuses come from a proxy in front of a hub that is down.
+    // A 5xx status usually comes from a proxy in front of a hub that is down.
     if (!ok && status < 500 && connection.value.kind !== "live") connection.value = { kind: "refused", status };
   } catch {
-    // The connection is lost.
+    // The page already shows that the connection is lost.
   }
 }
 

@@ -6,16 +6,18 @@ import { fleetView, hubMessages } from "./hub-stream.ts";
 
 const joins = signal<JoinList | null>(null);
 
-/** Machines that asked to join the fleet. Empty until one waits. */
+/** Holds the machines that have asked to join the fleet and are still waiting. */
 export const joiningMachines = computed<readonly WaitingMachine[]>(() => {
   const isJoining = (fleetView.value?.joining ?? null) !== null;
   return isJoining && joins.value !== null ? waitingMachines(joins.value) : [];
 });
 
-/** Waiting machines repeat their requests: this shows when they did last. */
+/**
+ * The list is reloaded this often, because it shows when each machine last repeated its request.
+ */
 const REPEAT_MS = 60_000;
 
-/** Loads the list whenever the fleet names other requests. */
+/** Reloads the list whenever the summary of join requests in the fleet's view changes. */
 export function watchJoins(): void {
   let loaded = { of: "", at: 0 };
   effect(() => {

@@ -3,10 +3,10 @@ import { type Action, isPermitted } from "../../../shared/user-roles.ts";
 import type { MeView } from "../../common/contract/verb.ts";
 import { askHub } from "./hub-answer.ts";
 
-/** Who is signed in; null for somebody who may at most look. */
+/** Holds the person who is signed in. It is null for a visitor, who has at most read access. */
 export const me = signal<MeView | null>(null);
 
-/** The person may use this verb only for some bundles or sites. */
+/** Whether the person may use this verb only for some bundles or sites. */
 export function isLimitedFor(verb: Action): boolean {
   const allowing = me.value?.grants.filter(({ roles }) => isPermitted(roles, verb)) ?? [];
   return allowing.length > 0 && allowing.every(({ bundles, sites }) => bundles !== undefined || sites !== undefined);
@@ -16,7 +16,7 @@ export async function loadMe(): Promise<void> {
   me.value = (await askHub<MeView>("/api/v1/me")).data;
 }
 
-/** The page for signing in, which leads back here. */
+/** Returns the address of the sign-in page, which then redirects back to the current page. */
 export function signInHref(): string {
   return `/login?to=${encodeURIComponent(location.pathname + location.search)}`;
 }

@@ -1,27 +1,27 @@
 import { computed, signal } from "@preact/signals";
 
-/** Pages keep their state in the query, so a link shows a colleague the same. */
+/** Pages keep their state in the query string, so a shared link shows the same view. */
 const place = signal(readLocation());
 
-/** The parts of the path: `["sites", "s-2"]`. Empty for the first page. */
+/** Holds the segments of the path, such as `["sites", "s-2"]`. It is empty for the start page. */
 export const path = computed(() => place.value.pathname.split("/").filter(Boolean).map(decode));
 const query = computed(() => new URLSearchParams(place.value.search));
 
-/** First parts of the addresses of this page. The hub answers at all others. */
+/** The web UI handles paths that begin with these segments. The hub serves all other paths. */
 const OWN = new Set(["", "rollouts", "sites", "bundles", "events", "audit"]);
 
 export function queryValue(name: string): string | null {
   return query.value.get(name);
 }
 
-/** `replace`: for a text while it is typed, so that "back" leaves the page. */
+/** Pass `replace` while a text is being typed, so that each key does not add a history entry. */
 export function setQuery(changes: Readonly<Record<string, string | null>>, how: "push" | "replace" = "push"): void {
   const next = hrefWith(changes);
   if (next !== `${location.pathname}${location.search}`) history[`${how}State`](null, "", next);
   place.value = readLocation();
 }
 
-/** The address of this page with another query. */
+/** Returns the address of the current page with these query parameters changed. */
 export function hrefWith(changes: Readonly<Record<string, string | null>>): string {
   const next = new URLSearchParams(query.value);
   for (const [name, value] of Object.entries(changes)) {
@@ -38,7 +38,7 @@ export function startRouter(): void {
     const link = event.target instanceof Element ? event.target.closest("a[href]") : null;
     const isPlain = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey;
     if (link === null || !isPlain || event.defaultPrevented) return;
-    // Links of the map are SVG, without the properties of other links.
+    // Links on the map are SVG elements, which lack the URL properties of HTML links.
     const to = new URL(link.getAttribute("href") ?? "", location.href);
     if (to.origin !== location.origin || !OWN.has(to.pathname.split("/")[1] ?? "")) return;
     const isSamePage = to.pathname === location.pathname;
@@ -50,7 +50,7 @@ export function startRouter(): void {
   });
 }
 
-/** A screen reader then reads the title of the new page, or of its part. */
+/** Moves the focus, so that a screen reader announces the new page or section. */
 function arriveAt(id: string): void {
   const target = id === "" ? document.querySelector<HTMLElement>("h1") : document.getElementById(id);
   if (id === "") scrollTo(0, 0);

@@ -5,12 +5,12 @@ import { limitMember } from "../../people/limit-member.ts";
 import { isVisibleRun, limitRun } from "../../people/limit-run.ts";
 import type { Snapshot } from "../snapshot.ts";
 
-/** The same member gives the same result, so that views which were made from it can be kept. */
+/** Caches the limited copy of each member, so that the views cached for that copy stay valid. */
 export type LimitedMembers = WeakMap<FleetMember, { member: FleetMember | null }>;
 
 /**
- * The fleet as a person with these grants may see it. All answers of the API are made from it, so
- * what it leaves out does not exist for this person.
+ * Returns the fleet as a person with these grants may see it. The API builds its responses from
+ * this snapshot, so whatever is left out here does not exist for that person.
  */
 export function limitSnapshot(
   snapshot: Snapshot,
@@ -35,7 +35,7 @@ export function limitSnapshot(
     ...snapshot,
     members: snapshot.members.flatMap((member) => limited(member) ?? []),
     runs: snapshot.runs.flatMap((run) => limitRun(run, limits) ?? []),
-    // A summary counts all sites of its run.
+    // The summary of an archived run counts all its sites, so it needs a role for all sites.
     archive: snapshot.archive.filter(({ target: { bundle } }) =>
       grants.some((grant) => covers(grant, { bundle, labels: null })),
     ),
@@ -46,7 +46,10 @@ export function limitSnapshot(
   };
 }
 
-/** The file says what a rollout updates. Where it cannot be read, its last run does. */
+/**
+ * A rollout is visible if its file selects something that the person may see. If the file cannot be
+ * read, the rollout's last run decides.
+ */
 function rolloutFilter(
   { runs, rolloutFiles }: Snapshot,
   grants: readonly Grant[],

@@ -8,8 +8,8 @@ import { whyNotAllowed } from "../../people/limit-run.ts";
 import type { HubPort, Snapshot } from "../snapshot.ts";
 
 /**
- * Throws `sender` where the person may not change all that the command changes. `hub` has the
- * whole fleet, and the person may see the run.
+ * Throws `sender` if the command would change something that the person may not change. `hub` must
+ * be the unfiltered hub, and the caller must have checked that the person may see the run.
  */
 export function checkRunCommand(command: RunCommand, hub: HubPort, grants: readonly Grant[]): void {
   const { verb, site } = command;
@@ -38,7 +38,10 @@ export function checkRunCommand(command: RunCommand, hub: HubPort, grants: reado
     throw forbidden("start needs a role for all sites of the rollout");
 }
 
-/** The command for those bundles that the person may change. They may see the site. */
+/**
+ * Restricts the command to the bundles that the person may change. `snapshot` must already be
+ * limited to what the person may see.
+ */
 export function limitSiteCommand(command: SiteCommand, snapshot: Snapshot, grants: readonly Grant[]): SiteCommand {
   const { site, verb } = command;
   const member = snapshot.members.find(({ id }) => id === site);
@@ -54,7 +57,7 @@ export function limitSiteCommand(command: SiteCommand, snapshot: Snapshot, grant
   throw forbidden(`revert needs a role for this bundle at ${site}`);
 }
 
-/** The request for those bundles whose logs the person may read. */
+/** Restricts the request to the bundles whose logs the person may read. */
 export function limitLogCommand(command: LogCommand, snapshot: Snapshot, grants: readonly Grant[]): LogCommand {
   const { site, query } = command;
   const member = snapshot.members.find(({ id }) => id === site);
@@ -67,7 +70,7 @@ export function limitLogCommand(command: LogCommand, snapshot: Snapshot, grants:
   return { ...command, query: { ...query, bundles } };
 }
 
-/** The request for those bundles that the person may change. */
+/** Restricts the request to the bundles that the person may change. */
 export function limitRepairCommand(
   command: RepairCommand,
   snapshot: Snapshot,

@@ -12,7 +12,7 @@ import { checkRunCommand, limitLogCommand, limitRepairCommand, limitSiteCommand 
 
 const EVENTS_PER_READ = 1000;
 
-/** The hub for a person whose roles are limited to some bundles or sites. */
+/** Wraps the hub for a person whose roles are limited to some bundles or sites. */
 export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
   const known: LimitedMembers = new WeakMap();
   const read = () => limitSnapshot(hub.read(), grants, known);
@@ -68,8 +68,8 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
 }
 
 /**
- * Events of the hub itself are left out: they are free text, and can name any site. So are those
- * that name no bundle, if the person sees only some bundles of the site.
+ * The hub's own events are left out, because they are free text and can name any site. Events that
+ * name no bundle are also left out if the person may see only some bundles of the site.
  */
 async function limitedEvents(
   hub: HubPort,
@@ -91,7 +91,7 @@ async function limitedEvents(
   }
 }
 
-/** A machine that joins has no labels yet, so join files are for people without limits. */
+/** A joining machine has no labels yet, so only roles without limits can use join files. */
 export function limitedJoins(joins: JoinPort, grants: readonly Grant[]): JoinPort {
   const isVisible = !grants.every(isLimited);
   const change = <T>(work: () => Promise<T>): Promise<T> => {
