@@ -68,7 +68,7 @@ keys:
   log: The lowest level of messages in the log.
   sources[].git: The HTTP(S) address of the fleet repository.
   sources[].mirror: "`hub` for the [mirror of the hub](../bundles/mirror.md#the-hubs-own-mirror) that the root names, or the HTTP(S) address of another mirror."
-  sources[].directory: A folder with the files of a mirror, such as a USB stick. Takes no credentials.
+  sources[].directory: A folder with the files of a mirror, such as a USB drive. Takes no credentials.
   sources[].user: The user for HTTP basic authentication. Goes with `passwordFile`.
   sources[].passwordFile: The file with the password of `user`.
   sources[].tokenFile: The file with a bearer token. Not with `user`.
@@ -83,8 +83,8 @@ keys:
   join.url: "Without a join file: the address of the hub, as in `https://hub.example.com`. `site` is then the site that the machine asks to be."
   join.caFile: The certificates (PEM) whose keys the hub may have, instead of one of a public authority.
 defaults:
-  images.perSecond: The most bytes of [images from a mirror](../bundles/image-mirror.md#limit-the-downloads) in a second.
-  images.perDay: The most of them on one date, in UTC. An emergency passes both limits.
+  images.perSecond: no limit
+  images.perDay: no limit
   hub.url: from the root
   hub.caFile: from the root
   adopt: the hub decides

@@ -13,7 +13,8 @@ intro: |
   - A list with `next` has more pages: send its value as `cursor`, or as `before` for events.
   - With a [limited role](../hub/hub.md#people-and-roles), answers have only what you may see.
 read: |
-  Looking needs a token only where the hub listens with `tls`.
+  Viewing needs a token on the port with `tls`. With `login.required`, it also needs one on the port
+  without TLS.
 write: |
   These need a token with one of the roles. Send the reason as `{"reason": "..."}`; with the hub's shared
   token also your name as `who`.

@@ -122,7 +122,7 @@ keys:
   name: The name of the bundle. A delegation in the [root](root.md) must match it.
   version: The version. A published version is never replaced, so each release needs a new one. `skerry release` raises it.
   scope[].sites: The sites that may run this version.
-  scope[].after: How long after the build these sites must wait. The first entry that matches a site counts.
+  scope[].after: How long these sites must wait, counted from the date of the version's Git commit. The first entry that matches a site counts.
   images[].name: An image of the bundle.
   images[].tag: >-
     Replaces the tag of this image in all objects. `skerry release` writes it where it cannot change the manifests, as in
@@ -274,7 +274,7 @@ signed:
   floor: The lowest version that a site may return to, as epoch and sequence number.
   from: The lowest version that a site may upgrade from, as epoch and sequence number.
   prev: The digest of the `bundle.json` of the version before; `null` for the first version.
-  createdAt: When the bundle was built. `scope[].after` counts from here.
+  createdAt: The date of the Git commit that the version was built from. `scope[].after` counts from here.
   overlays[].patch: The file of one patch.
   overlays[].type: The kind of the patch.
   secrets: The files in the bundle that SOPS encrypted.

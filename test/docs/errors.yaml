@@ -6,7 +6,7 @@ intro: |
   schema: unknown key "holdfor" (bundles/pos/bundle.yaml:19 /health/holdfor); did you mean holdFor?
   ```
 
-  The same codes stand in the log, in events and reports, on the site page and on the hub's page.
+  The same codes stand in the log, in events and reports, on the site page and in the web UI.
   Codes never change their meaning, so programs can rely on them. Messages may change.
 refusals: |
   A document, a file or a message breaks a rule. Trying again does not help: change the content, or the
@@ -210,7 +210,7 @@ problems:
     cause: The request uses a host name that is not the hub's.
     cure: Add the name to `http.names` in [hub.yaml](hub.md#http).
   busy:
-    cause: Too many pages are open, or a site has not answered a request for a repair.
+    cause: Too many pages of the web UI are open, or a site has not answered a request for a repair.
     cure: Close some pages. Look at the events of the site before you ask it again.
   unavailable:
     cause: The hub cannot do it now. Nothing was changed.

@@ -148,7 +148,7 @@ keys:
   tls.names: Host names by which sites and people reach the hub.
   tls.certFile: The file of the hub's certificate (PEM). Goes with `keyFile`.
   tls.keyFile: The file of the certificate's private key (PEM).
-  tls.https.host: The address that the page, the API and MQTT over WebSocket listen on.
+  tls.https.host: The address that the web UI, the API and MQTT over WebSocket listen on.
   tls.https.port: Their port. `0` takes a free one.
   tls.mqtts.host: The address that MQTT with TLS listens on.
   tls.mqtts.port: Its port. `0` takes a free one.
@@ -165,15 +165,15 @@ keys:
   repository.status.project: The path of the project. At GitLab, with all groups.
   repository.status.tokenFile: The file with a token that may write commit statuses.
   repository.status.caFile: The CA certificates (PEM) that the API's certificate is checked against.
-  repository.status.page: The address of the hub's page, which the commit status links to.
-  http.host: The address that the page and the API listen on.
-  http.port: The port of the page and the API without TLS. `0` takes a free one. Required without `tls`.
+  repository.status.page: The address of the web UI, which the commit status links to.
+  http.host: The address that the web UI and the API listen on.
+  http.port: The port of the web UI and the API without TLS. `0` takes a free one. Required without `tls`.
   http.tokenFile: >-
     The file with a shared token for the API, at least 16 characters. It may do everything except approve. People can
     have [tokens of their own](../hub/hub.md#people-and-roles).
   http.hookSecretFile: The file with the secret of the Git server's webhook, at least 16 characters.
-  http.names: Host names that people reach the page by. The hub refuses requests for other names.
-  alerts.page: The address of the hub's page, for links in messages.
+  http.names: Host names that people reach the web UI by. The hub refuses requests for other names.
+  alerts.page: The address of the web UI, for links in messages.
   alerts.offline: People are told of sites that are offline for so long.
   alerts.stuck: People are told of sites that do not run what they should for so long, although they are online.
   alerts.backup: People are told when the newest `skerry-hub backup` is so old.
@@ -228,7 +228,7 @@ sections:
   repository: >-
     The fleet repository, and where the hub reports the state of each rollout as a commit status (`status`).
   store: A database on a server. How to set it up, [hub.md](../hub/hub.md#postgresql).
-  http: The page and the API. The token and the secret also count at `tls.https`.
+  http: The web UI and the API. The token and the secret also count at `tls.https`.
   login: How people sign in, and what they may do. How it works, [people.md](../hub/people.md).
   broker: >-
     An MQTT broker or cluster outside of the hub, in place of `mqtt` or next to it. How to set it up,

@@ -33,7 +33,7 @@ examples:
       retired: true
 keys:
   id: The id of the site, the same as `site` in its `agent.yaml`.
-  displayName: A name for people. Commands and the page show it next to the id.
+  displayName: A name for people. Commands and the web UI show it next to the id.
   address: Where the site is, for people.
   labels: >-
     Labels that bundles and rollouts select sites by. The label `zone` is the site's time zone, with dots
