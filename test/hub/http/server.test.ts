@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { get, type IncomingMessage, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { createGunzip } from "node:zlib";
 import { afterAll, afterEach, expect, it } from "vitest";
 import { eventList, fleetView, rolloutList, runView } from "../../../hub/common/contract/fleet.ts";
@@ -364,12 +365,21 @@ it.each([
 
 it("stops reading an endless body at the size limit", async () => {
   const api = await serve(rollingHub(), { token: TOKEN });
-  const endless = new ReadableStream<Uint8Array>({ pull: (sink) => sink.enqueue(new Uint8Array(4096).fill(0x20)) });
+  // After a cut, fetch reads the body to its end. A body that never yields would block this process.
+  let isAnswered = false;
+  const endless = new ReadableStream<Uint8Array>({
+    pull: async (sink) => {
+      await setImmediate();
+      if (isAnswered) sink.close();
+      else sink.enqueue(new Uint8Array(4096).fill(0x20));
+    },
+  });
   const init = { method: "POST", body: endless, duplex: "half", headers: { authorization: `Bearer ${TOKEN}` } };
   const outcome = await fetch(`${api.url}${verbUrl}`, init as RequestInit).then(
     ({ status }) => status,
     () => "cut off",
   );
+  isAnswered = true;
   expect([413, "cut off"]).toContain(outcome);
   expect((await fetch(`${api.url}/livez`)).status).toBe(200);
 });
