@@ -53,7 +53,7 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
       program.addCommand((await import("./commands/completion.ts")).completeCommand(context), { hidden: true });
     }
     // Some commands have a `--version` of their own.
-    if (args[0]?.startsWith("-") !== false) program.version(VERSION);
+    if (words === "") program.version(VERSION);
     program.hook("preAction", async (_, command) => {
       const { output } = command.opts<{ output?: OutputFormat }>();
       repo = program.opts<{ repo: string }>().repo;

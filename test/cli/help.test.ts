@@ -71,6 +71,20 @@ test("the help of site and the manual have the same table of verbs", async () =>
   }
 });
 
+test("a command's own --version is not taken for that of skerry, also after --repo", async () => {
+  const lines: string[] = [];
+  const print = (line: string) => void lines.push(line);
+  expect(
+    await runSkerry(["--repo", ".", "agent", "bundle", "--version", "9.9.9"], {
+      folder: "/",
+      now: 0,
+      print,
+      printError: print,
+    }),
+  ).toBe(2);
+  expect(lines.join()).toContain("--image");
+});
+
 test("all commands with -o take the same formats, and each --for is also --timeout", () => {
   const options = leaves.flatMap(({ command }) => command.options);
   const formats = options.filter(({ short }) => short === "-o").map(({ argChoices }) => argChoices?.join());
