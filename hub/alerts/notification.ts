@@ -70,7 +70,7 @@ const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
   paused: null,
   approval: null,
   refused: "To see what was refused, run `skerry fleet events`.",
-  offline: "Offline sites keep running what they have. To list them, run `skerry site ls --state offline`.",
+  offline: "Offline sites keep running what they have. To see since when, run `skerry site ls -o wide`.",
   stuck: "To see what each site waits for, run `skerry site ls`.",
   backup: "Run `skerry-hub backup` at the hub.",
   certificate: "Give the hub a new certificate.",

@@ -1,7 +1,7 @@
 import { listFirst } from "../../shared/list-first.ts";
 import type { Failure, PauseReason } from "../common/contract/run-status.ts";
 import { CODE_TEXT } from "../common/texts/code-text.ts";
-import { isOrAre, sitesOf } from "../common/texts/site-health.ts";
+import { sitesOf } from "../common/texts/site-health.ts";
 
 interface PauseText<Reason> {
   /** Continues a sentence that begins with "Paused" or "Reverted". */
@@ -36,8 +36,8 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
   },
   notReady: {
     cause: ({ failed, counted, needed }) =>
-      `because ${sitesOf(failed.length, counted)} ${isOrAre(failed.length)} not ready, and the first wave needs ${needed} ready`,
-    briefly: () => "because too many sites are not ready",
+      `because ${sitesOf(failed.length, counted)} ${wasOrWere(failed)} not ready, and the first wave needs ${needed} ready`,
+    briefly: () => "because too many sites were not ready",
     sites: ({ failed }) => byCode(failed),
     next: (_, rollout) => `Release a fix, or repair these sites and run \`skerry rollout retry ${rollout}\``,
   },
@@ -49,9 +49,9 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
   },
   silent: {
     cause: ({ sites, of, atMost }) =>
-      `because ${sitesOf(sites.length, of)} ${isOrAre(sites.length)} offline, which is more than ${atMost}`,
-    briefly: ({ atMost }) => `because more than ${atMost} of the sites are offline`,
-    sites: ({ sites }) => (sites.length === 0 ? [] : [`The hub does not hear from ${listFirst(sites, 3)}`]),
+      `because ${sitesOf(sites.length, of)} ${wasOrWere(sites)} offline, which is more than ${atMost}`,
+    briefly: ({ atMost }) => `because more than ${atMost} of the sites were offline`,
+    sites: ({ sites }) => (sites.length === 0 ? [] : [`The hub did not hear from ${listFirst(sites, 3)}`]),
     next: (_, rollout) => `When the sites are back, run \`skerry rollout resume ${rollout}\``,
   },
   person: {
@@ -85,6 +85,11 @@ export function pauseDetails(why: PauseReason, partial?: true): string[] {
 
 export function stepAfterPause(why: PauseReason, rollout: string): string {
   return textOf(why).next(why, rollout);
+}
+
+/** A pause lasts after its cause has ended, so its sentences are in the past tense. */
+function wasOrWere(sites: readonly unknown[]): string {
+  return sites.length === 1 ? "was" : "were";
 }
 
 const MAX_CODES = 3;

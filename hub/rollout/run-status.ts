@@ -113,7 +113,7 @@ function rollback(phase: string, status: StatusOf<"reverting" | "reverted">, ver
 
 /** For example: `pos 1.2.0 was reverted in run pos-3 by ada: wrong prices`. */
 export function describeStop({ id, target, revert, abort }: Pick<Run, "id" | "target" | "revert" | "abort">): string {
-  const cause = revert ? describePause(revert.because, { version: "it" }) : `by ${abort?.who}: ${abort?.reason}`;
+  const cause = revert ? describePause(revert.because, { partial: true }) : `by ${abort?.who}: ${abort?.reason}`;
   return `${target.bundle} ${target.version} was ${revert ? "reverted" : "aborted"} in run ${id} ${cause}`;
 }
 

@@ -57,7 +57,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const lacksValues = hasEnded && olderValues.length > 0;
   const words = joinSentences([
     run.phase.kind === "superseded" ? describeSuperseded(run) : describeStatus(status, run.target.version),
-    ...(status.kind === "paused" ? recoveredSites(status.why, run, fleet) : []),
+    ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
     lacksValues && `The newest values are not at ${listFirst(olderValues, 3)}`,
     warningBeforeResume(run, fleet),
   ]);
@@ -95,7 +95,8 @@ export function nextStep({ run: { rollout }, status, blockers = [] }: RunSnapsho
     case "paused": {
       const kind = blockers.find((blocker) => "because" in blocker)?.kind;
       if (kind === "fleet") return "To continue, run `skerry fleet resume`";
-      if (kind === "freeze") return "The run continues by itself when the freeze ends";
+      const isOnlyFrozen = blockers.every((blocker) => blocker.kind === "freeze");
+      if (kind === "freeze") return isOnlyFrozen ? "The run continues by itself when the freeze ends" : null;
       // The reasons of these two pauses already end with the command that lifts them.
       return kind === "stopped" || kind === "restore" ? null : stepAfterPause(status.why, rollout);
     }
@@ -128,19 +129,29 @@ function withPresentFailures(status: RunStatus, { plan, sites }: Run): RunStatus
 }
 
 /** Says which of the failed sites work again, and with which version. */
-function recoveredSites(why: PauseReason, { target }: Run, { members, versions, healthOf }: FleetFacts): string[] {
-  const failed = isFailure(why) && "failed" in why ? why.failed.map(({ site }) => site) : [];
+function recoveredSites(
+  { why, also, finishing, keeping }: Extract<RunStatus, { kind: "paused" }>,
+  { target }: Run,
+  { members, versions, healthOf }: FleetFacts,
+): string[] {
+  const failures = isFailure(why) && "failed" in why ? why.failed : [];
+  const failed = failures.map(({ site }) => site);
+  // "Both" would point at other sites if the sentence before names any.
+  const followsFailed = also === undefined && (finishing?.count ?? 0) + (keeping?.count ?? 0) === 0;
+  const refused = new Set(failures.flatMap(({ site, outcome }) => (outcome === "failed" ? site : [])));
   const digestAt = (site: string) => {
     const member = healthOf(site) === "healthy" ? members.get(site) : undefined;
     return member && itemOf(member.site, target.bundle)?.digest;
   };
   return [...Map.groupBy(failed, digestAt)].flatMap(([digest, sites]) => {
     if (digest === undefined) return [];
-    const isAll = sites.length === failed.length && sites.length > 1;
+    const isAll = followsFailed && sites.length === failed.length && sites.length > 1;
     const subject = isAll ? (sites.length === 2 ? "Both" : "All of them") : listFirst(sites, 3);
     const [has, is] = sites.length === 1 ? ["has", "is"] : ["have", "are"];
     if (digest === shortenDigest(target.digest)) return `${subject} ${is} healthy again`;
-    return `${subject} ${has} rolled back to ${versions.get(digest) ?? "the previous version"} and ${is} healthy`;
+    const version = versions.get(digest) ?? "the previous version";
+    if (sites.some((site) => refused.has(site))) return `${subject} ${is} healthy on ${version}`;
+    return `${subject} ${has} rolled back to ${version} and ${is} healthy`;
   });
 }
 

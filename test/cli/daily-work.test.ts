@@ -244,7 +244,7 @@ test("in a terminal, resume asks before it ends a freeze, and only then", async 
       ],
     });
   }
-  expect((await answer("fleet status"))[1]).toMatch(/^paused .*: inventory$/);
+  expect(await answer("fleet status")).toContainEqual(expect.stringMatching(/^paused .*: inventory$/));
   expect((await resume("counted", "y")).out).toEqual([
     "resumed: pos-2",
     expect.stringMatching(/^cancelled .*: inventory$/),

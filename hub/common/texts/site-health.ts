@@ -23,6 +23,8 @@ export function healthOf(site: SiteFacts, bundles: readonly RunningBundle[]): He
   if (condition === "retired") return null;
   if (stale || connection === "offline" || connection === "never" || condition === "unknown") return "silent";
   if (condition === "unhealthy" || AGENT_PROBLEMS.has(cause?.code) || bundles.some(isBroken)) return "unhealthy";
+  // The site has refused its first version, so no application runs there.
+  if (condition === "failed" && bundles.every(({ state }) => state === "none")) return "unhealthy";
   return bundles.some(isUpdating) ? "updating" : "healthy";
 }
 

@@ -9,7 +9,7 @@ export const SITE_WARNINGS = Object.keys(WARNING) as SiteWarning[];
 export function shownCondition(site: SiteView): ShownCondition {
   const { condition, cause, bundles } = site;
   const works = condition === "failed" && cause?.code === "failed" && healthOf(site, bundles) === "healthy";
-  if (!works || bundles.every(({ state }) => state === "none")) return condition;
+  if (!works) return condition;
   return bundles.some(hasWantedFailed) ? "rolledBack" : "refused";
 }
 
