@@ -2,9 +2,8 @@ import { statSync } from "node:fs";
 import { bad, type Finding, ok } from "../../shared/finding.ts";
 import type { AgentConfig } from "../config.ts";
 import { describeNotAsking, NOT_ASKED, SET_UP_NODE } from "../images/image-state.ts";
-import { blobsOf, type ImageStore } from "../images/image-store.ts";
+import { blobsOf, type ImageStore, imageStoreIn } from "../images/image-store.ts";
 import { type ClusterNode, clusterNode } from "../images/nodes.ts";
-import { imageStoreIn } from "../images/site-mirror.ts";
 import { connect } from "../kube/connect.ts";
 import type { Status } from "../status/status.ts";
 

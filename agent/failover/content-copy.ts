@@ -4,7 +4,7 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import { digestOfFile } from "../../shared/images/file-digest.ts";
 import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
 import type { Log } from "../../shared/ports.ts";
-import { imageStoreIn } from "../images/site-mirror.ts";
+import { imageStoreIn } from "../images/image-store.ts";
 import { download, type Peer } from "./copy-transfer.ts";
 
 export interface ContentCopyDeps {

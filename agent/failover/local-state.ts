@@ -5,8 +5,7 @@ import { writeDurably } from "../../shared/files/write-durably.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";
 import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
 import { holdFiles, movedHoldRequest } from "../hold/hold-files.ts";
-import { blobsOf, type ImageStore, nameOf } from "../images/image-store.ts";
-import { imageStoreIn } from "../images/site-mirror.ts";
+import { blobsOf, type ImageStore, imageStoreIn, nameOf } from "../images/image-store.ts";
 import type { Snapshots } from "../store/store.ts";
 import type { SiteState } from "./state-secret.ts";
 

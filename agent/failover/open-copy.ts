@@ -3,7 +3,9 @@ import { join } from "node:path";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import { COPY_PORT } from "../../shared/kubernetes/agent-failover.ts";
 import { LOW_DISK } from "../../shared/messages/facts.ts";
-import type { Clock, Log } from "../../shared/ports.ts";
+import { exitWithError } from "../../shared/process/exit-with-error.ts";
+import { stdoutLog } from "../../shared/process/stdout-log.ts";
+import { systemClock } from "../../shared/process/system-clock.ts";
 import { connect } from "../kube/connect.ts";
 import { storedFile } from "../store/snapshot.ts";
 import { ContentCopy } from "./content-copy.ts";
@@ -18,11 +20,15 @@ import { CopyKeeper } from "./keep-copy.ts";
 const ALWAYS_COPIED_BYTES = 1024 * 1024;
 
 /** This is the program of the `skerry-copy` Pods. It never returns. */
-export async function runCopy(
-  dataDir: string,
-  node: string,
-  { clock, log }: { clock: Clock; log: Log },
-): Promise<void> {
+export async function runCopy(dataDir: string): Promise<void> {
+  // The copy can safely end at any point. Process 1 of a container has no default handler for this
+  // signal.
+  process.once("SIGTERM", () => process.exit(0));
+  await keepCopy(dataDir, process.env["SKERRY_NODE"] ?? "").catch((error) => exitWithError("skerry-agent", error));
+}
+
+async function keepCopy(dataDir: string, node: string): Promise<void> {
+  const log = stdoutLog("skerry-copy", "info");
   // The kubelet creates the folder readable for all users of the node.
   chmodSync(dataDir, 0o700);
   const kube = await connect({});
@@ -36,7 +42,7 @@ export async function runCopy(
     (freeDiskPercent(dataDir) ?? 100) * (1 - bytes / (freeDiskSpace(dataDir) ?? Infinity)) >= LOW_DISK;
   const database = join(dataDir, "agent.db");
   const copy = new ContentCopy({ dataDir, log, peers, hasFreeSpace, storedFile: (hash) => storedFile(database, hash) });
-  const keeper = new CopyKeeper({ kube, clock, log, copy });
+  const keeper = new CopyKeeper({ kube, clock: systemClock, log, copy });
   copyServer(copy.folder, () => keeper.problem).listen(COPY_PORT);
   await keeper.run();
 }

@@ -154,3 +154,7 @@ export function manifestsOf({ documents, twin }: StoredImage): string[] {
 export function blobsOf({ documents, layers, twin }: StoredImage): string[] {
   return [...layers.map(({ stored }) => stored.digest), ...(twin === null ? [] : [twin]), ...documents];
 }
+
+export function imageStoreIn(dataDir: string): ImageStore {
+  return new ImageStore(join(dataDir, "images"));
+}

@@ -9,7 +9,7 @@ import type { Kube } from "../kube/kube.ts";
 import { hasImage } from "./download-image.ts";
 import { ImageDownloader, type ImageRequest } from "./image-downloader.ts";
 import type { MirroredImage } from "./image-state.ts";
-import { ImageStore } from "./image-store.ts";
+import { imageStoreIn } from "./image-store.ts";
 import { clusterNode, MIRROR_PORT } from "./nodes.ts";
 import { imageServer } from "./serve-images.ts";
 import { TransferLimit } from "./transfer-limit.ts";
@@ -27,10 +27,6 @@ export interface SiteMirrorDeps {
 
 /** Images leave this much of the disk to the agent's database. */
 const RESERVED_BYTES = 256e6;
-
-export function imageStoreIn(dataDir: string): ImageStore {
-  return new ImageStore(join(dataDir, "images"));
-}
 
 /**
  * Makes the agent a registry mirror for its nodes. It downloads nothing and opens no port until a

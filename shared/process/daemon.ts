@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { AppError, allErrorsIn, formatError } from "../errors.ts";
+import { exitWithError } from "./exit-with-error.ts";
 import { maskPassword } from "./mask-password.ts";
 
 /** A program that runs until it is stopped: `NAME run --config FILE [--print-config]`. */
@@ -26,10 +26,7 @@ export async function runDaemon<Config>({
   start,
   commands = [],
 }: Daemon<Config>): Promise<void> {
-  const fail = (error: unknown): never => {
-    for (const cause of allErrorsIn(error)) process.stderr.write(`${name}: ${formatError(cause)}\n`);
-    process.exit(error instanceof AppError && error.code === "usage" ? 2 : 1);
-  };
+  const fail = (error: unknown): never => exitWithError(name, error);
   const program = new Command(name).description(description).version(version);
   const run = program
     .command("run")

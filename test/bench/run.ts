@@ -6,6 +6,7 @@
 import { agentMemory } from "./agent-memory.ts";
 import { apply } from "./apply.ts";
 import { commands } from "./commands.ts";
+import { copyMemory } from "./copy-memory.ts";
 import { drift } from "./drift.ts";
 import { type BenchResult, inLines } from "./figures.ts";
 import { firstSync } from "./first-sync.ts";
@@ -33,6 +34,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   startup,
   commands,
   "agent-memory": agentMemory,
+  "copy-memory": copyMemory,
   "git-idle": gitIdle,
   apply,
   noop,

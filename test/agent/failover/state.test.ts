@@ -5,7 +5,7 @@ import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { openFailover } from "../../../agent/failover/open-failover.ts";
 import { contentOf, leftOutOf, stateOf, stateSecret } from "../../../agent/failover/state-secret.ts";
 import { holdFiles, readHoldRequests, releaseHold } from "../../../agent/hold/hold-files.ts";
-import { imageStoreIn } from "../../../agent/images/site-mirror.ts";
+import { imageStoreIn } from "../../../agent/images/image-store.ts";
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
 import { openStore } from "../../../agent/store/open-store.ts";
