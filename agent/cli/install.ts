@@ -8,10 +8,9 @@ import { readTextFile } from "../../shared/files/read-text-file.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { VERSION } from "../../shared/version.ts";
+import { checkImage, DEFAULT_IMAGE } from "../install/agent-image.ts";
 import { AGENT_NAME } from "../install/agent-objects.ts";
 import { applyInstall, applyObjects } from "../install/apply-install.ts";
-import { checkImage } from "../install/check-image.ts";
-import { DEFAULT_IMAGE } from "../install/default-image.ts";
 import { followRights, removeFollowRights } from "../install/follow-rights.ts";
 import { hubAddressObjects } from "../install/hub-address.ts";
 import {

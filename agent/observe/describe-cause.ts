@@ -16,18 +16,18 @@ export function describeCause(
   { name, problem, verdict }: Pick<Suspect, "name" | "problem" | "verdict">,
   warnings: readonly string[],
 ): string {
-  const cause = problem === null ? lastReason(warnings) : `${problem.words}${failedProbe(problem, warnings)}`;
+  const cause = problem === null ? lastReason(warnings) : `${problem.message}${failedProbe(problem, warnings)}`;
   if (cause === undefined) return message;
-  const isRepeated = problem !== null && verdict.health !== "healthy" && verdict.reason.endsWith(problem.words);
+  const isRepeated = problem !== null && verdict.health !== "healthy" && verdict.reason.endsWith(problem.message);
   const rest = (isRepeated ? message.replace(`${name} ${verdict.reason}`, "") : message).replace(`${name} `, "");
   const context = rest.split(": ").filter((part) => part !== "");
   return `${cause}, in ${name}${context.length === 0 ? "" : `; ${context.join(": ")}`}`;
 }
 
-function failedProbe({ kind, words }: PodProblem, warnings: readonly string[]): string {
+function failedProbe({ kind, message }: PodProblem, warnings: readonly string[]): string {
   const probe = warnings.map((warning) => FAILED_PROBE.exec(warning)?.[1]).findLast(Boolean);
   // A startup probe also fails a few times during a successful start.
-  if (probe === "Startup" && !STOPPED_BY_SIGNAL.test(words)) return "";
+  if (probe === "Startup" && !STOPPED_BY_SIGNAL.test(message)) return "";
   return kind !== "crashed" || probe === undefined ? "" : `, its ${probe.toLowerCase()} probe failed`;
 }
 

@@ -172,7 +172,7 @@ function crashesOf(pod: KubeObject): ObservedPod["crashes"] {
   const last = crashed.toSorted((a, b) => Number(endOf(a) > endOf(b)) - Number(endOf(a) < endOf(b))).at(-1);
   if (last === undefined) return null;
   const total = crashed.reduce((sum, { count }) => sum + count, 0);
-  return { total, count: last.count, container: String(last.status["name"]), words: describeExit(last.status) };
+  return { total, count: last.count, container: String(last.status["name"]), message: describeExit(last.status) };
 }
 
 function revisionOf(pod: KubeObject): string {

@@ -85,7 +85,7 @@ export function withPodHealth(
     const unstable = Number.isFinite(startedAt) ? undefined : counted.find((pod) => isBetweenCrashes(pod, now));
     if (unstable !== undefined && own.health !== "failed") {
       recoveryTimes.push(unstable.crashedAt + LOOP_ENDS_MS);
-      return [name, progressing(`keeps crashing: CrashLoopBackOff: ${unstable.crashes?.words}`)];
+      return [name, progressing(`keeps crashing: CrashLoopBackOff: ${unstable.crashes?.message}`)];
     }
     if (own.health === "healthy" && !counted.some((pod) => pod.crashedAt >= startedAt)) return [name, own];
     const looping = counted.find((pod) => isInCrashLoop(pod, startedAt));
@@ -149,14 +149,14 @@ function worstOf(pods: readonly ObservedPod[], { ref }: ObservedObject, startedA
 /** Between two crashes, a Pod looks as if it were starting or healthy. */
 function problemOf({ problem, crashes, crashedAt }: ObservedPod, startedAt: number): PodProblem | null {
   if (crashes === null || crashedAt < startedAt || (problem !== null && problem.kind !== "unready")) return problem;
-  const { container, words } = crashes;
-  if (problem === null) return { kind: "crashed", container, words: `${words} and was restarted` };
-  return { ...problem, words: `${problem.words}, after ${words}` };
+  const { container, message } = crashes;
+  if (problem === null) return { kind: "crashed", container, message: `${message} and was restarted` };
+  return { ...problem, message: `${problem.message}, after ${message}` };
 }
 
 function verdictOf(own: HealthVerdict, { pod, problem }: Finding, isLooping: boolean): HealthVerdict {
   if (pod === null || problem === null || pod.isReady) return own;
-  const reason = `is not ready: ${problem.words}`;
+  const reason = `is not ready: ${problem.message}`;
   if (isLooping) return failed(reason);
   // Judged by its status alone, a Pod without a controller would fail at its first backoff.
   const mayRecover = pod.workload.startsWith("v1 Pod ") && !pod.hasEnded;

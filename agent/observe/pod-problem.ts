@@ -20,8 +20,8 @@ const MAX_MESSAGE_LENGTH = 150;
 export function podProblem(pod: KubeObject): PodProblem | null {
   const status = objectAt(pod, "status");
   const scheduled = condition(status, "PodScheduled");
-  if (scheduled?.["status"] === "False") return { kind: "blocked", container: null, words: quote(scheduled) };
-  if (typeof status["reason"] === "string") return { kind: "blocked", container: null, words: quote(status) };
+  if (scheduled?.["status"] === "False") return { kind: "blocked", container: null, message: quote(scheduled) };
+  if (typeof status["reason"] === "string") return { kind: "blocked", container: null, message: quote(status) };
   const problems = containerStatuses(pod)
     .map((container) => containerProblem(pod, container))
     .filter((problem) => problem !== null);
@@ -59,14 +59,19 @@ function containerProblem(pod: KubeObject, status: JsonObject): PodProblem | nul
   const hasRestarted = numberAt(status, "restartCount") > 0;
   if (isDown(pod, status)) {
     // During a backoff, the kubelet shows the container alternately as terminated and as waiting.
-    return { kind: "crashed", container, words: `${hasRestarted ? "CrashLoopBackOff: " : ""}${describeExit(status)}` };
+    return {
+      kind: "crashed",
+      container,
+      message: `${hasRestarted ? "CrashLoopBackOff: " : ""}${describeExit(status)}`,
+    };
   }
   const state = objectAt(status, "state");
   const waiting = objectAt(state, "waiting");
-  if (!STARTING.has(waiting["reason"])) return { kind: "blocked", container, words: describeWait(container, waiting) };
+  if (!STARTING.has(waiting["reason"]))
+    return { kind: "blocked", container, message: describeWait(container, waiting) };
   if (!("running" in state) || status["ready"] === true) return null;
   const step = isInit(pod, status) && !runsForever(pod, status) ? "finished" : `passed its ${probeOf(status)} probe`;
-  return { kind: "unready", container, words: `container ${container} has not ${step}` };
+  return { kind: "unready", container, message: `container ${container} has not ${step}` };
 }
 
 function probeOf({ started }: JsonObject): string {

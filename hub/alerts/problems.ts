@@ -21,7 +21,7 @@ export type AlertTimes = Readonly<Record<"offline" | "stuck" | "backup" | "certi
 
 export interface HubHealth {
   /** Holds the time and the message of the hub's last refusal for each error code. */
-  refusals: ReadonlyMap<ErrorCode, { at: number; words: string }>;
+  refusals: ReadonlyMap<ErrorCode, { at: number; message: string }>;
   /**
    * This is the time of the newest backup. It is null before the first backup, and undefined if
    * backups are made outside of Skerry.
@@ -90,8 +90,8 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
       problems.refused.set(code, { since: null, afterMs: 0, words: `${id}: ${words}` });
     }
   }
-  for (const [code, { at, words }] of hub.refusals)
-    if (now - at < REFUSAL_MS) problems.refused.set(code, { since: null, afterMs: 0, words });
+  for (const [code, { at, message }] of hub.refusals)
+    if (now - at < REFUSAL_MS) problems.refused.set(code, { since: null, afterMs: 0, words: message });
   for (const { code, message } of snapshot.problems ?? [])
     problems[code].set("hub", { since: null, afterMs: HUB_WAIT_MS[code], words: message });
   addHubProblems(problems, hub, times, now);

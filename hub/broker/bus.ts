@@ -21,7 +21,7 @@ export interface BusEvents {
    */
   onMessage(message: { topic: string; client: string; frame: Uint8Array }): Promise<void>;
   /** Called when a site broke a rule for topics or packet sizes, and its connection is closed. */
-  onViolation(violation: { client: string; words: string }): void;
+  onViolation(violation: { client: string; message: string }): void;
 }
 
 /** What a site reports about its connection. */

@@ -132,7 +132,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     const sender = session.client === session.socket.remote ? "a client" : `site ${JSON.stringify(session.client)}`;
     const error = new AppError(code, `${sender} ${violation}`, { where: session.socket.remote });
     session.failed = true;
-    if (!closing) events.onViolation({ client: session.client, words: formatError(error) });
+    if (!closing) events.onViolation({ client: session.client, message: formatError(error) });
     return error;
   }
 

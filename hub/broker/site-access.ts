@@ -21,7 +21,7 @@ export function siteAccess(
   const report = (site: string, problem: string) =>
     events.onViolation({
       client: site,
-      words: formatError(new AppError("sender", `site ${JSON.stringify(site.slice(0, 80))} ${problem}`)),
+      message: formatError(new AppError("sender", `site ${JSON.stringify(site.slice(0, 80))} ${problem}`)),
     });
 
   function connectProblem({ id, user, password }: Parameters<SiteAccess["mayConnect"]>[0]): string | null {

@@ -83,6 +83,6 @@ function requestOf(options: GitHostOptions, { rollout, commit, state, words }: C
 
 const GITLAB_STATES = { pending: "running", success: "success", failure: "failed", error: "failed" } as const;
 
-function truncate(words: string, maxLength: number): string {
-  return words.length > maxLength ? `${words.slice(0, maxLength - 1)}…` : words;
+function truncate(text: string, maxLength: number): string {
+  return text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
 }

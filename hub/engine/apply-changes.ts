@@ -38,7 +38,7 @@ export function applyChanges(
     const isRepeated = result.kind === "stopped" && before?.sha256 === seen.sha256 && before.refused === seen.refused;
     const refusal =
       result.kind === "stopped" && !isRepeated
-        ? [notice(now, "refused", `rollout ${seen.name}: ${result.words}`, result)]
+        ? [notice(now, "refused", `rollout ${seen.name}: ${result.message}`, result)]
         : [];
     applied = {
       hub: {
@@ -74,7 +74,7 @@ function start(
     (change.wentUp && !(last && goesBack(last, target, history)));
   const reason = liftsStops || last === undefined ? null : whyNoRun(last, target, history);
   if (reason !== null)
-    return refused({ kind: "stopped", seen: { ...seen, refused: reason }, words: reason, code: null });
+    return refused({ kind: "stopped", seen: { ...seen, refused: reason }, message: reason, code: null });
   const id = `${rollout}-${runNumber(last?.id ?? "-0") + 1}`;
   // The seed depends on the file alone, so `skerry rollout plan` shows the same plan.
   const seed = seen.sha256 ?? commit;

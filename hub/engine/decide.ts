@@ -138,7 +138,7 @@ function sitesToCheck(stored: FleetState, now: number, since: SinceLastDecision 
 /** A command that resumes a single run has its own notice, so no second notice is added here. */
 function newsOf(before: Run, after: Run, { command }: DecisionInput, now: number): Notice[] {
   const all = noticesOf(before, after).map((each) =>
-    notice(now, "run", (each.site === null ? "" : `${each.site}: `) + each.words, each),
+    notice(now, "run", (each.site === null ? "" : `${each.site}: `) + each.message, each),
   );
   if (!hasResumed(before, after) || command?.target === `run ${after.id}`) return all;
   const by = command?.target === "fleet" ? command : undefined;

@@ -76,7 +76,7 @@ export class DiffCollector {
         if (!isRefusal(error)) throw error;
         // The request is treated as timed out, so that the hub asks the next site.
         this.requests.set(body.id, { ...request, at: this.deps.clock.monotonic() - ANSWER_TIMEOUT_MS });
-        refused.push({ client: site, code: error.code, words: formatError(error) });
+        refused.push({ client: site, code: error.code, message: formatError(error) });
       }
     }
     return { diffs, notices: this.deps.refusals.messageRefusals(refused) };

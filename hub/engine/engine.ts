@@ -190,8 +190,8 @@ export class Engine implements HubPort, BusEvents {
     return this.inbox.pushOpened(receiveMessage(message, { fleet, keysOf: (site) => this.state.keysOf(site) }));
   }
 
-  onViolation({ client, words }: { client: string; words: string }): void {
-    this.runInBackground(() => this.commit("breach", { notices: this.refusals.violation(client, words) }));
+  onViolation({ client, message }: { client: string; message: string }): void {
+    this.runInBackground(() => this.commit("breach", { notices: this.refusals.violation(client, message) }));
   }
 
   act(command: RunCommand): Promise<Run & Repeatable> {
@@ -207,7 +207,7 @@ export class Engine implements HubPort, BusEvents {
   actOnSite(command: SiteCommand): Promise<string> {
     return this.command(async () => {
       this.checkLimits(command);
-      const { batch, words } = planSiteCommand(command, this.state, this.options.clock.now());
+      const { batch, message } = planSiteCommand(command, this.state, this.options.clock.now());
       await this.commit("hold", batch);
       // A stored request is in effect even if the following decision fails and must be repeated.
       await this.decide({}).catch((error) => this.errors.add(error));
@@ -215,7 +215,7 @@ export class Engine implements HubPort, BusEvents {
         const id = `sync-${this.options.clock.now().toString(36)}`;
         this.publisher.ask({ site: command.site, id, timeoutMs: SYNC_TIMEOUT_MS, what: "sync" });
       }
-      return words;
+      return message;
     });
   }
 
@@ -291,7 +291,11 @@ export class Engine implements HubPort, BusEvents {
     const batch = { sites, events, connections, notices };
     if (restored === null) await this.commit("ingest", batch);
     else
-      await this.pauseAsRestored(`this hub was restored from an older state: ${restored.words}`, restored.term, batch);
+      await this.pauseAsRestored(
+        `this hub was restored from an older state: ${restored.message}`,
+        restored.term,
+        batch,
+      );
     for (const message of clones) this.options.log.warn({}, message);
   }
 

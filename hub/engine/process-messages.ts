@@ -40,7 +40,7 @@ export interface ProcessedMessages {
   /**
    * Is set if a site proved that the store is an older copy. The new term fences the previous hub.
    */
-  restored: { words: string; term: number } | null;
+  restored: { message: string; term: number } | null;
 }
 
 /** Says which root, site record and head a site has. */
@@ -53,7 +53,7 @@ interface SiteTrustVersions {
 export interface RefusedMessage {
   client: string;
   code: ErrorCode;
-  words: string;
+  message: string;
 }
 
 /**
@@ -148,7 +148,7 @@ class MessageProcessor {
 
   refuse(client: string, error: unknown): void {
     if (!isRefusal(error)) throw error;
-    this.refused.push({ client: client.slice(0, 80), code: error.code, words: formatError(error) });
+    this.refused.push({ client: client.slice(0, 80), code: error.code, message: formatError(error) });
   }
 
   result(): ProcessedMessages {
@@ -222,7 +222,7 @@ class MessageProcessor {
       const lost = findLostState(hello, site, state, root);
       if (lost === null) return;
       const term = Math.max(state.meta.term, this.restored?.term ?? 0, hello.assignment?.[0] ?? 0) + 1;
-      this.restored = { words: `${site.id} ${lost}`, term };
+      this.restored = { message: `${site.id} ${lost}`, term };
     } catch (error) {
       this.refuse(site.id, error);
     }

@@ -47,7 +47,7 @@ export class RefusalLog {
    */
   violation(client: string, message: string): Notice[] {
     const code = ERROR_CODES.find((known) => message.startsWith(`${known}: `)) ?? "sender";
-    return this.messageRefusals([{ client, code, words: message }]);
+    return this.messageRefusals([{ client, code, message }]);
   }
 
   /**
@@ -56,13 +56,13 @@ export class RefusalLog {
    */
   messageRefusals(refused: readonly RefusedMessage[]): Notice[] {
     const { clock, log, sites } = this.options;
-    return refused.flatMap(({ client, code, words }) => {
+    return refused.flatMap(({ client, code, message }) => {
       if (!this.limiter.allows(clock.monotonic(), `${sites.record(client) === undefined ? "" : client} ${code}`))
         return [];
-      log.warn({ client, code }, `refused: ${words}`);
+      log.warn({ client, code }, `refused: ${message}`);
       // A retired machine that still runs must not keep an alert open.
       if (sites.isRetired(client) || !this.noticeLimiter.allows(clock.monotonic())) return [];
-      return [notice(clock.now(), "refused", `from ${client}: ${words}`, { code })];
+      return [notice(clock.now(), "refused", `from ${client}: ${message}`, { code })];
     });
   }
 }

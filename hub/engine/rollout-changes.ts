@@ -31,7 +31,7 @@ export type RolloutChange =
   /** The file was broken or deleted, and matches its last run again. */
   | { kind: "restored"; seen: SeenRollout }
   /** The file is deleted or refused, so its runs pause. `code` is null for a deletion. */
-  | { kind: "stopped"; seen: SeenRollout; words: string; code: AppError["code"] | null };
+  | { kind: "stopped"; seen: SeenRollout; message: string; code: AppError["code"] | null };
 
 export interface ProcessedRollouts {
   seen: ReadonlyMap<string, SeenRollout>;
@@ -54,7 +54,7 @@ export function rolloutChanges(
   const deleted = [...past.seen.values()].filter(({ name, sha256 }) => sha256 !== null && !rollouts.has(name));
   const changes = deleted.map((seen): RolloutChange => {
     const message = `rollouts/${seen.name}.yaml was deleted`;
-    return { kind: "stopped", seen: { ...seen, sha256: null, refused: null }, words: message, code: null };
+    return { kind: "stopped", seen: { ...seen, sha256: null, refused: null }, message, code: null };
   });
   for (const [name, file] of rollouts) {
     const seen = past.seen.get(name);
@@ -99,7 +99,7 @@ interface RestartState {
 
 export function refusedChange(seen: SeenRollout, error: AppError): RolloutChange {
   const message = formatError(error);
-  return { kind: "stopped", seen: { ...seen, refused: message }, words: message, code: error.code };
+  return { kind: "stopped", seen: { ...seen, refused: message }, message, code: error.code };
 }
 
 interface FileContext {

@@ -14,7 +14,7 @@ import type { EngineState } from "./engine-state.ts";
 
 interface Changed {
   site: Site;
-  words: string;
+  message: string;
 }
 
 /**
@@ -26,7 +26,7 @@ export function planSiteCommand(
   command: SiteCommand,
   state: EngineState,
   now: number,
-): { batch: Batch; words: string } {
+): { batch: Batch; message: string } {
   const { site: id, verb, who, reason, origin, bundles } = command;
   const member = state.members.get(id);
   if (member === undefined) throw new AppError("not-found", `there is no site ${id}`);
@@ -38,21 +38,21 @@ export function planSiteCommand(
   const isHoldVerb = verb === "hold" || verb === "release";
   const isRepeatable = verb === "sync" || verb === "hold" || member.site.cloned !== undefined;
   if (!isRepeatable && isRepeated(member.site.requests, request)) {
-    return { batch: {}, words: `${id}: this ${verb} was done before; to do it once more, give another reason` };
+    return { batch: {}, message: `${id}: this ${verb} was done before; to do it once more, give another reason` };
   }
-  const { site, words } = isHoldVerb
+  const { site, message } = isHoldVerb
     ? changeHold(command, member.site, now)
     : changeBundles(command, member, state, now);
   // The reason comes last, because long events are cut at the end.
-  const news = `${id}: ${verb} by ${who}: ${isHoldVerb ? reason : `${words}; reason: ${reason}`}`;
-  const audited = { action: verb, target: `site ${id}`, who, reason, origin, result: words };
+  const news = `${id}: ${verb} by ${who}: ${isHoldVerb ? reason : `${message}; reason: ${reason}`}`;
+  const audited = { action: verb, target: `site ${id}`, who, reason, origin, result: message };
   return {
     batch: {
       ...(verb !== "sync" && { sites: [{ ...site, requests: withRequest(site.requests, request) }] }),
       notices: [notice(now, "run", news, { who })],
       audit: auditEntries({ command: audited, changes: [], decided: [], known: new Map(), now }),
     },
-    words: `${id}: ${words}`,
+    message: `${id}: ${message}`,
   };
 }
 
@@ -60,9 +60,9 @@ function changeHold({ verb, who, reason }: SiteCommand, site: Site, now: number)
   const { hold, cloned, ...released } = site;
   if (verb === "hold") {
     const message = "begins no update until it is released; an update that has begun goes on";
-    return { site: { ...site, hold: { who, reason, at: hold?.at ?? now } }, words: message };
+    return { site: { ...site, hold: { who, reason, at: hold?.at ?? now } }, message };
   }
-  if (hold !== undefined || cloned !== undefined) return { site: released, words: "may begin updates again" };
+  if (hold !== undefined || cloned !== undefined) return { site: released, message: "may begin updates again" };
   const held = site.report?.body.held;
   const suspension = describeSuspensions(site.report?.body.suspended);
   const resume = suspension === null ? "" : `; ${suspension}; see \`skerry site resume\``;
@@ -73,7 +73,7 @@ function changeHold({ verb, who, reason }: SiteCommand, site: Site, now: number)
 function changeBundles({ verb, bundles }: SiteCommand, member: FleetMember, state: EngineState, now: number): Changed {
   const { id, site, record } = member;
   if (verb === "sync") {
-    if (site.presence !== "offline" && site.heardAt !== 0) return { site, words: "checks its sources now" };
+    if (site.presence !== "offline" && site.heardAt !== 0) return { site, message: "checks its sources now" };
     throw new AppError("usage", `${id} is not connected: it checks its sources when it connects`);
   }
   const assigned = Object.keys(member.assigned).filter((bundle) => bundles?.includes(bundle) ?? true);
@@ -89,10 +89,10 @@ function changeBundles({ verb, bundles }: SiteCommand, member: FleetMember, stat
     if ("refusal" in answer) refused.add(answer.refusal);
     else {
       asked[bundle] = answer.asked;
-      done.push(answer.words);
+      done.push(answer.message);
     }
   }
-  if (done.length > 0) return { site: { ...site, asked }, words: [...done, ...refused].join("; ") };
+  if (done.length > 0) return { site: { ...site, asked }, message: [...done, ...refused].join("; ") };
   const why =
     verb === "retry" ? "no assigned version failed" : `all bundles run as assigned, with site record ${record}`;
   throw new AppError("usage", refused.size > 0 ? [...refused].join("; ") : `nothing to ${verb} at ${id}: ${why}`);

@@ -25,7 +25,7 @@ export class HubCounters {
    */
   readonly refusals = { hub: noRefusals(), site: noRefusals() };
   /** Holds the hub's last refusal for each code. */
-  readonly lastRefusals = new Map<ErrorCode, { at: number; words: string }>();
+  readonly lastRefusals = new Map<ErrorCode, { at: number; message: string }>();
   /** This is a wall-clock time in ms, or null before the first successful poll. */
   repositoryReadAt: number | null = null;
   /** Says why the last poll of the repository failed, or is null if it succeeded. */
@@ -91,7 +91,7 @@ export class HubCounters {
     for (const { at, event } of notices) {
       if (event.kind !== "refused" || event.code === undefined) continue;
       increment(this.refusals.hub, event.code);
-      this.lastRefusals.set(event.code, { at, words: event.words ?? "" });
+      this.lastRefusals.set(event.code, { at, message: event.words ?? "" });
     }
     for (const { event } of events)
       if (event.kind === "refused" && event.code !== undefined) increment(this.refusals.site, event.code);

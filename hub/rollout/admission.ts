@@ -60,7 +60,7 @@ export interface Wait {
  * The function is null while a hub that has just started waits for its sites and starts nothing
  * new.
  */
-export type TakePlace = ((run: Run) => boolean) | null;
+export type TakeSlot = ((run: Run) => boolean) | null;
 
 /**
  * Returns the run that decides what a site runs. Among the runs whose file selects the site, this
@@ -80,7 +80,7 @@ export function ownerOf(site: SiteState, facts: BundleFacts): RunFacts | undefin
 }
 
 /** Returns the revision that the run gives the site, or the first reason why it gives none. */
-export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, takePlace: TakePlace): Revision | Wait {
+export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Revision | Wait {
   const { run, windows } = owner;
   const { target, stage } = run;
   const { member, item } = site;
@@ -125,7 +125,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
     startBefore: hasBegunIt || closesAt === Number.POSITIVE_INFINITY ? undefined : closesAt,
   };
   if (request !== undefined || hasBegunIt) return revision;
-  return placeInPace(run, undefined, revision, site, facts, takePlace) ?? revision;
+  return waitForPace(run, undefined, revision, site, facts, takeSlot) ?? revision;
 }
 
 /**
@@ -220,20 +220,20 @@ function signedWait(target: Target, { member }: SiteState, { hub, now }: BundleF
  * Returns null if the site has a slot in the run's pace, or can take one. A site that falls silent
  * before it has accepted its assignment gives up its slot, and needs a new slot when it returns.
  */
-export function placeInPace(
+export function waitForPace(
   run: Run | undefined,
   kind: Assigned["kind"],
   revision: Revision,
   site: SiteState,
   { now }: BundleFacts,
-  takePlace: TakePlace,
+  takeSlot: TakeSlot,
 ): Wait | null {
   const { member, sent } = site;
   const found = run?.sites.get(member.id);
   const progress = (found?.returnTo != null) === (kind === "return") ? found : undefined;
   const assignedAt = progress?.assignedAt ?? null;
   const hasIt = isSent(revision, kind, site);
-  if (run?.spec.pace === undefined) return hasIt || takePlace !== null ? null : { reason: "pace" };
+  if (run?.spec.pace === undefined) return hasIt || takeSlot !== null ? null : { reason: "pace" };
   const offlineAfter = durationMs(run.spec.site.offlineAfter);
   const { heardAt, presence } = member.site;
   if (assignedAt === null) {
@@ -241,10 +241,10 @@ export function placeInPace(
     // A disconnected site gets no slot, because it would start later than the slot allows for.
     const until = Math.max(heardAt, progress?.outcome === "pending" ? progress.since : 0) + offlineAfter;
     if (presence === "offline") return now < until ? { reason: "pace", until } : { reason: "offline" };
-    return takePlace?.(run) === true ? null : { reason: "pace" };
+    return takeSlot?.(run) === true ? null : { reason: "pace" };
   }
   const isActive = hasIt && sent && (hasAcknowledged(member.site, sent) || isDownloading(member.site, sent.digest));
   const isSilent = now - Math.max(heardAt, assignedAt) >= offlineAfter;
   if (isSilent && !isActive) return { reason: "offline" };
-  return hasIt || takePlace !== null ? null : { reason: "pace" };
+  return hasIt || takeSlot !== null ? null : { reason: "pace" };
 }

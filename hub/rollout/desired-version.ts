@@ -3,14 +3,14 @@ import { isReportOf } from "../../shared/messages/report.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Pin } from "../fleet/site.ts";
-import { admission, ownerOf, placeInPace, type TakePlace, type Wait } from "./admission.ts";
+import { admission, ownerOf, type TakeSlot, type Wait, waitForPace } from "./admission.ts";
 import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, contentOf, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
+import { isRevertedAt, type RollbackPlan, rollbackPlan, usableRecord } from "./rollback-plan.ts";
 import { rolloutOf, runNumber } from "./run-id.ts";
 import { holdOfBundle, isUpdating, requestFor, type SiteState } from "./sites/evidence.ts";
-import { isRevertedAt, usableRecord, type WayBack, wayBack } from "./way-back.ts";
 
 /** Says which version and site record a site should run for one bundle, and why. */
 export interface Desired {
@@ -22,30 +22,30 @@ export interface Desired {
   /** Says why the owner does not admit the site. It is null if it does, or if there is no owner. */
   waits: Wait | null;
   /** This is set if a revert covers the version that the site has. */
-  wayBack: WayBack | null;
+  rollbackPlan: RollbackPlan | null;
 }
 
 const PINNED: Wait = { reason: "pinned" };
 
-/** The first rule that matches decides. `takePlace` says whether a run's pace has a free slot. */
-export function desiredVersion(site: SiteState, facts: BundleFacts, takePlace: TakePlace): Desired {
+/** The first rule that matches decides. `takeSlot` says whether a run's pace has a free slot. */
+export function desiredVersion(site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Desired {
   const owner = ownerOf(site, facts);
   const pin = activePin(site, facts);
   if (pin !== undefined) {
     const revision = pinnedRevision(pin, site, facts);
-    if (revision !== null) return { reason: "pinned", revision, owner, waits: PINNED, wayBack: null };
-    return withoutMove(site, facts, { owner, waits: PINNED, wayBack: null });
+    if (revision !== null) return { reason: "pinned", revision, owner, waits: PINNED, rollbackPlan: null };
+    return withoutMove(site, facts, { owner, waits: PINNED, rollbackPlan: null });
   }
 
-  const admitted = owner === undefined ? null : admission(owner, site, facts, takePlace);
+  const admitted = owner === undefined ? null : admission(owner, site, facts, takeSlot);
   if (admitted !== null && "target" in admitted) {
-    return { reason: "admitted", revision: admitted, owner, waits: null, wayBack: null };
+    return { reason: "admitted", revision: admitted, owner, waits: null, rollbackPlan: null };
   }
 
   // A site that only waits for a slot in its run's pace need not roll back first.
-  const way = admitted?.reason === "pace" && site.sent?.kind !== "return" ? null : wayBack(site, facts);
-  if (way?.kind !== "back") return withoutMove(site, facts, { owner, waits: admitted, wayBack: way });
-  const { target, record, mayGoDown, run } = way;
+  const rollback = admitted?.reason === "pace" && site.sent?.kind !== "return" ? null : rollbackPlan(site, facts);
+  if (rollback?.kind !== "back") return withoutMove(site, facts, { owner, waits: admitted, rollbackPlan: rollback });
+  const { target, record, mayGoDown, run } = rollback;
   const request = requestFor(site, run.id, target);
   const revision = {
     target,
@@ -55,9 +55,9 @@ export function desiredVersion(site: SiteState, facts: BundleFacts, takePlace: T
     mayGoDown,
     retry: request?.retry,
   };
-  const waits = way.waits ?? placeInPace(facts.runs.get(run.id)?.run, "return", revision, site, facts, takePlace);
-  if (waits !== null) return withoutMove(site, facts, { owner, waits: admitted, wayBack: { ...way, waits } });
-  return { reason: "going-back", revision, owner, waits: admitted, wayBack: way };
+  const waits = rollback.waits ?? waitForPace(facts.runs.get(run.id)?.run, "return", revision, site, facts, takeSlot);
+  if (waits !== null) return withoutMove(site, facts, { owner, waits: admitted, rollbackPlan: { ...rollback, waits } });
+  return { reason: "going-back", revision, owner, waits: admitted, rollbackPlan: rollback };
 }
 
 /**
@@ -87,7 +87,11 @@ function pinnedRevision(pin: Pin, site: SiteState, facts: BundleFacts): Revision
 }
 
 /** Applies the rules `finishing` and `staying`, under which the site gets no other version. */
-function withoutMove(site: SiteState, facts: BundleFacts, why: Pick<Desired, "owner" | "waits" | "wayBack">): Desired {
+function withoutMove(
+  site: SiteState,
+  facts: BundleFacts,
+  why: Pick<Desired, "owner" | "waits" | "rollbackPlan">,
+): Desired {
   const { item, sent } = site;
   if (item === undefined) return { reason: "staying", revision: forEmptyMachine(site, facts), ...why };
   if (isUpdating(item)) {

@@ -6,7 +6,7 @@ import { describeRollback } from "./run-status.ts";
 
 /** Describes an event of a run for people to read. */
 export interface RunNotice {
-  words: string;
+  message: string;
   site: string | null;
   code: ErrorCode | null;
   who?: string;
@@ -26,13 +26,13 @@ export function noticesOf(before: Run, after: Run): RunNotice[] {
     const isRolledBack = returnTo !== undefined && outcome === "reverted";
     const previous = index < before.sites.size ? before.sites.at(index).outcome : undefined;
     if (failure === undefined || isRolledBack || previous === outcome) return [];
-    return [{ words: `${after.id}: ${after.target.version} ${failure}`, site: after.sites.idAt(index), code }];
+    return [{ message: `${after.id}: ${after.target.version} ${failure}`, site: after.sites.idAt(index), code }];
   });
   const news = describeChange(before, after);
   if (news === null) return failures;
   const message = after.spec.lane === "emergency" ? `EMERGENCY ${news}` : news;
   const who = actorOf(after.phase);
-  return [...failures, { words: message, site: null, code: null, ...(who !== null && { who }) }];
+  return [...failures, { message, site: null, code: null, ...(who !== null && { who }) }];
 }
 
 /** Returns the person who brought the run into this phase. */

@@ -6,9 +6,9 @@ import { versionKey } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { type BundleFacts, bundleFacts } from "./bundle-facts.ts";
 import { desiredVersion } from "./desired-version.ts";
+import type { Destination } from "./rollback-plan.ts";
 import type { Revert, Run } from "./run.ts";
 import { itemOf, siteState } from "./sites/evidence.ts";
-import type { Destination } from "./way-back.ts";
 
 /** Describes what a revert would do, for the people who decide about it. */
 export interface RollbackPreview {
@@ -78,12 +78,12 @@ function preview(run: Run, scope: Scope, before: BundleFacts, members: Iterable<
   let [migrated, alreadyBack] = [0, 0];
   for (const member of members) {
     const site = siteState(member, bundle);
-    const way = desiredVersion(site, facts, () => true).wayBack;
-    if (way?.run.id !== run.id) continue;
-    if (way.kind === "stays") left.push({ site: member.id, code: way.code, why: way.why });
+    const rollback = desiredVersion(site, facts, () => true).rollbackPlan;
+    if (rollback?.run.id !== run.id) continue;
+    if (rollback.kind === "stays") left.push({ site: member.id, code: rollback.code, why: rollback.why });
     else back.push(member);
-    if (way.kind === "back" && way.isMigrated) migrated += 1;
-    if (way.kind === "back" && isBack(site.item, way)) alreadyBack += 1;
+    if (rollback.kind === "back" && rollback.isMigrated) migrated += 1;
+    if (rollback.kind === "back" && isBack(site.item, rollback)) alreadyBack += 1;
   }
   return {
     sites: back.length - alreadyBack,

@@ -2,7 +2,7 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Fleet } from "../fleet/site.ts";
-import type { TakePlace } from "./admission.ts";
+import type { TakeSlot } from "./admission.ts";
 import type { BundleFacts, RunFacts } from "./bundle-facts.ts";
 import { type Desired, desiredVersion } from "./desired-version.ts";
 import { soakOf } from "./gates/wave-gate.ts";
@@ -98,7 +98,7 @@ export class SiteEvaluator {
     sites: Iterable<string>,
     hasCapacity: (run: Run) => boolean,
   ): void {
-    const takePlace: TakePlace = this.#mayStart ? hasCapacity : null;
+    const takeSlot: TakeSlot = this.#mayStart ? hasCapacity : null;
     const tracked = runs.map((seen): Tracked => {
       const { run, blockers } = seen;
       const { deadline, offlineAfter, reportEvery } = run.spec.site;
@@ -107,11 +107,11 @@ export class SiteEvaluator {
         offlineAfter: durationMs(offlineAfter),
         reportEvery: durationMs(reportEvery),
       };
-      const context = { run, facts, isBlocked: blockers.length > 0, timeouts, now: facts.now, takePlace };
+      const context = { run, facts, isBlocked: blockers.length > 0, timeouts, now: facts.now, takeSlot };
       return { seen, counts: this.#countsOf(run), context, changes: [] };
     });
     const again: string[] = [];
-    for (const id of sites) if (this.#evaluateSite(id, facts, tracked, takePlace)) again.push(id);
+    for (const id of sites) if (this.#evaluateSite(id, facts, tracked, takeSlot)) again.push(id);
     for (const { seen, counts, changes } of tracked) {
       if (changes.length > 0) seen.run = { ...seen.run, sites: seen.run.sites.with(changes) };
       counts.sites = seen.run.sites;
@@ -123,10 +123,10 @@ export class SiteEvaluator {
    * Returns true if the site has joined a run, or if a failure at the site has begun, changed or
    * ended. The desired version depends on these facts, so the caller then evaluates the site again.
    */
-  #evaluateSite(id: string, facts: BundleFacts, tracked: readonly Tracked[], takePlace: TakePlace): boolean {
+  #evaluateSite(id: string, facts: BundleFacts, tracked: readonly Tracked[], takeSlot: TakeSlot): boolean {
     const member = this.#fleet.get(id);
     const site = member && siteState(member, facts.bundle);
-    const desired = site && desiredVersion(site, facts, takePlace);
+    const desired = site && desiredVersion(site, facts, takeSlot);
     if (desired && (desired.owner ?? desired.revision ?? site.sent ?? member.prepares)) this.desired.set(id, desired);
     let hasNewFact = false;
     for (const { counts, context, changes } of tracked) {
@@ -165,10 +165,10 @@ function withoutRecord(before: SiteProgress, now: number): SiteProgress {
  * yet. The site enters a wave that has not opened, or waits until the run has completed, so it
  * never affects the gate of an open wave.
  */
-function waveToJoin(run: Run, { member, sent }: SiteState, { wayBack }: Desired): number | null {
+function waveToJoin(run: Run, { member, sent }: SiteState, { rollbackPlan }: Desired): number | null {
   const { spec, stage, plan } = run;
   const last = plan.waves.length - 1;
-  if (run.revert !== undefined) return wayBack?.run.id === run.id ? last : null;
+  if (run.revert !== undefined) return rollbackPlan?.run.id === run.id ? last : null;
   if (stage.kind === "planned" || spec.late === "ignore" || !matchesLabels(spec.sites, member.labels)) return null;
   const isTaken = sent !== undefined && rolloutOf(sent.run) !== run.rollout && sent.at > (run.begunAt ?? 0);
   if (isTaken || ineligibleReason(member, run.target) !== null) return null;

@@ -52,11 +52,11 @@ function originOf({ commit, startedBy, reason, approvals = [] }: AnyRun, { waves
     commit,
     startedBy: startedBy ?? null,
     reason: reason ?? null,
-    approvals: approvals.map(({ opens, who, reason: words, at }) => ({
+    approvals: approvals.map(({ opens, who, reason, at }) => ({
       wave: waves[opens]?.name ?? null,
       approved: waves[opens - 1]?.name ?? null,
       who,
-      reason: words,
+      reason,
       at: formatTimestamp(at),
     })),
   };

@@ -122,7 +122,7 @@ type Finding = readonly [Condition, SiteCause, message: string] | null;
 const CHECKS: readonly ((facts: Facts) => Finding)[] = [
   twoMachines,
   agentProblem,
-  noWayBack,
+  noRollback,
   failedVersion,
   noConnection,
   noFreshReport,
@@ -144,7 +144,7 @@ function agentProblem({ member, connection }: Facts): Finding {
   return problem === undefined || connection === "offline" ? null : ["failed", problem.kind, describeProblem(problem)];
 }
 
-function noWayBack({ member, context }: Facts): Finding {
+function noRollback({ member, context }: Facts): Finding {
   for (const { target, sites } of context.rollbacks) {
     const { returnTo, why } = sites.get(member.id) ?? {};
     if (returnTo === null)
@@ -160,12 +160,12 @@ function failedVersion({ member, items, context }: Facts): Finding {
     failedAssignment(member, context);
   if (failed === undefined) return null;
   const { bundle, digest } = failed;
-  const words =
+  const explanation =
     siteExplanation(member, bundle, digest) ??
     whyNotStarted(member, bundle) ??
     // If a rollback is stuck, the site runs a different version from the one that failed.
     member.site.refusals?.findLast((refusal) => refusal.bundle === bundle)?.words;
-  return ["failed", "failed", words ?? `failed or refused a version of ${bundle}`];
+  return ["failed", "failed", explanation ?? `failed or refused a version of ${bundle}`];
 }
 
 /** A failure counts as long as the failed revision is assigned to the site and is not running. */

@@ -7,7 +7,7 @@ import {
   keepsReverted,
   REASON_IN_RUN,
   reasonByAssignment,
-  reasonOnWayBack,
+  reasonDuringRollback,
   sentBack,
   staysOnReverted,
 } from "../common/texts/site-reason.ts";
@@ -64,13 +64,13 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
     const codeText = progress?.code == null ? null : CODE_TEXT[progress.code];
     // The site's own message says more than an error code, provided that it is about this version.
-    const ownWords = blocked !== undefined || bundle.digest === digest ? bundle.waitingOn : null;
+    const ownMessage = blocked !== undefined || bundle.digest === digest ? bundle.waitingOn : null;
     const cause =
       progress?.why ??
       refusal?.words ??
       excluded.get(site.id) ??
       site.barred ??
-      ownWords ??
+      ownMessage ??
       codeText ??
       bundle.waitingOn;
     const wave = run.plan.waves[progress?.wave ?? -1]?.name ?? "";
@@ -111,5 +111,7 @@ function wasSentBack(progress: SiteProgress | undefined): boolean {
 function reasonInRollback(run: Run, bundle: BundleView, site: SiteView): string | null {
   const progress = run.target.bundle === bundle.bundle ? run.sites.get(site.id) : undefined;
   if (progress?.returnTo == null || progress.outcome === "reverted" || progress.outcome === "ahead") return null;
-  return reasonOnWayBack(progress.outcome, progress.returnTo.version, bundle, site) ?? reasonByAssignment(bundle, site);
+  return (
+    reasonDuringRollback(progress.outcome, progress.returnTo.version, bundle, site) ?? reasonByAssignment(bundle, site)
+  );
 }

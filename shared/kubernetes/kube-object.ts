@@ -139,7 +139,7 @@ export interface ObservedPod {
   hasEnded: boolean;
   problem: PodProblem | null;
   /** `total` counts all containers. The other fields describe the container that crashed last. */
-  crashes: { total: number; count: number; container: string; words: string } | null;
+  crashes: { total: number; count: number; container: string; message: string } | null;
   /** The number of recent crashes that happened while no other workload was starting. */
   crashesAlone: number;
   createdAt: number;
@@ -175,7 +175,7 @@ export interface PodProblem {
    */
   kind: "crashed" | "blocked" | "unready";
   container: string | null;
-  words: string;
+  message: string;
 }
 
 /**

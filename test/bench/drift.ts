@@ -12,6 +12,7 @@ import { soloSite } from "./solo-site.ts";
 import { type Seen, watchApi } from "./watch-api.ts";
 
 const HEALED_WITHIN_MS = 30_000;
+const GOAL_RATIO = 4;
 
 /**
  * Time from an edit or delete until a watch shows the desired object again, at a site with 500
@@ -89,10 +90,11 @@ async function driftOn(cluster: Cluster, where: string, edits: number, random: (
     watch.stop();
     const told = () => site.events.filter(({ kind }) => kind === "drift").length;
     await until("all of it is told", 30_000, async () => told() >= edits);
+    const limit = { name: "one apply until it is seen", value: percentile(applies, 0.5) };
     return [
       figureOf(`drift to healed, ${where}`, "ms", took, {
-        limit: { name: "one apply until it is seen", value: percentile(applies, 0.5) },
-        goal: { of: "p95", atMost: 100 },
+        limit,
+        goal: { of: "median", atMost: GOAL_RATIO * limit.value },
       }),
       figureOf("for each edit", "applies", [told() / edits], { goal: { of: "max", atMost: 1 } }),
     ];

@@ -6,9 +6,9 @@ import type * as admissionOf from "../../hub/rollout/admission.ts";
 import type * as blockerOf from "../../hub/rollout/blockers.ts";
 import type * as factsOf from "../../hub/rollout/bundle-facts.ts";
 import type * as historyOf from "../../hub/rollout/history.ts";
+import type * as wayOf from "../../hub/rollout/rollback-plan.ts";
 import type * as startOf from "../../hub/rollout/start-run.ts";
 import type * as verbOf from "../../hub/rollout/verb-rules.ts";
-import type * as wayOf from "../../hub/rollout/way-back.ts";
 import type * as conditionOf from "../../hub/views/site-condition.ts";
 import type * as suspensionOf from "../../shared/messages/suspension.ts";
 
@@ -30,7 +30,7 @@ const START = "hub/rollout/start-run.ts startRun";
 const ADMISSION = "hub/rollout/admission.ts admission";
 const BLOCKERS = "hub/rollout/blockers.ts blockers";
 const HISTORY = "hub/rollout/history.ts historyOf";
-const WAY_BACK = "hub/rollout/way-back.ts wayBack";
+const WAY_BACK = "hub/rollout/rollback-plan.ts rollbackPlan";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
@@ -63,7 +63,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a rollback looks at each site only when it begins",
     promise: 1,
     sequence: "half way, pause: revert",
-    functions: replacing<typeof wayOf.wayBack>(WAY_BACK, (real) => (site, facts) => {
+    functions: replacing<typeof wayOf.rollbackPlan>(WAY_BACK, (real) => (site, facts) => {
       const found = real(site, facts);
       return found?.run.revert?.at === facts.now ? found : null;
     }),
@@ -72,7 +72,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a fix ends the rollback",
     promise: 1,
     sequence: "completed, pause: revert, release, pause",
-    functions: replacing<typeof wayOf.wayBack>(WAY_BACK, (real) => (site, facts) => {
+    functions: replacing<typeof wayOf.rollbackPlan>(WAY_BACK, (real) => (site, facts) => {
       const found = real(site, facts);
       return found?.run.superseded === undefined ? found : null;
     }),

@@ -81,7 +81,7 @@ export function inMemoryNetwork({ fleet, allows }: { fleet: string; allows(site:
       if (!allows(site)) {
         broker.events.onViolation({
           client: site,
-          words: formatError(new AppError("sender", `site ${site} is not known to this hub`)),
+          message: formatError(new AppError("sender", `site ${site} is not known to this hub`)),
         });
         return client.onEnd("the hub refused this site");
       }
@@ -102,11 +102,11 @@ export function inMemoryNetwork({ fleet, allows }: { fleet: string; allows(site:
       }
       pending.add(reject);
       bytes.up += topic.length + frame.byteLength;
-      const words = publishViolation(fleet, site, { topic });
-      if (words !== undefined) {
+      const message = publishViolation(fleet, site, { topic });
+      if (message !== undefined) {
         broker.events.onViolation({
           client: site,
-          words: formatError(new AppError("sender", `site ${site} ${words}`)),
+          message: formatError(new AppError("sender", `site ${site} ${message}`)),
         });
         disconnect(broker, client, "the other side closed the connection");
         return promise;

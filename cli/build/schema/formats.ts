@@ -10,55 +10,55 @@ const SEALED = /^sealed:[0-9a-f]{16}$/;
 export interface TextRule {
   fits(text: string): boolean;
   /** Completes the sentence "must be ...". */
-  words: string;
+  description: string;
 }
 
 export const TEXT_RULES: Readonly<Record<string, TextRule>> = {
   "dns-label": {
     fits: (text) => text.length <= 63 && DNS_LABEL.test(text),
-    words: "lower-case letters, digits and `-`, at most 63, with a letter or digit at both ends",
+    description: "lower-case letters, digits and `-`, at most 63, with a letter or digit at both ends",
   },
   "dns-subdomain": {
     fits: (text) => text.length <= 253 && SUBDOMAIN.test(text),
-    words: "lower-case letters, digits, `-` and `.`, with a letter or digit at both ends of each part",
+    description: "lower-case letters, digits, `-` and `.`, with a letter or digit at both ends of each part",
   },
   "path-segment": {
     fits: (text) => !/[/%]/.test(text) && text !== "." && text !== "..",
-    words: "text without `/` and `%`",
+    description: "text without `/` and `%`",
   },
   "label-key": {
     fits: isLabelKey,
-    words:
+    description:
       "a name such as `app` or `example.com/app`: letters, digits, `-`, `_` and `.`, at most 63, and no capitals before the `/`",
   },
   "annotation-key": {
     fits: (text) => isLabelKey(text.toLowerCase()),
-    words: "a name such as `app` or `example.com/app`: letters, digits, `-`, `_` and `.`, at most 63",
+    description: "a name such as `app` or `example.com/app`: letters, digits, `-`, `_` and `.`, at most 63",
   },
   "label-value": {
     fits: (text) => text === "" || (text.length <= 63 && WORD.test(text)),
-    words: "letters, digits, `-`, `_` and `.`, at most 63, with a letter or digit at both ends, or empty",
+    description: "letters, digits, `-`, `_` and `.`, at most 63, with a letter or digit at both ends, or empty",
   },
   "port-name": {
     fits: (text) => /^(?=.*[a-z])[a-z0-9]+(?:-[a-z0-9]+)*$/.test(text) && text.length <= 15,
-    words: "lower-case letters, digits and single `-`, at most 15, with a letter in it",
+    description: "lower-case letters, digits and single `-`, at most 15, with a letter in it",
   },
-  "variable-name": { fits: (text) => /^[ -<>-~]+$/.test(text), words: "a name without `=`" },
+  "variable-name": { fits: (text) => /^[ -<>-~]+$/.test(text), description: "a name without `=`" },
   "file-name": {
     fits: (text) => text.length <= 253 && /^(?!\.\.?$)(?!\.\.)[-._a-zA-Z0-9]+$/.test(text),
-    words: "a name of letters, digits, `-`, `_` and `.`, at most 253",
+    description: "a name of letters, digits, `-`, `_` and `.`, at most 253",
   },
   byte: {
     fits: (text) => SEALED.test(text) || isBase64(text.replaceAll(/[\r\n]/g, "")),
-    words: "Base64; plain text belongs under `stringData`",
+    description: "Base64; plain text belongs under `stringData`",
   },
   quantity: {
     fits: (text) => /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[numkMGTPE]|[KMGTPE]i|[eE][+-]?\d+)?$/.test(text.trim()),
-    words: "a quantity, such as 500m, 0.5 or 128Mi",
+    description: "a quantity, such as 500m, 0.5 or 128Mi",
   },
   "date-time": {
     fits: (text) => /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/i.test(text),
-    words: "a time, such as 2026-01-31T08:00:00Z",
+    description: "a time, such as 2026-01-31T08:00:00Z",
   },
 };
 

@@ -49,7 +49,7 @@ function translateError(error: ErrorObject, releases: readonly string[]): Schema
     case "type":
       return [typeError(path, schema as string | string[], data as Json)];
     case "format": {
-      const rule = TEXT_RULES[String(schema)]?.words ?? "a whole number of 32 bits";
+      const rule = TEXT_RULES[String(schema)]?.description ?? "a whole number of 32 bits";
       const { propertyName: key } = error;
       if (key !== undefined)
         return [{ path: `${path}${jsonPointer([key])}`, what: `the key \`${key}\` must be ${rule}` }];

@@ -148,7 +148,7 @@ function refTo(type: string): object {
 }
 
 function nameError({ metadata: { name } }: KubeObject, rule: string): SchemaError {
-  return { path: "/metadata/name", what: `the name \`${name}\` must be ${TEXT_RULES[rule]?.words}` };
+  return { path: "/metadata/name", what: `the name \`${name}\` must be ${TEXT_RULES[rule]?.description}` };
 }
 
 function missingNamespace({ kind }: KubeObject): SchemaError {

@@ -5,7 +5,7 @@ import type { Notification } from "../notification.ts";
  * https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks.
  */
 export function slackMessage({ fleet, title, lines, page }: Notification): object {
-  const text = (words: string) => ({ type: "section", text: { type: "plain_text", text: escapeSlack(words) } });
+  const text = (content: string) => ({ type: "section", text: { type: "plain_text", text: escapeSlack(content) } });
   return {
     // Slack uses this text for notifications and screen readers.
     text: escapeSlack(`${fleet}: ${title}`),
@@ -30,9 +30,9 @@ function escapeSlack(text: string): string {
  * is received". It uses `TextRun`, because a `TextBlock` would interpret the text as Markdown.
  */
 export function teamsMessage({ fleet, title, lines, page, state }: Notification): object {
-  const text = (words: string, style = {}) => ({
+  const text = (content: string, style = {}) => ({
     type: "RichTextBlock",
-    inlines: [{ type: "TextRun", text: words, ...style }],
+    inlines: [{ type: "TextRun", text: content, ...style }],
   });
   const color = state === "open" ? "Attention" : "Good";
   const content = {

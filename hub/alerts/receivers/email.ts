@@ -51,10 +51,10 @@ export function emailReceiver(config: NonNullable<AlertsConfig["email"]>): Recei
         deferred.delete(messageId);
         return rejected.length === 0 ? response : `${response}; refused for ${rejected.map(String).join(", ")}`;
       } catch (cause) {
-        const words = messageOf(cause);
-        if (isPermanent(cause) && deferred.delete(messageId)) return words;
+        const text = messageOf(cause);
+        if (isPermanent(cause) && deferred.delete(messageId)) return text;
         const fix = "check `alerts.email` of the hub's configuration with `skerry-hub alerts test`";
-        throw new AppError("unreachable", `the mail server did not accept the message: ${words}`, {
+        throw new AppError("unreachable", `the mail server did not accept the message: ${text}`, {
           where: host,
           cause,
           fix,

@@ -186,7 +186,7 @@ export function keepsReverted(version: string, run: string): string {
 /**
  * Says why a site still waits in a rollback. Returns null once `version` is assigned to the site.
  */
-export function reasonOnWayBack(
+export function reasonDuringRollback(
   outcome: SiteOutcome,
   version: string,
   bundle: BundleView,

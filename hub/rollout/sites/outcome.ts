@@ -6,7 +6,7 @@ import type { Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
-import { exclusion, type TakePlace, type Wait } from "../admission.ts";
+import { exclusion, type TakeSlot, type Wait } from "../admission.ts";
 import type { BundleFacts } from "../bundle-facts.ts";
 import type { Desired } from "../desired-version.ts";
 import type { Revision } from "../revision.ts";
@@ -36,7 +36,7 @@ export interface SiteContext {
   /** These are the `site` settings of the rollout file, in milliseconds. */
   timeouts: { deadline: number; offlineAfter: number; reportEvery: number };
   now: number;
-  takePlace: TakePlace;
+  takeSlot: TakeSlot;
 }
 
 /** Returns `before` itself if nothing has changed. */
@@ -47,18 +47,20 @@ export function nextProgress(
   context: SiteContext,
 ): SiteProgress {
   const { run, now } = context;
-  const way = desired.wayBack?.run.id === run.id ? desired.wayBack : null;
-  if (way?.kind === "stays") {
-    const { code, why } = way;
+  const rollback = desired.rollbackPlan?.run.id === run.id ? desired.rollbackPlan : null;
+  if (rollback?.kind === "stays") {
+    const { code, why } = rollback;
     if (before.returnTo === null && before.why === why) return before;
     return { ...pendingProgress(before.wave, now), outcome: "ineligible", code, why, returnTo: null };
   }
-  if (way !== null) {
-    const { version, digest, values } = way.target;
+  if (rollback !== null) {
+    const { version, digest, values } = rollback.target;
     const isSame = before.returnTo?.digest === digest && before.returnTo.values === values;
     const progress = isSame ? before : { ...pendingProgress(before.wave, now), returnTo: { version, digest, values } };
-    const revision = way.waits === null ? desired.revision : null;
-    const verdict = revision ? onItsWay(progress, revision, "return", site, context) : verdictOfWait(way.waits as Wait);
+    const revision = rollback.waits === null ? desired.revision : null;
+    const verdict = revision
+      ? onItsWay(progress, revision, "return", site, context)
+      : verdictOfWait(rollback.waits as Wait);
     return withVerdict(progress, verdict, site, context);
   }
   if (before.returnTo !== undefined) {
@@ -250,14 +252,14 @@ function deadlineOf(
   before: SiteProgress,
   { outcome, code, awaitsNode }: SiteVerdict,
   { member, item }: SiteState,
-  { now, timeouts, run: { phase }, takePlace }: SiteContext,
+  { now, timeouts, run: { phase }, takeSlot }: SiteContext,
 ): number | null {
   if (!UPDATING.has(outcome) || code === DOWNLOADING || awaitsNode) return null;
   const isNotified = outcome === "notified";
   const isSameStep = before.outcome === "timedOut" || (before.outcome === "notified") === isNotified;
   if (before.dueAt !== null && isSameStep) return before.dueAt;
   // A healthy site did not have to report before its wave opened, or while the hub was down.
-  const wasWatched = takePlace !== null && phase.kind === "rolling" && phase.wave === before.wave;
+  const wasWatched = takeSlot !== null && phase.kind === "rolling" && phase.wave === before.wave;
   const isOnlySilent = before.outcome === "succeeded" && item !== undefined && isHealthy(item);
   // A machine that had to wait for its version, such as an empty machine during a hold, is not
   // late.

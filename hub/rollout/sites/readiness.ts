@@ -31,10 +31,10 @@ export function readiness(
     now: number;
     isBlocked: boolean;
     timeouts: { deadline: number; offlineAfter: number };
-    takePlace: ((run: Run) => boolean) | null;
+    takeSlot: ((run: Run) => boolean) | null;
   },
 ): SiteVerdict {
-  const { run, timeouts, now, takePlace } = context;
+  const { run, timeouts, now, takeSlot } = context;
   const { member } = site;
   const { heardAt, presence } = member.site;
   const answer = answerOf(run, before, site);
@@ -57,7 +57,7 @@ export function readiness(
   const waitedMs = before.outcome === "preparing" ? now - before.since : 0;
   if (waitedMs >= timeouts.offlineAfter && heardAt < before.since) return { outcome: "offline", code: null };
   // Preparing downloads the version, so the pace applies here too.
-  if (before.outcome === "pending" && takePlace?.(run) !== true) return { outcome: "pending", code: null };
+  if (before.outcome === "pending" && takeSlot?.(run) !== true) return { outcome: "pending", code: null };
   if (waitedMs < timeouts.deadline) return { outcome: "preparing", code: null };
   return presence === "offline" ? { outcome: "offline", code: null } : notReady(NO_ANSWER);
 }

@@ -13,14 +13,14 @@ import type { SiteProgress } from "./site-progress.ts";
 export function nextSiteCheck(
   progress: SiteProgress,
   member: FleetMember,
-  { waits, wayBack }: Pick<Desired, "waits" | "wayBack">,
+  { waits, rollbackPlan }: Pick<Desired, "waits" | "rollbackPlan">,
   { run, timeouts, now }: SiteContext,
 ): number {
   const { outcome, code, since, assignedAt, dueAt } = progress;
   const { heardAt } = member.site;
   const moments: number[] = [];
   if (waits?.until !== undefined) moments.push(waits.until);
-  if (wayBack?.kind === "back" && wayBack.waits?.until !== undefined) moments.push(wayBack.waits.until);
+  if (rollbackPlan?.kind === "back" && rollbackPlan.waits?.until !== undefined) moments.push(rollbackPlan.waits.until);
   if (dueAt !== null) moments.push(dueAt);
   // A site that timed out before it acknowledged becomes offline when it has been silent for long
   // enough.

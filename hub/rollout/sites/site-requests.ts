@@ -9,8 +9,8 @@ import { isOfFleet } from "../blockers.ts";
 import { type BundleFacts, lastRunOf, targetOf } from "../bundle-facts.ts";
 import { activePin, type Desired, desiredVersion } from "../desired-version.ts";
 import { describePause } from "../pause-text.ts";
+import { lastKnownGood } from "../rollback-plan.ts";
 import { rolloutOf } from "../run-id.ts";
-import { lastKnownGood } from "../way-back.ts";
 import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "./evidence.ts";
 
 /**
@@ -22,7 +22,7 @@ import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from 
  * Holds either the facts after a request with a message about its effect, or the reason why the
  * request is refused.
  */
-export type Answer = { asked: Asked; words: string } | { refusal: string };
+export type Answer = { asked: Asked; message: string } | { refusal: string };
 
 /**
  * Pins the site to the version to which a revert would roll it back. Throws `usage` if there is no
@@ -54,7 +54,7 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const warning = found.isMigrated ? "; warning: old programs now run on data that noReturn has migrated" : "";
   return {
     asked: { pin: { run: run.id, from: versionKey(from), target, record, at: facts.now, term: facts.hub.term } },
-    words: `${bundle} goes back from ${from.version} to ${target.version} with site record ${record}${warning}`,
+    message: `${bundle} goes back from ${from.version} to ${target.version} with site record ${record}${warning}`,
   };
 }
 
@@ -66,7 +66,7 @@ export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: Bun
   const { member, bundle, item, sent } = site;
   const { id, record } = member;
   if (verb === "retry" && activePin(site, facts) !== undefined) {
-    return { asked: {}, words: `${bundle} follows its rollout again` };
+    return { asked: {}, message: `${bundle} follows its rollout again` };
   }
   if (sent === undefined) return null;
   const isDeployed = item?.state === "committed" && isReportOf(item, { ...sent, record });
@@ -86,7 +86,7 @@ export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: Bun
   const desired = desiredVersion({ ...site, asked }, facts, () => true);
   const { revision } = desired;
   if (revision?.mayStart === true && revision.record === record && (!isRetry || revision.retry === again.retry)) {
-    return { asked, words: `${bundle} is assigned again with site record ${record}` };
+    return { asked, message: `${bundle} is assigned again with site record ${record}` };
   }
   return { refusal: whyNotAgain(desired, site, sent) };
 }

@@ -35,7 +35,7 @@ interface FormProps {
 }
 
 export function VerbForm({ title, submitLabel, verb, children, showsResult = false, close, request }: FormProps) {
-  if (result.value !== null) return <Result {...{ title, close }} words={result.value} />;
+  if (result.value !== null) return <Result {...{ title, close }} text={result.value} />;
   return (
     <form onSubmit={(event) => void submit(event, { showsResult, close, request })}>
       <h2 id="verb-title">{title}</h2>
@@ -78,12 +78,12 @@ function Credentials() {
   );
 }
 
-function Result({ title, close, words }: Pick<FormProps, "title" | "close"> & { words: string }) {
+function Result({ title, close, text }: Pick<FormProps, "title" | "close"> & { text: string }) {
   return (
     <>
       <h2 id="verb-title">{title}</h2>
       <p class="done" role="status">
-        {words}
+        {text}
       </p>
       <div class="verbs">
         <button type="button" class="verb" onClick={close} autofocus>

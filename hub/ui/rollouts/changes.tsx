@@ -79,8 +79,8 @@ function tagsOf(images: readonly string[], others: readonly string[]): string {
 }
 
 function summaryOf({ objects, left }: NonNullable<RunChanges["content"]>): string {
-  const words = { change: "changed", create: "new", delete: "deleted" };
-  const counts = Object.entries(words).flatMap(([action, word]) => {
+  const labels = { change: "changed", create: "new", delete: "deleted" };
+  const counts = Object.entries(labels).flatMap(([action, word]) => {
     const { length } = objects.filter((object) => object.action === action);
     return length === 0 ? [] : [`${length} ${word}`];
   });

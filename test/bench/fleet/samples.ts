@@ -1,7 +1,7 @@
 import { type Figure, figureOf, percentile } from "../figures.ts";
 
 /** What a joined site may cost, as a multiple of one with plain MQTT. */
-const JOINED_GOAL = 1.5;
+const JOINED_GOAL = 1.4;
 /** The memory that it may take above that, as a multiple of a bare TLS connection. */
 const TLS_MEMORY_GOAL = 1.15;
 

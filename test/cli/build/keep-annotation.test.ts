@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { addPruneAnnotation } from "../../../cli/build/content/keep-annotation.ts";
+import { addPruneAnnotation } from "../../../cli/build/content/add-annotations.ts";
 import { readManifests } from "../../../cli/build/content/manifests.ts";
 
 /** The annotations of the built object. */

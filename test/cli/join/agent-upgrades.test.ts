@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { upgradeProblem } from "../../../cli/join/agent-upgrades.ts";
+import { upgradeProblem } from "../../../cli/join/root-for-joins.ts";
 import type { RootDocument } from "../../../shared/documents/root.ts";
 
 const delegation = {

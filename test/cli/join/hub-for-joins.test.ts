@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { hubForJoins } from "../../../cli/join/hub-for-joins.ts";
+import { hubForJoins } from "../../../cli/join/root-for-joins.ts";
 
 const plain = { url: "mqtt://hub.example.com:1883", ca: "" };
 const broker = { url: "mqtts://broker.example.com:8883", ca: "" };

@@ -70,6 +70,6 @@ function hubEvents() {
     onViolation,
     messages: () =>
       onMessage.mock.calls.map(([{ client, topic, frame }]) => `${client} ${topic} ${Buffer.from(frame).toString()}`),
-    violations: () => onViolation.mock.calls.map(([{ client, words }]) => `${client}: ${words}`),
+    violations: () => onViolation.mock.calls.map(([{ client, message }]) => `${client}: ${message}`),
   };
 }

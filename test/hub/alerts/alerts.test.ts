@@ -159,7 +159,7 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
   const found = problemsOf(
     snapshotOf({ members: [...members, refusing], connected: { has: (site) => site !== "s-5" } }),
     {
-      refusals: new Map([["sender", { at: NOW - 60_000, words: "from a client" }]]),
+      refusals: new Map([["sender", { at: NOW - 60_000, message: "from a client" }]]),
       backupAt: NOW - 8 * 24 * HOUR,
       certificateEndsAt: NOW + 24 * HOUR,
     },

@@ -59,7 +59,7 @@ it("before its answer a connection can send only small packets", async () => {
   const client = await connected();
   client.send(publishPacket(REPORT, new Uint8Array(2_000)));
   await waitFor(() => expect(onViolation).toHaveBeenCalledOnce());
-  expect(onViolation.mock.calls[0]?.[0].words).toMatch(/^too-large: /);
+  expect(onViolation.mock.calls[0]?.[0].message).toMatch(/^too-large: /);
 });
 
 it("after the answer its messages are delivered, and it gets what is retained", async () => {

@@ -67,7 +67,7 @@ describe("embedded broker, with raw packets", () => {
     return client;
   }
 
-  const breaches = () => onViolation.mock.calls.map(([{ words }]) => words);
+  const breaches = () => onViolation.mock.calls.map(([{ message }]) => message);
 
   it("sends PUBACKs after the commit, in the order of the messages", async () => {
     const client = await connected();

@@ -148,7 +148,7 @@ test("a refused message does not affect the others of its batch", async () => {
 });
 
 test("a refusal, or a violation at the broker, is reported again after a minute", async () => {
-  const breach = { client: "s-1", words: "sender: site s-1 spoke where it may not" };
+  const breach = { client: "s-1", message: "sender: site s-1 spoke where it may not" };
   for (let second = 0; second < 65; second += 1) {
     lab.hub.onViolation(breach);
     lab.clock.advance(1_000);
@@ -242,7 +242,7 @@ test("a site adds 2,000 events a day, also over failed commits and a restart; ot
 
 test("refusals add 120 events an hour, for all senders together", async () => {
   for (let minute = 0; minute < 50; minute += 1) {
-    for (const client of ["s-1", "s-2", "stranger"]) lab.hub.onViolation({ client, words: "a wrong password" });
+    for (const client of ["s-1", "s-2", "stranger"]) lab.hub.onViolation({ client, message: "a wrong password" });
     await lab.settle();
     lab.clock.advance(60_000);
   }

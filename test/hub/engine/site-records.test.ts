@@ -52,7 +52,7 @@ test("a retired site is told of it, and nothing that it sends is stored", async 
   lab.commits.length = 0;
   await site.report();
   await site.event({ number: 1, at: "2026-11-02T08:00:00Z", kind: "drift" });
-  lab.hub.onViolation({ client: "s-2", words: "is retired" });
+  lab.hub.onViolation({ client: "s-2", message: "is retired" });
   await lab.settle();
   expect(lab.commits).toEqual([]);
 });

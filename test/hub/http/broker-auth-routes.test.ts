@@ -76,7 +76,7 @@ describe("questions of RabbitMQ", () => {
     onViolation.mockReset();
     expect(await user({ password: proof })).toBe("allow");
     expect(await user({ password: proof })).toBe("deny");
-    expect(onViolation.mock.calls[0]?.[0].words).toMatch(/^sender: site "s-1" connects with the number/);
+    expect(onViolation.mock.calls[0]?.[0].message).toMatch(/^sender: site "s-1" connects with the number/);
   });
 
   it.each([

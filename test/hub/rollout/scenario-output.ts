@@ -25,7 +25,7 @@ export function describeTurn(
   sets: readonly string[],
   commands: readonly string[],
 ): string[] {
-  const notices = noticesOf(before, run).map(({ site, words }) => (site === null ? words : `${site}: ${words}`));
+  const notices = noticesOf(before, run).map(({ site, message }) => (site === null ? message : `${site}: ${message}`));
   const order = new Map([...run.sites].map(([site], index) => [site, index]));
   const placeOf = (line: string) => order.get(line.split(" ")[1] ?? "") ?? 0;
   const { phase, plan } = run;

@@ -101,7 +101,7 @@ export class Scenario {
         this.hub.change({
           kind: "stopped",
           seen: { ...seenOf(this.#runOf().rollout, "broken"), refused: args.join(" ") },
-          words: args.join(" "),
+          message: args.join(" "),
           code: null,
         });
         return [];

@@ -74,7 +74,7 @@ describe("a person's request for one site", () => {
     const scenario = withNewRecord(COMPLETED);
     scenario.run("step");
     expect(scenario.hub.itemOf("s-1")).toMatchObject({ version: "1.2.0", record: 1 });
-    expect(ask("redeploy", scenario)).toMatchObject({ words: "pos is assigned again with site record 2" });
+    expect(ask("redeploy", scenario)).toMatchObject({ message: "pos is assigned again with site record 2" });
     expect(scenario.hub.itemOf("s-1")).toMatchObject({ version: "1.2.0", record: 2 });
   });
 

@@ -17,8 +17,8 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     functions: {
       "hub/rollout/admission.ts admission":
         (real: typeof admissionOf.admission): typeof admissionOf.admission =>
-        (owner, site, facts, takePlace) => {
-          const found = real(owner, site, facts, takePlace);
+        (owner, site, facts, takeSlot) => {
+          const found = real(owner, site, facts, takeSlot);
           const [first] = facts.history.lastRuns.values();
           const isLaterWave = owner.run.stage.kind === "rolling" && owner.run.stage.wave > 0;
           return "target" in found && isLaterWave && first ? { ...found, target: first.target } : found;

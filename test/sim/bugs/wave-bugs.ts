@@ -80,8 +80,8 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     functions: {
       "hub/rollout/desired-version.ts desiredVersion":
         (real: typeof desiredOf.desiredVersion): typeof desiredOf.desiredVersion =>
-        (site, facts, takePlace) => {
-          const desired = real(site, facts, takePlace);
+        (site, facts, takeSlot) => {
+          const desired = real(site, facts, takeSlot);
           const { sent } = site;
           const target = facts.runs.get(sent?.run ?? "")?.run.target;
           if (desired.reason !== "staying" || sent === undefined || sent.digest !== target?.digest) return desired;

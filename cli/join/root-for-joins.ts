@@ -1,8 +1,20 @@
-import { AGENT_NAMESPACE, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { AGENT_NAMESPACE, delegationFor, type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import type { ListedSite } from "./site-list.ts";
 
+type Hub = RootDocument["hubs"][number];
+
 const BUNDLE = "agent";
+
+/**
+ * Chooses the hub in the root that new machines ask. The first entry may be an MQTT cluster, so the
+ * address at which the operator reaches the hub is preferred.
+ */
+export function hubForJoins(hubs: readonly Hub[], reachedAt: string | undefined): Hub | undefined {
+  const secure = hubs.filter((hub) => webAddressOf(hub) !== null);
+  const origin = URL.parse(reachedAt ?? "")?.origin;
+  return secure.find((hub) => webAddressOf(hub) === origin) ?? secure[0];
+}
 
 /**
  * Returns the reason why no rollout can upgrade the agents of these sites, or null if one can. An

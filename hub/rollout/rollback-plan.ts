@@ -17,7 +17,7 @@ import { rolloutOf, runNumber } from "./run-id.ts";
 import { hasAcknowledged, holdOfBundle, type SiteState } from "./sites/evidence.ts";
 
 /** Says where the revert of `run` sends a site, or why the site stays and needs a person. */
-export type WayBack = { run: AnyRun } & ((Destination & { waits: Wait | null }) | NoWayBack);
+export type RollbackPlan = { run: AnyRun } & ((Destination & { waits: Wait | null }) | NoRollback);
 
 export interface Destination {
   kind: "back";
@@ -29,10 +29,10 @@ export interface Destination {
   mayGoDown: boolean;
 }
 
-type NoWayBack = { kind: "stays" } & Omit<ExcludedSite, "site">;
+type NoRollback = { kind: "stays" } & Omit<ExcludedSite, "site">;
 
 /** Returns null if no revert covers the version that the site runs or has accepted. */
-export function wayBack(site: SiteState, facts: BundleFacts): WayBack | null {
+export function rollbackPlan(site: SiteState, facts: BundleFacts): RollbackPlan | null {
   const { member, item, sent } = site;
   if (!isAllowedByRecord(member, site.bundle)) return null;
   if (item === undefined) return forNewSite(site, facts);
@@ -122,7 +122,7 @@ export function lastKnownGood(
   item: ReportItem,
   site: SiteState,
   facts: BundleFacts,
-): Destination | NoWayBack {
+): Destination | NoRollback {
   const { bundle } = site;
   const commits = commitsOf(site.member.site, bundle);
   if (!isUpToDate(commits, item)) {
@@ -155,7 +155,7 @@ function wayToCommit(
   item: ReportItem,
   site: SiteState,
   facts: BundleFacts,
-): Destination | NoWayBack {
+): Destination | NoRollback {
   const { member, sent } = site;
   const commit = commits[index] as Commit;
   const target = targetOf(commit, sent, facts);
@@ -223,7 +223,7 @@ function olderRecord(
   item: ReportItem,
   site: SiteState,
   facts: BundleFacts,
-): ({ run: Run } & (Destination | NoWayBack)) | null {
+): ({ run: Run } & (Destination | NoRollback)) | null {
   const { member, sent, asked } = site;
   const run = facts.runs.get(sent?.run ?? "")?.run;
   const scope = run?.revert?.covers;
@@ -248,7 +248,7 @@ function olderRecord(
  * that the fleet rolled back to. Sites of the plan do not, because a rollback must not bring them a
  * new application.
  */
-function forNewSite(site: SiteState, facts: BundleFacts): WayBack | null {
+function forNewSite(site: SiteState, facts: BundleFacts): RollbackPlan | null {
   const { member, sent } = site;
   for (const { run, blockers } of facts.current) {
     const version = run.revert?.forNewSites;
@@ -266,6 +266,6 @@ function forNewSite(site: SiteState, facts: BundleFacts): WayBack | null {
   return null;
 }
 
-function unknown(why: string): NoWayBack {
+function unknown(why: string): NoRollback {
   return { kind: "stays", code: "not-found", why };
 }

@@ -23,3 +23,9 @@ export async function checkImage(kube: Kube, pod: KubeObject, clock: Clock, with
   await removeObject(kube, await kube.get(ref), 0);
   return isOver ? problem : "it is not on the node yet; on a slow link, give more time with --within";
 }
+
+/** A release build sets this to the image of its version. Other builds leave it unset. */
+declare const SKERRY_AGENT_IMAGE: string | undefined;
+
+export const DEFAULT_IMAGE: string | null =
+  typeof SKERRY_AGENT_IMAGE === "undefined" || SKERRY_AGENT_IMAGE === "" ? null : SKERRY_AGENT_IMAGE;

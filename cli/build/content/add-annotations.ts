@@ -1,0 +1,35 @@
+import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { keepMarkOf, PRUNE_ANNOTATION } from "../../../shared/kubernetes/keep-marks.ts";
+import { objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { isRestartable, RESTART_ANNOTATION, restartAnnotationOf } from "../../../shared/render/config-readers.ts";
+import type { Overlay } from "../../../shared/render/overlays.ts";
+import type { ObjectFile } from "./manifests.ts";
+
+/**
+ * Adds Skerry's own annotation, because older agents do not know the annotations of other tools and
+ * would prune the object.
+ */
+export function addPruneAnnotation(file: ObjectFile): ObjectFile {
+  const isSet = objectAt(file.object.metadata, "annotations")[PRUNE_ANNOTATION] !== undefined;
+  return keepMarkOf(file.object) === undefined || isSet ? file : withAnnotation(file, PRUNE_ANNOTATION, "never");
+}
+
+/**
+ * Passes `restartOnChange` to the sites as an annotation, because older agents and hubs would
+ * refuse a new field in the manifest.
+ */
+export function addRestartAnnotations(files: readonly ObjectFile[], overlays: readonly Overlay[]): ObjectFile[] {
+  const patches = new Set(overlays.map(({ patch }) => patch));
+  return files.map((file) => {
+    const { object, path } = file;
+    if (!isRestartable(refOf(object)) || restartAnnotationOf(object) !== undefined || patches.has(path)) return file;
+    return withAnnotation(file, RESTART_ANNOTATION, "true");
+  });
+}
+
+function withAnnotation(file: ObjectFile, name: string, value: string): ObjectFile {
+  const { metadata } = file.object;
+  const annotations = { ...objectAt(metadata, "annotations"), [name]: value };
+  const object = { ...file.object, metadata: { ...metadata, annotations } };
+  return { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
+}
