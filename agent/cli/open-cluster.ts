@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { connect } from "../kube/connect.ts";
 import type { Kube } from "../kube/kube.ts";
@@ -19,8 +19,15 @@ export async function openCluster(kubeconfig: string | undefined): Promise<Kube 
 
 /** Returns the path of the kubeconfig of kubectl or k3s. Throws `config`. */
 export function findKubeconfig(): string {
-  const places = [process.env["KUBECONFIG"] ?? "", K3S, join(homedir(), ".kube/config")];
-  const found = places.find((file) => file !== "" && existsSync(file));
+  const named = [...new Set(process.env["KUBECONFIG"]?.split(delimiter))].filter(existsSync);
+  // kubectl merges such files. Any one of them alone could name another cluster.
+  if (named.length > 1) {
+    throw new AppError("config", "KUBECONFIG names several files, and Skerry reads only one", {
+      where: named.join(", "),
+      fix: "give the file of this site's cluster with --kubeconfig",
+    });
+  }
+  const found = [...named, K3S, join(homedir(), ".kube/config")].find(existsSync);
   if (found !== undefined) return found;
   throw new AppError("config", "found no cluster on this machine", {
     where: K3S,

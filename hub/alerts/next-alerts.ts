@@ -88,7 +88,9 @@ function isOpen(alert: Alert, kind: AlertKind): boolean {
 }
 
 function progressOf(alert: Alert, problems: Problems, now: number): Alert[] {
-  const subjects = alert.subjects.filter((subject) => problems[alert.kind].has(subject));
+  // A site that goes offline has not shown that it is no longer stuck.
+  const isUnknown = (subject: string): boolean => alert.kind === "stuck" && problems.offline.has(subject);
+  const subjects = alert.subjects.filter((subject) => problems[alert.kind].has(subject) || isUnknown(subject));
   if (subjects.length === 0) return [{ ...alert, subjects, changedAt: now, endedAt: now }];
   const changedAt = subjects.length === alert.subjects.length ? alert.changedAt : now;
   const left = { ...alert, subjects, changedAt };

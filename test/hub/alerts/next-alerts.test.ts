@@ -123,3 +123,9 @@ test("a clock that was set back delays nothing for long, and nothing changes wit
   expect(nextAlerts(after, problems("offline", ["s-1"]), 165 * MINUTE).alerts).toHaveLength(1);
   expect(nextAlerts(after, problems("offline", ["s-1"]), 101 * MINUTE)).toBe(after);
 });
+
+test("a stuck site that goes offline is not said to have recovered, until it reports that", () => {
+  const [stuck, offline] = [problems("stuck", ["s-1"]), problems("offline", ["s-1"])];
+  const { messages } = play(50, (minute) => (minute < 20 ? stuck : minute < 40 ? offline : NOTHING));
+  expect(messages).toEqual([expect.stringMatching(/s-1 is stuck/), expect.stringMatching(/^40\D.*no longer stuck/)]);
+});
