@@ -1,7 +1,6 @@
 import { allowedVerbs, isVerbAllowed, type RunVerb, VERBS, type Verb, WAVE_VERBS } from "../../shared/run-verbs.ts";
 import { approvalsFor, isSamePerson, missingApproval } from "./approvals.ts";
 import type { Blocker } from "./blockers.ts";
-import { describePause } from "./pause-text.ts";
 import { type Approval, hasPause, isAutomatic, openWave, type Run } from "./run.ts";
 import { FAILURES, type SiteProgress } from "./sites/site-progress.ts";
 
@@ -60,7 +59,10 @@ export function refusalReason(run: Run, action: RunAction, blockers: readonly Bl
   return whyNotNow(verb, run, blockers);
 }
 
-/** Returns the reason why a verb that the phase allows cannot be used now, or null if it can. */
+/**
+ * Returns the reason why a verb that the phase allows cannot be used now, or null if it can. The
+ * text names no other rollout and no site, because people with limited roles see it too.
+ */
 export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): string | null {
   const { id, phase, stage, revert } = run;
   // After a restore, a run that had ended is shown as paused, but has no wave to continue with.
@@ -69,7 +71,8 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
     return `${id} was ${revert === undefined ? "completed" : "reverted"} when this hub was restored: resume it first`;
   }
   const stop = blockers.find((blocker) => blocker.kind === "stopped");
-  const stopped = stop !== undefined && "because" in stop ? `${id} is paused ${describePause(stop.because)}` : null;
+  const start = `to give it to further sites, run \`skerry rollout start ${run.rollout}\``;
+  const stopped = stop === undefined ? null : `${run.target.version} was reverted or aborted; ${start}`;
   switch (verb) {
     case "start":
       return phase.kind === "paused" && stopped === null
@@ -79,10 +82,8 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
       return blockers.some((blocker) => "because" in blocker && blocker !== stop) ? null : stopped;
     case "promote": {
       // A queued run cannot be promoted, or two rollouts would update a site at the same time.
-      const [queue] = blockers.flatMap((each) =>
-        "status" in each && each.status.kind === "queued" ? each.status : [],
-      );
-      if (queue !== undefined) return `${queue.run} also updates ${queue.site} and goes first`;
+      const isQueued = blockers.some((each) => "status" in each && each.status.kind === "queued");
+      if (isQueued) return "another rollout updates some of the same sites and goes first";
       const approval = missingApproval(run, (openWave(run) ?? -1) + 1);
       const missing = approval === null ? 0 : approval.needed - approval.given.length;
       return missing === 0 ? stopped : `${missing} more ${missing === 1 ? "approval" : "approvals"} required`;

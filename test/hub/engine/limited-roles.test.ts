@@ -87,3 +87,17 @@ test("a role for some sites cannot revert others that an earlier run of the vers
   await lab.pass(5);
   expect(["s-1", "s-2"].map((site) => lab.site(site).version("pos"))).toEqual(["1.0.0", "1.0.0"]);
 });
+
+test("a role for some sites is not told why another team has stopped the version", async () => {
+  await lab.pass(15);
+  lab.publish(2);
+  const forRing = (ring: string) => `kind: Rollout/v1\nbundle: pos\nversion: 1.1.0\nsites: { ring: ${ring} }\n`;
+  const ours = `${forRing("lab")}waves: [{ name: all, soak: 1h }]\n`;
+  lab.repository.commit("main", { "rollouts/pos.yaml": ours, "rollouts/theirs.yaml": forRing("shop") }, "deploy");
+  await lab.pass(25);
+  await lab.hub.act({ run: "theirs-1", verb: "revert", who: "eve", reason: "our takeover is off" });
+  await lab.pass(5);
+  const { runs } = fleetView(limitedHub(lab.hub, [{ roles: ["operator"], sites: { ring: "lab" } }]).read());
+  expect(runs.at(-1)?.notNow).toContainEqual({ verb: "resume", why: expect.stringContaining("rollout start pos") });
+  expect(JSON.stringify(runs)).not.toMatch(/theirs|takeover/);
+});
