@@ -214,7 +214,9 @@ test("a signed webhook starts a rollout at once, and commit statuses are sent, a
     });
     await waitUntil(() => api.statuses.length > count);
     // Statuses from before the restart are not sent again.
-    expect(api.statuses[count]).toMatch(/^[0-9a-f]{40} pending pos-\d: rolling out pos 1\.0\.0 to wave all, 1 of 1$/);
+    expect(api.statuses[count]).toMatch(
+      /^[0-9a-f]{40} pending .* pos-\d is rolling pos 1\.0\.0 out to wave "all" \(1 of 1\)\.$/,
+    );
   } finally {
     api.stop();
   }

@@ -39,7 +39,9 @@ test("a release follows the tag policy, and ignores tags that were moved", async
   ]);
   expect(fleet.pushed("main", "bundles/pos/lock.yaml")).not.toContain("1.0.0");
   tags.set("till:1.1.0", digest("e5"));
-  expect((await fleet.ok("release", "pos", "--image", `${till}:1.1.0`, "--dry-run")).join()).toContain(digest("e5"));
+  expect((await fleet.ok("release", "pos", "--image", `${till}:1.1.0`, "--dry-run")).join()).toContain(
+    digest("e5").slice(0, 19),
+  );
   await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}images: [{ name: "${till}", semver: 3.x }]\n`);
   expect((await fleet.skerry("release", "pos")).err[0]).toMatch(/none of the 3 tags .* \(bundles\/pos\/bundle.yaml:6/);
 });

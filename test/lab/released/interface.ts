@@ -17,7 +17,10 @@ export class Interface {
     const flags = [...section("Options").matchAll(/^ {2}(?:(-\w), )?(--[\w-]+)( [<[])?/gm)].flatMap(
       ([, short, long, value]) => [...(short === undefined ? [] : [short]), `${long}${value === undefined ? "" : "="}`],
     );
-    const below = [...section("Commands").matchAll(/^ {2}(?!help )([\w-]+)/gm)].map(([, name = ""]) => name);
+    // `skerry` lists its commands after the options, under several headings.
+    const groups = /^Usage: .*\[command\]$/m.test(help) ? (help.split("\nOptions:\n")[1] ?? "") : "";
+    const listed = section("Commands") || groups;
+    const below = [...listed.matchAll(/^ {2}(?!help |skerry )([a-z][\w-]*)/gm)].map(([, name = ""]) => name);
     this.add(`${command} --help`, ...flags, ...below);
     return below;
   }
