@@ -82,13 +82,15 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     const heard = checker.heard.get(site);
     const report = heard?.report ?? null;
     const item = report?.body.items.find((reported) => reported.bundle === bundle);
-    // A site that the file no longer selects does not count. The hub may not have read its record.
+    // A site that the file no longer selects does not count. The hub may not have read its record,
+    // and then its health still counts.
     const mayHaveLeft = checker.laterLabels.get(site)?.some((labels) => !matchesLabels(run.spec.sites, labels));
-    if (mayHaveLeft === true || mayBeAhead(report?.body, run) || isWaiting(checker, site, run)) {
+    const last = checker.given.get(run.id)?.get(site);
+    const isHealthy = last !== undefined && report !== null && verdictOf(report.body, last) === "healthy";
+    if ((mayHaveLeft === true && !isHealthy) || mayBeAhead(report?.body, run) || isWaiting(checker, site, run)) {
       found.countedAtMost += 1;
       continue;
     }
-    const last = checker.given.get(run.id)?.get(site);
     // After a retry only a new assignment counts.
     const isNew = last !== undefined && last.at >= (progress.retriedAt ?? last.at);
     const given = isNew && isCurrent(checker, last) ? last : undefined;
