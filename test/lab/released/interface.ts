@@ -14,8 +14,8 @@ export class Interface {
   /** From the text of `--help`. Returns the commands below this one. */
   addHelp(command: string, help: string): string[] {
     const section = (title: string) => help.split(`\n${title}:\n`)[1]?.split("\n\n")[0] ?? "";
-    const flags = [...section("Options").matchAll(/^ {2}(?:(-\w), )?(--[\w-]+)( [<[])?/gm)].flatMap(
-      ([, short, long, value]) => [...(short === undefined ? [] : [short]), `${long}${value === undefined ? "" : "="}`],
+    const flags = [...section("Options").matchAll(/^ {2}(-[\w-]+(?:, --[\w-]+)*)( [<[])?/gm)].flatMap(
+      ([, names = "", value]) => names.split(", ").map((name) => (value && name.startsWith("--") ? `${name}=` : name)),
     );
     // `skerry` lists its commands after the options, under several headings.
     const groups = /^Usage: .*\[command\]$/m.test(help) ? (help.split("\nOptions:\n")[1] ?? "") : "";
