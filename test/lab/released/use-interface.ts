@@ -1,7 +1,11 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Json } from "../../../shared/kubernetes/kube-object.ts";
 import { waitUntil } from "../../support/wait.ts";
 import type { Interface } from "./interface.ts";
 import type { Release, StoredFleet } from "./stored-fleet.ts";
+
+/** After its start, a hub notifies no site for so long, unless all sites have connected again. */
+const RECONNECT_WAIT_MS = 60_000;
 
 const json = (...commands: string[]): string[] => commands.map((command) => `${command} -o json`);
 const gets = (...paths: string[]): string[] => paths.map((path) => `GET /api/v1/${path}`);
@@ -142,7 +146,13 @@ export async function useFleet(fleet: StoredFleet, release: Release, found: Inte
   // A hub of 0.1.0 does not tell whether it has read a commit.
   const commit = (await fleet.run("git rev-parse origin/main")).out.trim();
   await until(release === "0.1.0" ? "skerry rollout ls" : `skerry rollout status pos --commit ${commit}`, /pos-\d/);
-  for (const what of uses) await use(what);
+  const waitEndsAt = performance.now() + RECONNECT_WAIT_MS;
+  for (const what of uses) {
+    // The record of this revert has notified sites. No status of this fleet shows the hub's wait.
+    if (release === "0.4.0" && what.includes("rollout revert"))
+      await sleep(Math.max(0, waitEndsAt - performance.now()));
+    await use(what);
+  }
   fleet.startAgent(site);
   await until(atSite("status -o json"), /^(?=.*"connected": true)(?=.*"sourcedAt": ")(?=.*"healthy": [1-9])/s);
   await use(atSite("status -o json"), "the status of an agent that runs");
