@@ -5,7 +5,7 @@ import { phaseSince } from "../rollout/phase.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { AlertKind } from "../store/alert-state.ts";
 import { failureReasons } from "../views/failure-reasons.ts";
-import { fleetFacts, runSummary } from "../views/run-summary.ts";
+import { type FleetFacts, fleetFacts, runSummary } from "../views/run-summary.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import { machineWarnings } from "../views/site-facts.ts";
 import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
@@ -64,11 +64,14 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
     kubeCertificate: new Map<string, Problem>(),
   } satisfies Record<AlertKind, Map<string, Problem>>;
   const context = conditionContext(snapshot);
+  // These facts take a pass over all sites, so all runs share them, and most calls need none.
+  let fleet: FleetFacts | undefined;
+  const problemOf = (seen: RunSnapshot): Problem => runProblem(seen, (fleet ??= fleetFacts(snapshot)));
   for (const seen of context.runs) {
     const { run, status, blockers = [] } = seen;
     const isFrozen = blockers.length > 0 && blockers.every((each) => each.kind === "freeze" || "status" in each);
-    if (status.kind === "paused" && !isFrozen) problems.paused.set(run.id, runProblem(seen, snapshot));
-    if (status.kind === "approval") problems.approval.set(run.id, runProblem(seen, snapshot));
+    if (status.kind === "paused" && !isFrozen) problems.paused.set(run.id, problemOf(seen));
+    if (status.kind === "approval") problems.approval.set(run.id, problemOf(seen));
   }
   for (const member of snapshot.members) {
     if (member.retired === true) continue;
@@ -99,9 +102,8 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
 }
 
 /** Says what happened, the most frequent reason that the sites gave, and what to do next. */
-function runProblem(seen: RunSnapshot, snapshot: Snapshot): Problem {
+function runProblem(seen: RunSnapshot, fleet: FleetFacts): Problem {
   const { run, status } = seen;
-  const fleet = fleetFacts(snapshot);
   const { words, next } = runSummary(seen, fleet);
   const hasFailed = status.kind === "paused" && "failed" in status.why;
   const [reason] = hasFailed ? failureReasons(run, fleet.members) : [];

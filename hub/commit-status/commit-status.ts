@@ -3,7 +3,7 @@ import { describeHealth, NONE_UNHEALTHY } from "../common/texts/site-health.ts";
 import { describePause } from "../rollout/pause-text.ts";
 import { joinSentences } from "../rollout/run-status.ts";
 import type { CommitStatus } from "../store/store.ts";
-import { fleetFacts, nextStep, runHealth } from "../views/run-summary.ts";
+import { type FleetFacts, fleetFacts, nextStep, runHealth } from "../views/run-summary.ts";
 import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
 
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
@@ -18,6 +18,7 @@ const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
  */
 export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, CommitStatus>): CommitStatus[] {
   const lastRuns = new Map(snapshot.runs.map((seen) => [seen.run.rollout, seen]));
+  let fleet: FleetFacts | undefined;
   return snapshot.rollouts.flatMap(({ name: rollout, commit, sha256, refused }): CommitStatus[] => {
     if (sha256 === null || !COMMIT.test(commit)) return [];
     const before = sent.get(rollout)?.commit === commit ? sent.get(rollout) : undefined;
@@ -28,7 +29,8 @@ export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, Com
     const text = joinSentences([happened, nextStep(seen)]);
     const isSent = before?.state === state && before.words.endsWith(text);
     if (isSent && (state !== "failure" || before.words.startsWith(NONE_UNHEALTHY))) return [];
-    const health = runHealth(seen.run, fleetFacts(snapshot));
+    fleet ??= fleetFacts(snapshot);
+    const health = runHealth(seen.run, fleet);
     return isSent && health.unhealthy > 0
       ? []
       : [{ rollout, commit, state, words: `${describeHealth(health)} ${text}` }];
