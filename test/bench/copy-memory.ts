@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -13,7 +13,7 @@ import { until } from "../lab/demo/stage.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 import { manyObjects } from "./forty.ts";
-import { soloSite } from "./solo-site.ts";
+import { memoryOf, soloSite } from "./solo-site.ts";
 
 const NODES = 3;
 const OBJECTS = 500;
@@ -51,9 +51,9 @@ export async function copyMemory(args: string[]): Promise<BenchResult> {
     for (let second = 0; second < seconds; second += 1) {
       await sleep(1000);
       if (second < seconds / 2) continue;
-      samples.agent.push(anonymousMb(agent));
-      samples.copy.push(NODES * anonymousMb(copy));
-      samples.bare.push(NODES * anonymousMb(bare));
+      samples.agent.push(memoryOf(agent).anonymous);
+      samples.copy.push(NODES * memoryOf(copy).anonymous);
+      samples.bare.push(NODES * memoryOf(bare).anonymous);
     }
     const ofAgent = percentile(samples.agent, 0.5);
     const figure = figureOf(`${NODES} copies`, "MB", samples.copy, {
@@ -100,8 +100,4 @@ function start(program: string, args: string[], env: Record<string, string>, und
     await ended;
   });
   return child.pid ?? 0;
-}
-
-function anonymousMb(pid: number): number {
-  return Number(/^RssAnon:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1000;
 }

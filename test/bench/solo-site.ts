@@ -233,9 +233,9 @@ async function mirrorSource(folder: string): Promise<FilledSource> {
   };
 }
 
-/** Resident memory of a process in MB, now and at its peak. */
-export function memoryOf(pid: number): { now: number; peak: number } {
+/** Resident memory of a process in MB: now, at its peak, and the part that no file backs. */
+export function memoryOf(pid: number): { now: number; peak: number; anonymous: number } {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   const read = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, "m").exec(status)?.[1] ?? 0) / 1000;
-  return { now: read("VmRSS"), peak: read("VmHWM") };
+  return { now: read("VmRSS"), peak: read("VmHWM"), anonymous: read("RssAnon") };
 }
