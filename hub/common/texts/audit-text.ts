@@ -1,4 +1,5 @@
 import { shortenDigestsIn } from "../../../shared/documents/short-digests.ts";
+import { isJsonObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { AuditList } from "../contract/people.ts";
 
 /** Returns one line for each field that has changed, such as `phase: rolling → paused`. */
@@ -15,8 +16,8 @@ export function auditChanges({ before, after }: Pick<AuditList["entries"][number
  */
 function textOf(value: unknown): string {
   if (Array.isArray(value))
-    return value.map((item) => (isObject(item) ? `(${textOf(item)})` : textOf(item))).join(", ");
-  if (isObject(value)) return Object.entries(value).map(fieldText).join("; ");
+    return value.map((item) => (isJsonObject(item) ? `(${textOf(item)})` : textOf(item))).join(", ");
+  if (isJsonObject(value)) return Object.entries(value).map(fieldText).join("; ");
   if (typeof value === "boolean") return value ? "yes" : "no";
   const parsed = typeof value === "string" ? parseJson(value) : undefined;
   return parsed === undefined ? shortenDigestsIn(String(value ?? "")) : textOf(parsed);
@@ -24,11 +25,7 @@ function textOf(value: unknown): string {
 
 function fieldText([name, value]: [string, unknown]): string {
   const text = textOf(value);
-  return `${label(name)} ${text === "" ? "none" : isObject(value) ? `(${text})` : text}`;
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+  return `${label(name)} ${text === "" ? "none" : isJsonObject(value) ? `(${text})` : text}`;
 }
 
 function parseJson(text: string): unknown {
