@@ -9,7 +9,8 @@ import { digestOf, memberOf, NO_FACTS, reportOf, runOf, specOf, withReport } fro
 import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";
 
 const BATCH = 1_000;
-const GOAL_RATIO = 10;
+/** On the machine of `docs/develop/performance.md`, this is about 5 ms. */
+const GOAL_RATIO = 5.5;
 /** The processor clock is coarse, so each sample is the mean of so many batches. */
 const TOGETHER = 40;
 const SIZES = [1_000, 10_000, 100_000];
