@@ -14,6 +14,10 @@ export const PREBUILT = {
   cosign: "3.0.4",
   kustomize: "5.8.1",
   "kubernetes-helm": "4.2.0",
+  "go-sops": "3.13.1",
+  conftest: "0.68.0",
+  "kyverno-cli": "1.17.1",
+  flux: "2.8.8",
 } as const;
 export type PrebuiltPackage = keyof typeof PREBUILT;
 
