@@ -1,9 +1,10 @@
 /** This file parses the values that an operator enters. No message quotes any part of the input. */
-import { isUtf8 } from "node:buffer";
+
 import { siteId } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { combineErrors } from "../build/error-list.ts";
 import { isFormula, readSheet, type SheetRow } from "../join/spreadsheet.ts";
+import { asText } from "../sops/decrypt.ts";
 
 /** This is enough for a private key with its certificate chain. */
 const VALUE_MAX_BYTES = 16 * 1024;
@@ -23,17 +24,15 @@ function problemOf(value: string): string | null {
  * value with several lines keeps its line endings.
  */
 export function parseValue(bytes: Buffer, where: string): string {
-  if (!isUtf8(bytes)) {
-    throw new AppError("malformed", "the value is not text in UTF-8", {
-      where,
-      fix: "put a binary file into a Secret that SOPS encrypts, as docs/bundles/secrets.md shows for a keystore",
-    });
-  }
-  const text = bytes.toString().replace(/^\u{feff}/u, "");
+  const text = asText(bytes, where).replace(/^\u{feff}/u, "");
   const value = /^([^\n]*?)\r?\n$/.exec(text)?.[1] ?? text;
+  return requireUsable(value, where, "type or pipe a value, or use --from-file, --from or --random");
+}
+
+export function requireUsable(value: string, where: string, fix: string): string {
   const problem = problemOf(value);
   if (problem === null) return value;
-  throw new AppError("usage", problem, { where, fix: "type or pipe a value, or use --from-file, --from or --random" });
+  throw new AppError("usage", problem, { where, fix });
 }
 
 /** Returns the values by site. Their column has the name of the variable, or `value`. */
