@@ -14,6 +14,7 @@ import {
 import { AppError } from "../../shared/errors.ts";
 import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
 import { chartKeys, chartsOf, type HelmContent, pathInBundle, releaseName } from "./content/chart-source.ts";
+import { copiedFolder, type GitFolder, type GitSource, gitFolder, gitSource } from "./content/git-source.ts";
 import { type CosignRule, cosignRule } from "./images/cosign-rules.ts";
 
 const { scope, logs, repair, requires, variables, phases, recreate, hold, checks, minAgent, health, drift, prune } =
@@ -24,6 +25,8 @@ const apiVersion = textPattern("must be an API as in monitoring.coreos.com/v1", 
 const kubeVersion = textPattern('must be a version of Kubernetes as in "1.31"', /^v?1\.\d+(?:\.\d+)?$/);
 
 const platform = textPattern("must be a platform as in linux/amd64 or linux/arm/v7", /^[a-z]+\/[a-z0-9]+(?:\/v\d+)?$/);
+
+const contentFolder = z.union([z.string(), gitFolder], "must be a folder, or { git, tag, path }");
 
 const imageRule = z.strictObject({
   name: textPattern("must be an image without a tag, as in ghcr.io/shops/till", /^(?:[^\s@/]+\/)*[^\s@/:]+$/),
@@ -53,8 +56,8 @@ export const bundleSource = z.strictObject({
   /** The content must be left out if `remove` is true. */
   content: z.optional(
     z.strictObject({
-      manifests: z.optional(z.string()),
-      kustomize: z.optional(z.string()),
+      manifests: z.optional(contentFolder),
+      kustomize: z.optional(contentFolder),
       ...z.partial(chartKeys).shape,
       charts: z.optional(z.array(chartKeys).check(z.minLength(1))),
       /**
@@ -140,6 +143,8 @@ export type ContentSource =
 export interface FolderContent {
   by: "manifests" | "kustomize";
   folder: string;
+  /** This is set if the folder is a copy from another Git repository. */
+  git?: GitSource;
 }
 
 interface OverlayFile {
@@ -277,11 +282,26 @@ function contentSource(yaml: BundleYaml, where: BundleSource["where"]): ContentS
   if (manifests !== undefined && kustomize !== undefined) {
     throw refuse("must have manifests or kustomize, not both: list the manifests in the kustomization", "/content");
   }
-  const others: FolderContent | undefined =
-    folder === undefined ? undefined : { by, folder: pathInBundle(folder, where(`/content/${by}`)) };
+  const others = folder === undefined ? undefined : folderContent(by, folder, where);
   if (hasChart) return { by: "helm", charts: chartsOf(helmKeys, yaml.name, groupValues, where), others };
   if (others === undefined) throw refuse("must be one of manifests, kustomize and helm, with its folder", "/content");
   const [misplaced] = Object.keys(helmKeys);
   if (misplaced !== undefined) throw refuse("is allowed with helm only", `/content/${misplaced}`);
   return others;
+}
+
+function folderContent(
+  by: FolderContent["by"],
+  folder: string | GitFolder,
+  where: BundleSource["where"],
+): FolderContent {
+  const pointer = `/content/${by}`;
+  if (typeof folder === "string") return { by, folder: pathInBundle(folder, where(pointer)) };
+  const git = gitSource(folder, { by, name: by, pointer });
+  return { by, folder: copiedFolder(git), git };
+}
+
+export function gitSourcesOf({ content }: BundleSource): GitSource[] {
+  if (content.by === "nothing") return [];
+  return (content.by === "helm" ? [...content.charts, content.others] : [content]).flatMap((part) => part?.git ?? []);
 }

@@ -25,6 +25,7 @@ interface ReleaseOptions extends CommitOptions, WatchOptions {
   all?: true;
   image?: string[];
   chart?: string[];
+  ref?: string[];
   version?: string;
   delegate?: true;
   to?: string;
@@ -54,10 +55,21 @@ export function releaseCommand(context: CliContext): Command {
     .description("commit, build, sign, publish and roll out bundles/<name>; does nothing if nothing is new")
     .argument("[name]", "folder in bundles/")
     .addOption(
-      new Option("--all", "all bundles that have a rollout file").conflicts(["image", "chart", "version", "delegate"]),
+      new Option("--all", "all bundles that have a rollout file").conflicts([
+        "image",
+        "chart",
+        "ref",
+        "version",
+        "delegate",
+      ]),
     )
     .option("--image <name:tag>", "use this tag of an image; repeat it for several images", collect)
     .option("--chart <name:version>", "use this version or range of a chart of a repository", collect)
+    .option(
+      "--ref <value>",
+      "use this tag, branch, range or commit of a Git repository; NAME:VALUE if there are several",
+      collect,
+    )
     .option("--version <version>", "version of the release (default: its last number is raised)")
     .option(
       "--delegate",
@@ -74,7 +86,7 @@ export function releaseCommand(context: CliContext): Command {
       const plans: ReleasePlan[] = [];
       // One broken bundle must not hold back the others.
       for (const folder of name === undefined ? await releasedFolders(signing, errors) : [name]) {
-        const request = { folder, images, charts: options.chart, version, delegate, secondKey };
+        const request = { folder, images, charts: options.chart, refs: options.ref, version, delegate, secondKey };
         const plan = await errors.attempt(() => release(signing, request, options), null);
         if (plan !== null) plans.push(plan);
       }

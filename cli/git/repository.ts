@@ -1,6 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
-import { gitText, gitTextOrNull, runGit, withoutCredentials } from "./run-git.ts";
+import { type GitOptions, gitText, gitTextOrNull, runGit, withoutCredentials } from "./run-git.ts";
 
 /** Describes the fleet repository, which is a Git work tree on the operator's machine. */
 export interface Repository {
@@ -100,9 +100,14 @@ export async function filesAt(folder: string, treeish: string, path: string): Pr
 }
 
 /** Each name is an object id or `<commit>:<path>`. The result has null for each missing file. */
-export async function findBlobs(folder: string, names: readonly string[]): Promise<(Buffer | null)[]> {
+export async function findBlobs(
+  folder: string,
+  names: readonly string[],
+  options: GitOptions = {},
+): Promise<(Buffer | null)[]> {
   if (names.length === 0) return [];
-  const output = await runGit(folder, ["cat-file", "--batch"], { input: names.map((name) => `${name}\n`).join("") });
+  const input = names.map((name) => `${name}\n`).join("");
+  const output = await runGit(folder, ["cat-file", "--batch"], { ...options, input });
   let at = 0;
   return names.map(() => {
     const end = output.indexOf("\n", at);

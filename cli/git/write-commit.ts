@@ -48,18 +48,19 @@ export function writeWorkTree({ folder, commit }: Repository, path: string): Pro
   });
 }
 
-/**
- * Returns the id of a tree in which one file has other content. If `content` is null, the file is
- * deleted.
- */
+/** Returns the id of a tree in which these files have other content. Null deletes a file. */
 export async function writeEditedTree(
   folder: string,
   tree: string,
-  path: string,
-  content: string | Uint8Array | null,
+  edits: ReadonlyMap<string, string | Uint8Array | null>,
 ): Promise<string> {
-  const [blob] = content === null ? [] : await writeBlobs(folder, [{ path, bytes: Buffer.from(content) }]);
-  const input = `${blob === undefined ? `0 ${"0".repeat(40)}` : `100644 ${blob.oid}`}\t${path}\0`;
+  const written = [...edits].flatMap(([path, content]) =>
+    content === null ? [] : [{ path, bytes: Buffer.from(content) }],
+  );
+  const input = [
+    ...[...edits].flatMap(([path, content]) => (content === null ? [`0 ${"0".repeat(40)}\t${path}\0`] : [])),
+    ...(await writeBlobs(folder, written)).map(({ path, oid }) => `100644 ${oid}\t${path}\0`),
+  ].join("");
   return treeOfNewIndex(folder, async (env) => {
     await runGit(folder, ["read-tree", tree], { env });
     await runGit(folder, ["update-index", "-z", "--index-info"], { input, env });

@@ -1,5 +1,5 @@
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
+import { rm, rmdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { type BundleFolder, findBlobs, type Repository } from "../git/repository.ts";
@@ -21,9 +21,13 @@ export async function openDraft(repository: Repository, path: string): Promise<D
 
 export async function withFile(draft: Draft, file: string, content: string | Uint8Array | null): Promise<Draft> {
   const [before = null] = await findBlobs(draft.folder, [`${draft.treeish}:${file}`]);
-  if (isSame(before, content, file)) return draft;
-  const treeish = await writeEditedTree(draft.folder, draft.treeish, file, content);
-  return { ...draft, treeish, edits: new Map([...draft.edits, [file, content]]) };
+  return isSame(before, content, file) ? draft : withEdits(draft, new Map([[file, content]]));
+}
+
+export async function withEdits(draft: Draft, edits: Draft["edits"]): Promise<Draft> {
+  if (edits.size === 0) return draft;
+  const treeish = await writeEditedTree(draft.folder, draft.treeish, edits);
+  return { ...draft, treeish, edits: new Map([...draft.edits, ...edits]) };
 }
 
 function isSame(before: Buffer | null, content: string | Uint8Array | null, file: string): boolean {
@@ -33,7 +37,14 @@ function isSame(before: Buffer | null, content: string | Uint8Array | null, file
 
 export async function saveDraft({ folder, edits }: Draft, journal: Journal): Promise<void> {
   for (const [file, content] of edits) {
-    if (content === null) await rm(join(folder, file), { force: true });
+    if (content === null) await deleteFile(folder, file);
     else await writeJournaled(join(folder, file), content, journal);
   }
+}
+
+/** Like Git, this also deletes the folders that become empty. */
+async function deleteFile(folder: string, file: string): Promise<void> {
+  await rm(join(folder, file), { force: true });
+  for (let parent = dirname(file); parent !== "."; parent = dirname(parent))
+    await rmdir(join(folder, parent)).catch(() => {});
 }

@@ -4,7 +4,7 @@ import { AGENT_NAMESPACE, type Delegation, delegationFor, type RootDocument } fr
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
-import { readBundleSource } from "../build/bundle-source.ts";
+import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
@@ -19,11 +19,14 @@ import { type Draft, openDraft, withFile } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { AGENT_BUNDLE, agentDelegation, firstDelegation, namespacesOf, withDelegation } from "./extend-root.ts";
 import { firstBundleYaml, secretVariablesLine } from "./first-files.ts";
+import { isHalfSigned } from "./half-signed.ts";
 import { repairLines } from "./repair-keys.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
 import { readSecondKey, withSecondKey } from "./second-key.ts";
-import { lockCharts, setChartVersions } from "./update-charts.ts";
-import { updateImages } from "./update-images.ts";
+import { setChartVersions } from "./update-charts.ts";
+import { fixedTagWarnings, updateImages } from "./update-images.ts";
+import { lockSources } from "./update-lock.ts";
+import { lockRepositories, setRefs } from "./update-repositories.ts";
 
 export interface ReleaseRequest {
   /** Names the bundle's folder in `bundles/`. */
@@ -31,6 +34,8 @@ export interface ReleaseRequest {
   images: readonly string[];
   /** Each entry is `NAME:VERSION` for a chart from a repository. */
   charts?: readonly string[] | undefined;
+  /** Each entry is `[REPOSITORY:]VALUE` for content from another Git repository. */
+  refs?: readonly string[] | undefined;
   version?: string | undefined;
   /** If this is true, the released version removes the bundle from its sites. */
   remove?: boolean;
@@ -78,13 +83,15 @@ export async function planRelease(
   const opened = await openBundle(context, repository, request.folder);
   const file = `${opened.path}/bundle.yaml`;
   const errors = new ErrorList();
-  const draft = request.remove ? await asRemoval(opened) : await updateSources(context, opened, request, errors);
+  const current = roots.newest.document;
+  const draft = request.remove
+    ? await asRemoval(opened)
+    : await updateSources(context, checkout, current, opened, request, errors);
   const text = (await readCommittedText(draft, file)) ?? "";
   const source = readBundleSource(text, file);
   const { name } = source;
   const rollouts = await rolloutsToRelease(checkout, source);
   const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
-  const current = roots.newest.document;
   const buildUnder = async (base: RootDocument, newDelegation: Delegation | null) => {
     const root = newDelegation === null ? base : withDelegation(base, newDelegation, context.now);
     return { root, newDelegation, ...(await tryBuild(repository, draft, root, history)) };
@@ -152,12 +159,23 @@ export async function planRelease(
  */
 async function updateSources(
   context: CliContext,
+  checkout: Checkout,
+  root: RootDocument,
   opened: Draft,
-  { charts = [], images }: ReleaseRequest,
+  { charts = [], refs = [], images }: ReleaseRequest,
   errors: ErrorList,
 ): Promise<Draft> {
-  const { draft, changes } = await lockCharts(await setChartVersions(opened, charts), "ranges", context.env);
-  context.print(changes);
+  const named = await setRefs(await setChartVersions(opened, charts), refs);
+  const file = `${named.path}/bundle.yaml`;
+  const source = readBundleSource((await readCommittedText(named, file)) ?? "", file);
+  // Two people could never sign the same bytes if each took the newest commit of a busy branch.
+  const follows = gitSourcesOf(source).some(({ ref }) => ref.kind === "branch" || ref.kind === "semver");
+  const waits = follows && (await isHalfSigned(checkout, root, source));
+  if (waits) context.print(`${source.name}@${source.version} waits for a signature, so it keeps its locked commits`);
+  const { draft, ...locked } = await lockSources(named, waits ? "none" : "ranges", context.env);
+  context.print(locked.charts);
+  context.printNotes("warning", locked.warnings);
+  if (locked.commits.length > 0) context.printNotes("warning", fixedTagWarnings(source, images));
   return await errors.attempt(() => updateImages(draft, images, context), draft);
 }
 
@@ -193,7 +211,9 @@ async function asRemoval(draft: Draft): Promise<Draft> {
     for (const key of Object.keys(document.toJS() as object)) if (!KEPT_IN_REMOVAL.has(key)) document.delete(key);
     document.set("remove", true);
   });
-  return withFile(await withFile(draft, file, text), `${draft.path}/lock.yaml`, null);
+  // Without sources, this deletes the copies from other repositories.
+  const emptied = await lockRepositories(await withFile(draft, file, text), "none", {});
+  return withFile(emptied.draft, `${draft.path}/lock.yaml`, null);
 }
 
 /** Returns what `--delegate` grants, or null if a required second key is missing. */

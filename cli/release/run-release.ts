@@ -1,14 +1,13 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
-import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../shared/documents/rollout-authorization.ts";
 import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { buildBundle } from "../build/build-bundle.ts";
+import { commitChanges } from "../build/content/locked-git.ts";
 import { requireDelegation } from "../build/history-position.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
 import { readSignedHistory } from "../git/bundle-history.ts";
@@ -22,7 +21,7 @@ import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
-import { readSignedDocument, readText, writeJournaled } from "../sign/signed-files.ts";
+import { readText, writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
 import { readSiteRecord } from "../sign/write-site-records.ts";
 import type { Checkout } from "./checkout.ts";
@@ -30,6 +29,7 @@ import { saveDraft } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
 import { firstRolloutYaml } from "./first-files.ts";
+import { halfSigned, rolloutRule, signaturesPath } from "./half-signed.ts";
 import { type MissingSigners, missingSigners, type SigningRule, signersOf, waitsForSigner } from "./own-keys.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import { printCommit } from "./print-commit.ts";
@@ -37,6 +37,7 @@ import { warnOfLostEffects } from "./release-warnings.ts";
 import type { RolloutOfBundle } from "./rollout-files.ts";
 import { keyPath } from "./second-key.ts";
 import type { SigningContext } from "./signing-context.ts";
+import { mayFetch } from "./update-repositories.ts";
 
 /**
  * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step is
@@ -50,7 +51,8 @@ export async function release(
   const { context, checkout, keys } = signing;
   const roots = await readRootChain(checkout.repository.folder);
   const planning = () => planRelease(context, checkout, roots, request);
-  const plan = await context.progress.during(`building bundles/${request.folder}`, planning);
+  const mayPrompt = await mayFetch(checkout.repository.folder, `bundles/${request.folder}`);
+  const plan = await context.progress.during(`building bundles/${request.folder}`, planning, { mayPrompt });
   const { name, version, root, draft, newDelegation } = plan;
   await verifyImageSignatures(context, draft, plan.built.manifest);
   const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
@@ -115,6 +117,8 @@ async function printPlan({ context }: SigningContext, plan: ReleasePlan): Promis
   if (before !== null && before.manifest.epoch !== manifest.epoch) {
     context.print(`  epoch of the delegation: ${before.manifest.epoch} -> ${manifest.epoch}`);
   }
+  for (const line of commitChanges(before?.manifest.source.inputs ?? {}, manifest.source.inputs))
+    context.print(`  ${line}`);
   // The floor rises with every version, and is not final here.
   const base = { manifest: { ...(before ?? built).manifest, floor: manifest.floor }, files: before?.files ?? [] };
   const lines = diffBundles(base, built);
@@ -131,7 +135,7 @@ async function printRollouts(
 ) {
   const { context } = signing;
   const { version, draft } = plan;
-  await printCommit(signing, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits.keys());
+  await printCommit(signing, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
   for (const { file, deployed } of plan.outdated)
     context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
   for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
@@ -197,11 +201,6 @@ function bundleRule(root: RootDocument, name: string): SigningRule {
   return { root, role: requireDelegation(root, name, `root/${root.number}.json`), namespace: BUNDLE_NAMESPACE };
 }
 
-/** A version's signatures are collected in this folder in Git until there are enough. */
-function signaturesPath(bundle: string): string {
-  return `signatures/${bundle}`;
-}
-
 async function publishVersion(signing: SigningContext, plan: ReleasePlan, command: string, mirror: MirrorOptions) {
   const { context, checkout, keys } = signing;
   const { name, version, draft } = plan;
@@ -252,26 +251,6 @@ async function copyToFolder(
   if (to === undefined) return;
   const { branches } = await publishToMirror(checkout.repository, context.path(to), roots, version, context.journal);
   if (branches.length > 0) context.print(`published to ${to}: ${branches.join(", ")}`);
-}
-
-function rolloutRule(root: RootDocument): SigningRule | null {
-  const role = root.roles.move;
-  return role === undefined ? null : { root, role, namespace: ROLLOUT_AUTHORIZATION_NAMESPACE };
-}
-
-/**
- * Returns the rollouts that name the version, and whose authorization another person has begun to
- * sign.
- */
-async function halfSigned({ repository }: Checkout, { root, rollouts, version }: ReleasePlan) {
-  const rule = rolloutRule(root);
-  const found: RolloutOfBundle[] = [];
-  for (const rollout of rollouts.filter(({ deployed }) => deployed === version)) {
-    const signed = await readSignedDocument(join(repository.folder, "rollouts", `${rollout.name}.move.json`));
-    const isOfFile = signed !== null && Buffer.from(signed.body).includes(sha256Hex(rollout.text ?? ""));
-    if (rule !== null && isOfFile && missingSigners(signed, rule) !== null) found.push(rollout);
-  }
-  return found;
 }
 
 function nextRollout({ name, version, built }: ReleasePlan, { text }: RolloutOfBundle, sites: number): string {

@@ -84,7 +84,7 @@ export async function lockCharts(
     if (!equalJson(old ?? null, after)) changes.add(`chart ${chart.name}: ${describe(old)} -> ${describe(after)}`);
   }
   if (errors.sorted().length > 0) throw combineErrors(errors.sorted());
-  const next = { images: lock.images, charts: Object.fromEntries(locked) };
+  const next = { ...lock, charts: Object.fromEntries(locked) };
   if (!equalJson(next.charts, lock.charts)) draft = await withFile(draft, lock.file, formatLock(next));
   for (const { path } of await filesAt(draft.folder, draft.treeish, `${draft.path}/${LOCKED_CHARTS}/`)) {
     if (path.endsWith(".tgz") && !archives.has(path)) draft = await withFile(draft, path, null);

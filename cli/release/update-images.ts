@@ -1,6 +1,7 @@
 import { closestMatch } from "../../shared/closest-match.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type ParsedBundle, readBundle } from "../build/build-bundle.ts";
+import type { BundleSource } from "../build/bundle-source.ts";
 import { isSameRepository, splitImage } from "../build/images/image-name.ts";
 import { formatLock, imagesInFiles, readLock, unpinnedImages } from "../build/images/lock-file.ts";
 import { RegistryClient } from "../build/images/registry-client.ts";
@@ -42,6 +43,15 @@ export async function updateImages(
     }
   }
   return withLock(draft, bundle, named, env);
+}
+
+/** A `tag` that an earlier `--image` wrote would silently hide the image of a new commit. */
+export function fixedTagWarnings({ images, where }: BundleSource, named: readonly string[]): string[] {
+  return images.flatMap(({ name, tag, semver, pattern }, index) =>
+    tag === undefined || (semver ?? pattern) !== undefined || named.some((image) => isSameRepository(image, name))
+      ? []
+      : [`${where(`/images/${index}`)}: ${name} stays at ${tag}; remove this entry to use the tag in the new commit`],
+  );
 }
 
 function usesOf({ files }: ParsedBundle, image: string): string[] {
@@ -98,11 +108,12 @@ async function movesOfPolicies(
 
 /**
  * Charts and kustomizations are not edited, because they are often copies of other people's files.
+ * Manifests from another repository always are.
  */
 async function replaceInManifests(start: Draft, bundle: ParsedBundle, image: string, moves: Moves): Promise<Draft> {
   const { source } = bundle;
   const hasTag = source.images.some(({ name, tag }) => tag !== undefined && isSameRepository(name, image));
-  if (source.content.by !== "manifests" || hasTag) return start;
+  if (source.content.by !== "manifests" || source.content.git !== undefined || hasTag) return start;
   const files = await filesAt(start.folder, start.treeish, `${start.path}/`);
   const manifests = files.filter(({ path }) => /\.(?:ya?ml|json)$/.test(path));
   const uses = usesOf(bundle, image);

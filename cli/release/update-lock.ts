@@ -7,12 +7,13 @@ import { RegistryClient } from "../build/images/registry-client.ts";
 import { withDetails } from "../error-details.ts";
 import type { Repository } from "../git/repository.ts";
 import { writeWhole } from "../sign/signed-files.ts";
-import { openDraft, saveDraft } from "./draft.ts";
-import { lockCharts } from "./update-charts.ts";
+import { type Draft, openDraft, saveDraft } from "./draft.ts";
+import { lockCharts, type Refresh } from "./update-charts.ts";
+import { lockRepositories } from "./update-repositories.ts";
 
 /**
- * Downloads the charts, resolves every image without a digest, and writes `lock.yaml`. If a chart
- * or an image fails, nothing is written. Uncommitted manifests are read too, so that one commit can
+ * Downloads charts and repositories, resolves every image without a digest, and writes `lock.yaml`.
+ * If anything fails, nothing is written. Uncommitted manifests are read too, so that one commit can
  * contain both the manifests and the lock. Returns a line for each change.
  */
 export async function updateLock(
@@ -21,7 +22,7 @@ export async function updateLock(
   env: Readonly<Record<string, string | undefined>>,
   journal: Journal,
 ): Promise<string[]> {
-  const { draft: folder, changes } = await lockCharts(await openDraft(repository, path), "all", env);
+  const { draft: folder, charts, commits } = await lockSources(await openDraft(repository, path), "all", env);
   const { files, faults } = await readBundle(folder);
   if (faults.length > 0) throw combineErrors(faults);
   const before = await readLock(folder);
@@ -30,7 +31,23 @@ export async function updateLock(
   journal("lock.write", "before");
   await writeWhole(join(repository.folder, before.file), formatLock({ ...before, images }));
   journal("lock.write", "after");
-  return [...changes, ...changesBetween(before.images, images)];
+  return [...charts, ...commits, ...changesBetween(before.images, images)];
+}
+
+/**
+ * Locks the charts and the Git repositories of a bundle, and throws the errors of both at once.
+ * `charts` and `commits` have a line for each change.
+ */
+export async function lockSources(
+  start: Draft,
+  refresh: Refresh,
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<{ draft: Draft; charts: string[]; commits: string[]; warnings: string[] }> {
+  const errors = new ErrorList();
+  const charts = await errors.attempt(() => lockCharts(start, refresh, env), null);
+  const git = await errors.attempt(() => lockRepositories(charts?.draft ?? start, refresh, env), null);
+  if (charts === null || git === null) throw combineErrors(errors.sorted());
+  return { draft: git.draft, charts: charts.changes, commits: git.changes, warnings: git.warnings };
 }
 
 /** Returns the digest of each image. Throws the errors of all images at once. */

@@ -9,7 +9,8 @@ import type { BundleSource } from "../bundle-source.ts";
 import type { BundleContent } from "../content/read-content.ts";
 
 /** See https://github.com/git-lfs/git-lfs/blob/main/docs/spec.md */
-const POINTER = /^version https:\/\/git-lfs\.github\.com\/spec\/v1\r?\n(?:ext-.*\r?\n)*oid sha256:([0-9a-f]{64})\r?\n/;
+export const LFS_POINTER: RegExp =
+  /^version https:\/\/git-lfs\.github\.com\/spec\/v1\r?\n(?:ext-.*\r?\n)*oid sha256:([0-9a-f]{64})\r?\n/;
 const POINTER_BYTES = { min: 120, max: 1024 };
 /** An LFS pointer in place of such a file causes parse errors that do not mention Git LFS. */
 const PARSED_FILE = /\.(?:ya?ml|json|tpl|tgz|env)$/;
@@ -92,7 +93,7 @@ async function findReferences(
     });
   const small = entries.filter(({ size }) => size >= POINTER_BYTES.min && size <= POINTER_BYTES.max);
   const pointers = (await readFiles(folder, small)).flatMap(({ path, bytes }) => {
-    const hash = POINTER.exec(bytes.toString())?.[1];
+    const hash = LFS_POINTER.exec(bytes.toString())?.[1];
     return hash === undefined ? [] : [{ path, bytes, hash }];
   });
   const pathsOf = (mode: string): string[] => entries.filter((entry) => entry.mode === mode).map(({ path }) => path);

@@ -2,6 +2,7 @@
 import * as z from "zod/mini";
 import { dnsLabel, type LabelSelector, textPattern } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { copiedFolder, type GitSource, gitFolder, gitSource } from "./git-source.ts";
 
 /** This is Helm's own rule for release names. */
 export const releaseName = textPattern(
@@ -15,7 +16,7 @@ export const chartVersion = textPattern(
 );
 
 /** These are the same fields as those of a dependency in Chart.yaml. */
-const repositoryChart = z.strictObject({
+export const repositoryChart = z.strictObject({
   repository: textPattern(
     "must begin with https:// or oci://, and have no login: Helm uses its own logins",
     /^(?:(?:https|oci):\/\/[^\s/@]+|http:\/\/(?:localhost|127\.0\.0\.1|\[::1\])(?::\d+)?)(?:\/\S*)?$/,
@@ -27,7 +28,10 @@ const repositoryChart = z.strictObject({
 export type RepositoryChart = z.infer<typeof repositoryChart>;
 
 export const chartKeys = z.strictObject({
-  helm: z.union([z.string(), repositoryChart], "must be a folder, or { repository, name, version }"),
+  helm: z.union(
+    [z.string(), repositoryChart, gitFolder],
+    "must be a folder, { repository, name, version } or { git, tag, path }",
+  ),
   releaseName,
   namespace: dnsLabel,
   values: z.optional(z.union([z.string(), z.array(z.string())], "must be a file, or a list of files")),
@@ -49,6 +53,8 @@ export interface HelmContent {
   at: string;
   /** A folder is relative to bundle.yaml. */
   chart: string | RepositoryChart;
+  /** This is set if the folder is a copy from another Git repository. */
+  git?: GitSource;
   releaseName: string;
   /** These files apply to all sites. A later file takes priority. */
   values: readonly ValuesFile[];
@@ -102,10 +108,7 @@ export function chartsOf(
   return entries.map(({ keys: { helm, values = [], skipHooks = [], ...keys }, at }) => ({
     ...keys,
     at,
-    chart:
-      typeof helm === "string"
-        ? pathInBundle(helm, where(`${at}/helm`))
-        : { ...helm, repository: helm.repository.replace(/\/+$/, "") },
+    ...chartOf(helm, keys.releaseName, `${at}/helm`, where),
     values: [values].flat().map((file, index) => {
       const location = where(Array.isArray(values) ? `${at}/values/${index}` : `${at}/values`);
       return { file: pathInBundle(file, location), where: location };
@@ -115,6 +118,18 @@ export function chartsOf(
     kubeVersion,
     skipHooks,
   }));
+}
+
+function chartOf(
+  helm: ChartKeys["helm"],
+  release: string,
+  pointer: string,
+  where: (pointer: string) => string,
+): Pick<HelmContent, "chart" | "git"> {
+  if (typeof helm === "string") return { chart: pathInBundle(helm, where(pointer)) };
+  if ("repository" in helm) return { chart: { ...helm, repository: helm.repository.replace(/\/+$/, "") } };
+  const git = gitSource(helm, { by: "helm", name: `chart-${release}`, pointer });
+  return { chart: copiedFolder(git), git };
 }
 
 /** `.` is the folder of bundle.yaml itself. */

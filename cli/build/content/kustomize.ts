@@ -27,7 +27,7 @@ const FILE_KEYS = new Set([
   "files",
   "envs",
 ]);
-const REMOTE = /:\/\/|^git@|^git::|[?&]ref=|^(?:www\.)?(?:github|gitlab|bitbucket)\.(?:com|org)[/:]/i;
+export const REMOTE: RegExp = /:\/\/|^git@|^git::|[?&]ref=|^(?:www\.)?(?:github|gitlab|bitbucket)\.(?:com|org)[/:]/i;
 
 /** Runs `kustomize build`, or `kubectl kustomize`, on a folder of the commit. */
 export async function renderKustomize(
@@ -132,7 +132,7 @@ function refuseCharts({ value, lineOf }: YamlDocument, path: string, bundle: str
   });
 }
 
-function fileReferences(value: unknown, path: readonly PropertyKey[]): { reference: string; pointer: string }[] {
+export function fileReferences(value: unknown, path: readonly PropertyKey[]): { reference: string; pointer: string }[] {
   if (typeof value === "string") {
     const isReference = path.some((part) => typeof part === "string" && FILE_KEYS.has(part)) && !value.includes("\n");
     return isReference ? [{ reference: value, pointer: jsonPointer(path) }] : [];

@@ -1,9 +1,11 @@
 import { AppError } from "../../../shared/errors.ts";
+import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, filesAt, missingPath, readTexts } from "../../git/repository.ts";
-import type { BundleSource, ContentSource, FolderContent } from "../bundle-source.ts";
+import { type BundleSource, type ContentSource, type FolderContent } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
 import { renderHelm } from "./helm.ts";
 import { renderKustomize } from "./kustomize.ts";
+import { copyOf, verifyCopies } from "./locked-git.ts";
 import { formatYamlWarning, type ObjectFile, readManifests } from "./manifests.ts";
 import { dropNullFields } from "./null-fields.ts";
 import type { Variant } from "./variants.ts";
@@ -27,8 +29,23 @@ export async function readContent(
   source: BundleSource,
   delegatedKinds: readonly string[],
 ): Promise<BundleContent> {
-  const content = await readObjects(bundle, source, delegatedKinds);
-  return { ...content, files: dropNullFields(content.files) };
+  const { inputs, withOrigins } = await verifyCopies(bundle, source);
+  const errors = new ErrorList();
+  const content = await errors.attempt(() => readObjects(bundle, source, delegatedKinds), null);
+  const locate = (fault: AppError): AppError => {
+    const [message, where] = [withOrigins(fault.message), fault.where && withOrigins(fault.where)];
+    return message === fault.message && where === fault.where
+      ? fault
+      : withDetails(fault, { message, ...(where && { where }) });
+  };
+  if (content === null) throw combineErrors(errors.sorted().map(locate));
+  return {
+    ...content,
+    files: dropNullFields(content.files).map((file) => ({ ...file, where: (at) => withOrigins(file.where(at)) })),
+    faults: content.faults.map(locate),
+    inputs: { ...content.inputs, ...inputs },
+    warnings: content.warnings.map(withOrigins),
+  };
 }
 
 async function readObjects(
@@ -50,11 +67,14 @@ async function readObjects(
 
 async function readFolder(
   bundle: BundleFolder,
-  { by, folder }: FolderContent,
+  { by, folder, git }: FolderContent,
   source: BundleSource,
 ): Promise<BundleContent> {
   if (by === "manifests") return await readManifestFolder(bundle, folder, source);
-  return await renderKustomize(bundle, folder, source.where("/content/kustomize"));
+  const where = source.where("/content/kustomize");
+  if (git === undefined) return await renderKustomize(bundle, folder, where);
+  // A kustomization of another repository must not read the bundle's own files.
+  return await renderKustomize(copyOf(bundle, git), git.path, where);
 }
 
 async function readCharts(
@@ -135,7 +155,7 @@ function filesOfCharts({ content }: BundleSource): string[] {
 }
 
 /** kubectl ignores all other files of a folder, too. */
-const MANIFEST = /\.(?:ya?ml|json)$/;
+export const MANIFEST: RegExp = /\.(?:ya?ml|json)$/;
 
 async function readManifestFolder(bundle: BundleFolder, folder: string, source: BundleSource): Promise<BundleContent> {
   const where = source.where("/content/manifests");

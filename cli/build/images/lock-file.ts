@@ -8,6 +8,7 @@ import { imagesOf, pinnedDigest } from "../../../shared/render/images.ts";
 import { readYamlWithLines } from "../../../shared/yaml/read-yaml.ts";
 import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
 import type { ImageRule } from "../bundle-source.ts";
+import { commitId } from "../content/git-source.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 import { pinnableImages, repeatedImages } from "./custom-images.ts";
 import { isSameRepository } from "./image-name.ts";
@@ -18,13 +19,27 @@ const lockedChart = z.strictObject({ version: lockedVersion, digest: imageDigest
 
 export type LockedChart = z.infer<typeof lockedChart>;
 
+const lockedCommit = z.strictObject({
+  repository: z.string(),
+  /** This is what bundle.yaml asks for, such as `semver 1.x`. */
+  ref: z.string(),
+  path: z.string(),
+  tag: z.optional(z.string()),
+  commit: commitId,
+  /** The digest covers the paths and the content of the copied files. */
+  digest: imageDigest,
+});
+
+export type LockedCommit = z.infer<typeof lockedCommit>;
+
 const lockFile = z.strictObject({
   kind: z.literal("BundleLock/v1"),
   images: z.record(z.string(), imageDigest),
   charts: z.optional(z.record(z.string(), lockedChart)),
+  git: z.optional(z.record(z.string(), lockedCommit)),
 });
 
-/** `bundles/<name>/lock.yaml` holds the digests of image tags and of charts. */
+/** `bundles/<name>/lock.yaml` holds the digests of image tags and charts, and Git commits. */
 export interface ImageLock {
   /** The path is relative to the top of the repository. */
   file: string;
@@ -32,6 +47,8 @@ export interface ImageLock {
   images: Readonly<Record<string, string>>;
   /** The keys consist of the repository, name and version as written in bundle.yaml. */
   charts: Readonly<Record<string, LockedChart>>;
+  /** The keys are the names of the copies from other Git repositories. */
+  git?: Readonly<Record<string, LockedCommit>> | undefined;
   /** Returns the location of an image as `file:line`. */
   where(image: string): string;
 }
@@ -45,12 +62,13 @@ export async function readLock(bundle: BundleFolder): Promise<ImageLock> {
     file,
     images: value.images,
     charts: value.charts ?? {},
+    git: value.git,
     where: (image) => where(jsonPointer(["images", image])).split(" ")[0] ?? file,
   };
 }
 
 /** The entries are sorted, so that the same images give the same bytes. */
-export function formatLock({ images, charts }: Pick<ImageLock, "images" | "charts">): string {
+export function formatLock({ images, charts, git = {} }: Pick<ImageLock, "images" | "charts" | "git">): string {
   const lines = Object.keys(images)
     .toSorted()
     .map((image) => `  ${JSON.stringify(image)}: ${images[image]}\n`);
@@ -60,7 +78,15 @@ export function formatLock({ images, charts }: Pick<ImageLock, "images" | "chart
       ([chart, { version, digest }]) => `  ${JSON.stringify(chart)}: { version: "${version}", digest: "${digest}" }\n`,
     )
     .toSorted();
-  const tail = chartLines.length === 0 ? "" : `charts:\n${chartLines.join("")}`;
+  const gitLines = Object.entries(git)
+    .map(([name, locked]) => {
+      const fields = Object.entries(locked).filter(([, value]) => value !== undefined);
+      return `  ${name}:\n${fields.map(([key, value]) => `    ${key}: ${JSON.stringify(value)}\n`).join("")}`;
+    })
+    .toSorted();
+  const section = (key: string, entries: string[]): string =>
+    entries.length === 0 ? "" : `${key}:\n${entries.join("")}`;
+  const tail = section("charts", chartLines) + section("git", gitLines);
   return `${head}kind: BundleLock/v1\nimages:${lines.length === 0 ? " {}\n" : `\n${lines.join("")}`}${tail}`;
 }
 

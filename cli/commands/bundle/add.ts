@@ -27,7 +27,7 @@ import {
 import { openBundle } from "../../release/plan-release.ts";
 import { printCommit } from "../../release/print-commit.ts";
 import { type CommitOptions, openSigningContext } from "../../release/signing-context.ts";
-import { lockCharts } from "../../release/update-charts.ts";
+import { lockSources } from "../../release/update-lock.ts";
 import { withCurrentValues } from "../../secrets/seal-records.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { withCommitOptions } from "../release.ts";
@@ -51,7 +51,7 @@ export function bundleAddCommand(context: CliContext): Command {
     const roots = await readRootChain(checkout.repository.folder);
     const current = roots.newest.document;
     const opened = await openBundle(context, checkout.repository, folder);
-    const { draft } = await lockCharts(opened, "none", context.env);
+    const { draft } = await lockSources(opened, "none", context.env);
     const { source, files, faults } = await readBundle(draft, current);
     // Plain Secrets are checked here, because the manifests are pushed before a build has checked
     // them.
@@ -76,7 +76,7 @@ export function bundleAddCommand(context: CliContext): Command {
     if (delegation !== null) await printNextRoot(signing, roots, root, delegation);
     if (changes.length > 0) context.print(`sign ${nameSites(changes)}: may run ${name}`);
     if (keepsSites) context.print(`the sites of ${name} stay the same; --selector adds others, and --selector '' all`);
-    await printCommit(signing, [draft.path, ...ROOT_PATHS], draft === opened ? [] : draft.edits.keys());
+    await printCommit(signing, [draft.path, ...ROOT_PATHS], draft === opened ? undefined : draft.edits);
     await requireNoDraftEdits(signing, changes);
     if (signing.dryRun) return context.print("dry run: nothing was changed");
     if (delegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);

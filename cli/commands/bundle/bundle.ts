@@ -22,6 +22,7 @@ import { verifyStaged } from "../../publish/bundle-branch.ts";
 import { rootForCheck } from "../../release/extend-root.ts";
 import { repairLines } from "../../release/repair-keys.ts";
 import { updateLock } from "../../release/update-lock.ts";
+import { mayFetch } from "../../release/update-repositories.ts";
 import { signingKeys } from "../../sign/local-keys.ts";
 import { readNewestRoots } from "../../sign/lost-documents.ts";
 import { roleKeys } from "../../sign/sign-file.ts";
@@ -77,12 +78,13 @@ export function bundleCommand(context: CliContext): Command {
     });
   command
     .command("lock <folder>")
-    .description("download charts, resolve image tags to digests, and write the digests to lock.yaml")
+    .description("download charts and Git content, resolve image tags to digests, and write lock.yaml")
     .action(async (folder: string) => {
       const repository = await openRepository(context.repo());
       const path = await pathInRepository(repository.folder, context.path(folder));
       const update = () => updateLock(repository, path, context.env, context.journal);
-      const lines = await context.progress.during("asking the registries", update);
+      const mayPrompt = await mayFetch(repository.folder, path);
+      const lines = await context.progress.during("asking the registries", update, { mayPrompt });
       context.print(lines.length === 0 ? ["no digest changed"] : lines);
     });
   withSigningOptions(command.command("sign <name@version>").description("sign a built version")).action(

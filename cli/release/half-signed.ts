@@ -1,0 +1,46 @@
+/** This file finds what one person has signed, and another still has to sign. */
+import { join } from "node:path";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../shared/documents/rollout-authorization.ts";
+import type { RootDocument } from "../../shared/documents/root.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import type { BundleSource } from "../build/bundle-source.ts";
+import { readSignedDocument } from "../sign/signed-files.ts";
+import type { Checkout } from "./checkout.ts";
+import { missingSigners, type SigningRule } from "./own-keys.ts";
+import { type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
+
+/** A version's signatures are collected in this folder in Git until there are enough. */
+export function signaturesPath(bundle: string): string {
+  return `signatures/${bundle}`;
+}
+
+export function rolloutRule(root: RootDocument): SigningRule | null {
+  const role = root.roles.move;
+  return role === undefined ? null : { root, role, namespace: ROLLOUT_AUTHORIZATION_NAMESPACE };
+}
+
+/**
+ * Returns the rollouts that name the version, and whose authorization another person has begun to
+ * sign.
+ */
+export async function halfSigned(
+  { repository }: Checkout,
+  { root, rollouts, version }: { root: RootDocument; rollouts: readonly RolloutOfBundle[]; version: string },
+): Promise<RolloutOfBundle[]> {
+  const rule = rolloutRule(root);
+  const found: RolloutOfBundle[] = [];
+  for (const rollout of rollouts.filter(({ deployed }) => deployed === version)) {
+    const signed = await readSignedDocument(join(repository.folder, "rollouts", `${rollout.name}.move.json`));
+    const isOfFile = signed !== null && Buffer.from(signed.body).includes(sha256Hex(rollout.text ?? ""));
+    if (rule !== null && isOfFile && missingSigners(signed, rule) !== null) found.push(rollout);
+  }
+  return found;
+}
+
+/** Returns true if the version in bundle.yaml, or its rollout, waits for a further signature. */
+export async function isHalfSigned(checkout: Checkout, root: RootDocument, source: BundleSource): Promise<boolean> {
+  if ((await listFolder(join(checkout.repository.folder, signaturesPath(source.name)))).length > 0) return true;
+  const rollouts = await rolloutsToRelease(checkout, source);
+  return (await halfSigned(checkout, { root, rollouts, version: source.version })).length > 0;
+}
