@@ -20,7 +20,8 @@ const builtAt = epoch === undefined ? Date.now() : Number(epoch) * 1000;
  * This plugin keeps unused code out of memory. It loads Node's built-in modules without their ES
  * module facade, because the facade reads every export, which makes `node:http` load fetch,
  * WebSocket and HTTP/2. It also leaves out pino's worker threads, and the parts of mqtt.js that
- * open connections or serve only browsers.
+ * open connections or serve only browsers. The optional native addons of ssh2 fail to load, so
+ * ssh2 uses Node's own cryptography.
  */
 const lean: Plugin = {
   name: "lean",
@@ -29,6 +30,7 @@ const lean: Plugin = {
     building.onResolve({ filter: /./ }, ({ path, importer, kind, namespace }) => {
       if (path === "readable-stream") return { path: "node:stream", namespace: "builtin" };
       if (path === "thread-stream") return { path, namespace: "left-out" };
+      if (path === "cpu-features" || path.endsWith("/sshcrypto.node")) return { path, namespace: "missing" };
       const isOfMqtt = /node_modules\/mqtt\//.test(importer);
       if (isOfMqtt && ["ws", "socks", "worker-timers"].includes(path)) return { path, namespace: "left-out" };
       if (!builtins.has(path)) return undefined;
@@ -43,6 +45,7 @@ const lean: Plugin = {
       contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
     }));
     building.onLoad({ filter: /./, namespace: "left-out" }, () => ({ contents: "module.exports = {};" }));
+    building.onLoad({ filter: /./, namespace: "missing" }, () => ({ contents: 'throw new Error("not bundled");' }));
   },
 };
 

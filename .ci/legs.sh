@@ -49,6 +49,7 @@ install_packages() {
   need sbin/nginx nginx-light
   need bin/promtool prometheus
   need lib/postgresql postgresql
+  need sbin/sshd openssh-server
   need bin/zsh zsh
   need bin/fish fish
   # They build the images, start those for arm64, and receive them.
@@ -73,6 +74,11 @@ install_packages() {
     for service in mosquitto docker-registry nginx postgresql prometheus containerd; do
       [[ " ${missing[*]}" != *" $service"* ]] || $sudo service $service stop >/dev/null 2>&1 || true
     done
+    if [[ " ${missing[*]}" = *" openssh-server"* ]]; then
+      # On Ubuntu, systemd listens in place of sshd.
+      $sudo systemctl disable --now ssh.socket ssh.service >/dev/null 2>&1 || true
+      $sudo service ssh stop >/dev/null 2>&1 || true
+    fi
   fi
   # Debian's RabbitMQ is too old.
   [ -x "$SKERRY_RABBITMQ/bin/rabbitmq-server" ] ||

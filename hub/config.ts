@@ -6,8 +6,10 @@ import { dnsLabel, duration, durationMs, textPattern, userSha256 } from "../shar
 import { AppError } from "../shared/errors.ts";
 import { readTextFile } from "../shared/files/read-text-file.ts";
 import { credentialConflict, credentialKeys, webAddress } from "../shared/http/credential-files.ts";
+import { addressProblem } from "../shared/http/source-address.ts";
 import { maskPassword } from "../shared/process/mask-password.ts";
 import { LOG_LEVELS } from "../shared/process/stdout-log.ts";
+import { isHostKey, parseSshAddress } from "../shared/source/ssh-access.ts";
 import { readConfigFile } from "../shared/yaml/config-file.ts";
 import { alertsConfig } from "./alerts/config.ts";
 import { GIT_HOSTS } from "./commit-status/git-host.ts";
@@ -35,6 +37,43 @@ const status = z.strictObject({
   /** Statuses link to this address of the hub's web UI. */
   page: z.optional(webAddress),
 });
+
+const GIT_ADDRESS =
+  "must be an address as in https://example.com/fleet, git@example.com:fleet.git or ssh://git@example.com:22/fleet.git";
+const HOST_KEY = "must be a public key as in `ssh-ed25519 AAAA...`, without a host name";
+
+/** Says where the fleet repository is, and how the hub signs in there. */
+const repository = z
+  .strictObject({
+    git: z.string(GIT_ADDRESS).check(
+      z.superRefine((text, context) => {
+        if (parseSshAddress(text) !== null) return;
+        const message = /^https?:/.test(text) ? addressProblem(text) : GIT_ADDRESS;
+        if (message !== null) context.addIssue({ code: "custom", message });
+      }),
+    ),
+    ...credentialKeys,
+    sshKeyFile: z.optional(path),
+    hostKeys: z.optional(z.array(z.string(HOST_KEY).check(z.refine(isHostKey, HOST_KEY))).check(z.minLength(1))),
+    status: z.optional(status),
+  })
+  .check(
+    z.superRefine((access, context) => {
+      const refuse = (message: string, ...at: string[]) => context.addIssue({ code: "custom", message, path: at });
+      const given = (...names: (keyof typeof access)[]) => names.filter((name) => access[name] !== undefined);
+      const ssh = parseSshAddress(access.git);
+      if (ssh !== null) {
+        if (ssh.user === undefined) refuse("an SSH address needs a user, as in git@example.com:fleet.git", "git");
+        for (const key of given("user", "passwordFile", "tokenFile", "caFile")) refuse("is only for HTTP(S)", key);
+        if (access.sshKeyFile === undefined) refuse("an SSH address needs sshKeyFile, the file with the deploy key");
+        if (access.hostKeys === undefined) refuse("an SSH address needs hostKeys, the public keys of the Git server");
+      } else if (addressProblem(access.git) === null) {
+        for (const key of given("sshKeyFile", "hostKeys")) refuse("is only for an SSH address", key);
+        const why = credentialConflict(access);
+        if (why !== null) refuse(why);
+      }
+    }),
+  );
 
 const hostName = textPattern(
   "must be a host name in lower case as in hub.example.com, without a port",
@@ -82,12 +121,7 @@ const keys = z.strictObject({
   store: z.optional(store),
   /** The digest is the SHA-256 of the pinned root document. */
   root: z.strictObject({ digest: userSha256 }),
-  repository: z.strictObject({ git: webAddress, ...credentialKeys, status: z.optional(status) }).check(
-    z.superRefine((access, context) => {
-      const why = credentialConflict(access);
-      if (why !== null) context.addIssue({ code: "custom", message: why });
-    }),
-  ),
+  repository,
   /** Says how often the hub polls the fleet repository. */
   poll: z._default(positiveDuration, "30s"),
   /**

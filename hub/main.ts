@@ -1,11 +1,9 @@
 import "../shared/process/require-node.ts";
 import { fileURLToPath } from "node:url";
-import { readCredentials } from "../shared/http/credential-files.ts";
 import { noJournal } from "../shared/ports.ts";
 import { runDaemon } from "../shared/process/daemon.ts";
 import { stdoutLog } from "../shared/process/stdout-log.ts";
 import { systemClock } from "../shared/process/system-clock.ts";
-import { gitSource } from "../shared/source/git.ts";
 import { VERSION } from "../shared/version.ts";
 import { backupCommand } from "./admin/backup-command.ts";
 import { doctorCommand } from "./admin/doctor-command.ts";
@@ -15,6 +13,7 @@ import { tokenCommand } from "./admin/token-command.ts";
 import { alertsCommand } from "./alerts/test-command.ts";
 import { readConfig } from "./config.ts";
 import { limitMemory } from "./process/limit-memory.ts";
+import { openRepository } from "./process/open-repository.ts";
 import { moveHubStore, openHubStore, recordBackup, serverStore } from "./process/open-store.ts";
 import { runWithFailover } from "./process/run-hub.ts";
 import { sqliteStore } from "./store/sqlite.ts";
@@ -30,13 +29,7 @@ if (import.meta.main) {
     commands: [
       (program) =>
         doctorCommand(program, serverStore, ({ repository }, dir) =>
-          gitSource({
-            url: repository.git,
-            dir,
-            child: builtFile("skerry-git.js"),
-            proxy: process.env,
-            ...readCredentials(repository),
-          }),
+          openRepository(repository, { dir, child: builtFile("skerry-git.js") }),
         ),
       (program) => tokenCommand(program, (file) => openHubStore(readConfig(file), noJournal)),
       (program) => backupCommand(program, { journal: noJournal, server: serverStore, recordBackup }),

@@ -20,7 +20,9 @@ export function shippedPackages(): string[] {
 /** The licenses of packages, which must accompany their code. */
 export function licensesOf(packages: readonly string[]): string {
   const texts = packages.map((folder) => {
-    const { name, version, license } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+    const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+    // ssh2 names its license in npm's older form.
+    const { name, version, license = manifest.licenses?.[0]?.type } = manifest;
     const files = readdirSync(folder).filter((file) => /^(?:licen[cs]e|copying|notice)/i.test(file));
     const text = files.map((file) => readFileSync(join(folder, file), "utf8").trim()).join("\n\n");
     return `${name} ${version} (${license})\n\n${text}`;

@@ -1,8 +1,9 @@
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Command, Option } from "commander";
 import { AGENT_RIGHTS } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
+import { parseSshAddress, readDeployKey } from "../../shared/source/ssh-access.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
 import { commitFiles } from "../git/commit-files.ts";
@@ -10,6 +11,7 @@ import { fetchOrigin, openWorkTree } from "../git/repository.ts";
 import { gitTextOrNull, runGit } from "../git/run-git.ts";
 import { isSetUp, requireFreshStart } from "../init/check-start.ts";
 import {
+  DEPLOY_KEY,
   type FleetSetup,
   fleetSetup,
   hubUrl,
@@ -20,6 +22,7 @@ import {
 } from "../init/fleet-setup.ts";
 import { makeNewHub } from "../init/new-hub.ts";
 import { PIPELINES, type PipelineKind, writePipeline } from "../init/pipeline.ts";
+import { accessIn, printAccess, sshAccess } from "../init/ssh-settings.ts";
 import { FLEET_FILES, type FleetFolders, writeFleet } from "../init/write-fleet.ts";
 import { fleetFolder } from "../private-folder.ts";
 import { pinRoot } from "../release/pinned-root.ts";
@@ -30,7 +33,6 @@ import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";
 import { publishAndPrint } from "./publish.ts";
 
 interface InitOptions extends SetupOptions {
-  gitTokenFile?: string;
   pipeline?: PipelineKind;
   newHub?: true;
   key?: string;
@@ -48,8 +50,8 @@ export function initCommand(context: CliContext): Command {
     .option("--hub <host[:port]>", "name or address by which sites reach the hub (default port: 8443)")
     .option("--fleet <name>", "name of the fleet (default: that of the repository)")
     .addOption(new Option("--rights <kind>", rights).choices(AGENT_RIGHTS))
-    .option("--git <url>", "HTTPS address at which the hub reads the repository (default: from origin)")
-    .option("--git-token-file <file>", "token with which the hub reads a private repository")
+    .option("--git <url>", "HTTPS or SSH address at which the hub reads the repository (default: from origin)")
+    .option("--git-token-file <file>", "token with which the hub reads a private repository over HTTPS")
     .addOption(new Option("--pipeline <kind>", "write a pipeline that checks and releases bundles").choices(PIPELINES))
     .addOption(new Option("--new-hub", newHub).conflicts(["fleet", "rights", "pipeline"]))
     .option("--key <file>", "with --new-hub: a key of the role root (default: that of `skerry init`)")
@@ -60,7 +62,7 @@ export function initCommand(context: CliContext): Command {
       const tree = await openWorkTree(context.repo());
       await context.progress.during("asking origin", () => fetchOrigin(tree), { mayPrompt: true });
       if (await isSetUp(tree.folder)) await confirmSetUp(context, tree.folder, options);
-      else await startFleet(context, tree.folder, fleetSetup(options, tree.origin), options);
+      else await startFleet(context, tree.folder, await fleetSetup(options, tree), options);
       if (options.pipeline) await writePipeline(context, tree.folder, options.pipeline, options.dryRun === true);
     });
 }
@@ -89,6 +91,7 @@ async function startFleet(
     ["files of the hub", join(secrets, "hub")],
     ["the hub reads", setup.git],
   ]);
+  printAccess(context, setup);
   if (options.dryRun) return context.print("dry run: nothing was written, committed or pushed");
 
   await writeFleet(context, folders, setup, gitToken);
@@ -104,6 +107,7 @@ async function startFleet(
     "",
     "Back up the private keys: without the key `root`, the root can never change.",
     setup.rights === "fixed" ? ["Release your bundles before you install an agent, so that it gets their rights."] : [],
+    await deployKeyStep(join(secrets, "hub")),
     nextSteps(join(secrets, "hub/hub.yaml")),
   );
 }
@@ -116,6 +120,7 @@ async function replaceHub(context: CliContext, options: InitOptions): Promise<vo
     return context.print("dry run: nothing was written, committed or pushed");
   context.print(
     "",
+    await deployKeyStep(join(secrets, "hub")),
     "Start the hub, here or with a copy of its folder. It starts no rollout until you resume:",
     `  skerry-hub run --config ${join(secrets, "hub/hub.yaml")}`,
     "  skerry rollout ls",
@@ -160,7 +165,7 @@ async function confirmSetUp(context: CliContext, repository: string, options: In
     "--hub": options.hub === undefined || hubs.some(({ url }) => hub !== null && url === hubUrl(hub)),
     "--fleet": (options.fleet ?? fleet) === fleet,
     "--rights": (options.rights ?? rights) === rights,
-    "--git": options.git === undefined || config.includes(options.git),
+    "--git": options.git === undefined || (await namesAddress(config, options.git, repository)),
     "--git-token-file":
       options.gitTokenFile === undefined ||
       (config !== "" && readGitToken(context, options) === (await readTextOrEmpty(join(hubConfig, "../git-token")))),
@@ -175,9 +180,28 @@ async function confirmSetUp(context: CliContext, repository: string, options: In
   context.print(
     `the fleet ${fleet} is set up already`,
     hasKeys ? [] : stepsWithoutKeys(join(folder ?? "", "keys")),
-    config === "" ? [] : nextSteps(hubConfig),
+    config === "" ? [] : [...(await deployKeyStep(dirname(hubConfig))), ...nextSteps(hubConfig)],
     "If the hub is lost without a backup: skerry init --new-hub",
   );
+}
+
+/** hub.yaml has the host name and port that an alias of the user's ssh stands for. */
+async function namesAddress(config: string, git: string, repository: string): Promise<boolean> {
+  if (config.includes(git)) return true;
+  const address = parseSshAddress(git);
+  const access = address === null ? null : await sshAccess(repository, address);
+  return access !== null && "git" in access && access.git === accessIn(config)?.git;
+}
+
+/** Returns no lines unless the hub in this folder reads with the deploy key that `init` made. */
+async function deployKeyStep(hub: string): Promise<string[]> {
+  const file = join(hub, DEPLOY_KEY);
+  const access = accessIn(await readTextOrEmpty(join(hub, "hub.yaml")));
+  if (access?.hostKeys === undefined || (await readBytesOrNull(file)) === null) return [];
+  return [
+    `The hub needs this public key to read ${access.git}. At the Git server, add it as a read-only deploy key:`,
+    `  ${readDeployKey(file).publicKey} skerry-hub`,
+  ];
 }
 
 function stepsWithoutKeys(folder: string): string[] {

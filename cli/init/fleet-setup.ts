@@ -2,8 +2,11 @@ import type { AgentRights } from "../../shared/documents/root.ts";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { addressProblem, httpsAddressOf } from "../../shared/http/source-address.ts";
+import { parseSshAddress } from "../../shared/source/ssh-access.ts";
 import { combineErrors } from "../build/error-list.ts";
-import { repositoryName } from "../git/repository.ts";
+import { repositoryName, type WorkTree } from "../git/repository.ts";
+import { gitText } from "../git/run-git.ts";
+import { type GitAccess, sshAccess } from "./ssh-settings.ts";
 
 /** Holds the options that people give for a new fleet. */
 export interface SetupOptions {
@@ -11,15 +14,14 @@ export interface SetupOptions {
   fleet?: string;
   rights?: AgentRights;
   git?: string;
+  gitTokenFile?: string;
 }
 
 /** Holds all settings of a new fleet, with the defaults filled in. */
-export interface FleetSetup {
+export interface FleetSetup extends GitAccess {
   fleet: string;
   hub: HubAddress;
   rights: AgentRights;
-  /** The hub reads the fleet repository at this address. */
-  git: string;
 }
 
 interface HubAddress {
@@ -41,11 +43,16 @@ export const RIGHTS_EXPLAINED: Readonly<Record<AgentRights, readonly string[]>> 
   ],
 };
 
-/** `origin` is the fleet repository's origin. Throws `usage` for all wrong options at once. */
-export function fleetSetup(options: SetupOptions, origin: string): FleetSetup {
+export const DEPLOY_KEY = "deploy-key";
+
+/**
+ * `former` is how an earlier hub read the repository, and applies unless the options say otherwise.
+ * Throws `usage` for all wrong options at once.
+ */
+export async function fleetSetup(options: SetupOptions, tree: WorkTree, former?: GitAccess): Promise<FleetSetup> {
+  const { origin } = tree;
   const { fleet = repositoryName(origin).split("/").at(-1)?.toLowerCase() ?? "", rights = "follow" } = options;
   const hub = parseHubAddress(options.hub ?? "");
-  const git = httpsAddressOf(options.git ?? origin) ?? options.git ?? origin;
   const errors: AppError[] = [];
   const refuse = (message: string, fix: string) => errors.push(new AppError("usage", message, { fix }));
   if (hub === null) {
@@ -57,14 +64,47 @@ export function fleetSetup(options: SetupOptions, origin: string): FleetSetup {
   if (!dnsLabel.safeParse(fleet).success) {
     refuse(`${fleet} is not the name of a fleet`, "add --fleet NAME, with lower-case letters, digits and `-`");
   }
-  if (addressProblem(git) !== null || !URL.canParse(git) || new URL(git).username + new URL(git).password !== "") {
-    refuse(
-      `the hub cannot read the fleet repository at ${options.git === undefined ? "the address of origin" : "this address"}`,
-      "add --git with its HTTPS address, without a user or password; for a token, add --git-token-file",
-    );
-  }
+  const access = await gitAccess(options, tree, former);
+  if (access instanceof AppError) throw combineErrors([...errors, access]);
   if (hub === null || errors.length > 0) throw combineErrors(errors);
-  return { fleet, hub, rights, git };
+  return { fleet, hub, rights, ...access };
+}
+
+/**
+ * An SSH address is converted to HTTPS if there is a token, or if no host key can be pinned.
+ * Scripts rely on this, because `init` always converted the address up to release 0.4.0.
+ */
+async function gitAccess(
+  options: SetupOptions,
+  { folder, origin }: WorkTree,
+  former?: GitAccess,
+): Promise<GitAccess | AppError> {
+  const named = options.git ?? former?.git;
+  const overHttps = httpsAddressOf(named ?? origin);
+  if (options.gitTokenFile === undefined) {
+    if (options.git === undefined && former?.hostKeys !== undefined) return former;
+    // `origin` lacks the user of an `ssh://` address.
+    const whole =
+      named ?? (origin.startsWith("ssh:") ? await gitText(folder, ["remote", "get-url", "origin"]) : origin);
+    const address = parseSshAddress(whole);
+    if (address !== null) {
+      const access = await sshAccess(folder, address);
+      if (!(access instanceof AppError) || overHttps === null) return access;
+      const cure = "For SSH, set `git`, `sshKeyFile` and `hostKeys` under `repository` in hub.yaml";
+      return {
+        git: overHttps,
+        warning: `the hub reads over HTTPS without a token, because ${access.message}. ${cure}`,
+      };
+    }
+  }
+  const git = overHttps ?? named ?? origin;
+  if (addressProblem(git) === null && URL.canParse(git) && new URL(git).username + new URL(git).password === "") {
+    return { git };
+  }
+  const message = `the hub cannot read the fleet repository at ${named === undefined ? "the address of origin" : "this address"}`;
+  return new AppError("usage", message, {
+    fix: "add --git with its SSH address, or its HTTPS address without a user or password; for a token, add --git-token-file",
+  });
 }
 
 /** Parses `HOST`, `HOST:PORT`, or a URL as a browser shows it. Returns null for anything else. */
@@ -105,13 +145,17 @@ bundles: []
  * `digest` is the first root's digest. The paths are relative, so that the folder can move to
  * another machine.
  */
-export function hubYaml({ fleet, hub, git }: FleetSetup, digest: string, hasGitToken: boolean): string {
+export function hubYaml({ fleet, hub, git, hostKeys }: FleetSetup, digest: string, hasGitToken: boolean): string {
+  const login =
+    hostKeys === undefined
+      ? [hasGitToken ? "tokenFile: git-token" : "# tokenFile: git-token # for a private repository"]
+      : [`sshKeyFile: ${DEPLOY_KEY}`, "hostKeys:", ...hostKeys.map((key) => `  - ${key}`)];
   return `fleet: ${JSON.stringify(fleet)}
 dataDir: data
 root: { digest: "${digest}" }
 repository:
   git: ${JSON.stringify(git)}
-  ${hasGitToken ? "tokenFile: git-token" : "# tokenFile: git-token # for a private repository"}
+  ${login.join("\n  ")}
 poll: 10s
 assignKey: assign
 tls:

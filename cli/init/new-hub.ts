@@ -17,6 +17,7 @@ import type { SigningContext } from "../release/signing-context.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readSignedDocument, readTextOrEmpty, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
 import { type FleetSetup, fleetSetup, hubUrl, type SetupOptions } from "./fleet-setup.ts";
+import { accessIn, printAccess } from "./ssh-settings.ts";
 import { type HubIdentity, keepHubIdentity, writeHubConfig } from "./write-fleet.ts";
 
 const CERTIFICATE = "keys/hub.crt";
@@ -32,16 +33,17 @@ export async function makeNewHub(
   gitToken: string | null,
 ): Promise<boolean> {
   const { context, checkout, keys } = signing;
-  const { folder, origin } = checkout.repository;
+  const { folder } = checkout.repository;
   const { chain, newest } = await readRootChain(folder);
   const current = newest.document;
   const [hub, staged] = [join(secrets, "hub"), join(secrets, "hub.new")];
-  const oldGit: unknown = parseDocument(await readTextOrEmpty(join(hub, "hub.yaml"))).getIn(["repository", "git"]);
+  const former = accessIn(await readTextOrEmpty(join(hub, "hub.yaml")));
   const address = options.hub ?? current.hubs.map(webAddressOf).find((url) => url !== null);
-  const git = options.git ?? (typeof oldGit === "string" ? oldGit : undefined);
-  const setup = fleetSetup({ fleet: current.fleet, ...(address && { hub: address }), ...(git && { git }) }, origin);
+  const chosen = { ...options, fleet: current.fleet, ...(address && { hub: address }) };
+  const setup = await fleetSetup(chosen, checkout.repository, former);
   const rule = { root: current, role: current.roles.root, namespace: ROOT_NAMESPACE };
   printEffects(signing, current, setup);
+  if (former?.hostKeys !== undefined) context.print("At the Git server, remove the deploy key of the old hub.");
   if (signing.dryRun) return false;
   await keys.require(rule, "the next root");
 
@@ -62,7 +64,7 @@ export async function makeNewHub(
   await publishToGit(checkout.repository, await readRootChain(folder), null, context.journal);
   context.print(`published root ${root.number}`);
   // The old token is reused only for the Git server that it was given for.
-  const oldToken = setup.git === oldGit ? await readTextOrEmpty(join(hub, "git-token")) : "";
+  const oldToken = setup.git === former?.git ? await readTextOrEmpty(join(hub, "git-token")) : "";
   await writeHubConfig(context, staged, setup, (chain[0] ?? newest).digest, gitToken ?? (oldToken || null));
   const replaced = `${hub}.before-root-${root.number}`;
   context.journal("build.write", "before");
@@ -75,9 +77,11 @@ export async function makeNewHub(
   return true;
 }
 
-function printEffects({ context }: SigningContext, current: RootDocument, { hub, git }: FleetSetup): void {
+function printEffects({ context }: SigningContext, current: RootDocument, setup: FleetSetup): void {
+  const { hub, git } = setup;
   const url = hubUrl(hub);
   context.print(`a new hub at ${url}, with a new assign key and certificate; it reads ${git}`);
+  printAccess(context, setup);
   const isMoved = !sharesHub(current, { ...current, hubs: [{ url, ca: "" }] });
   context.printNotes("warning", [
     "sites then refuse every other hub, also one that is restored from a backup",

@@ -14,7 +14,7 @@ import { readRootChain } from "../sign/root-chain.ts";
 import { signFiles } from "../sign/sign-file.ts";
 import { readBytesOrNull, readText, readTextOrEmpty, writeJournaled, writeWhole } from "../sign/signed-files.ts";
 import { writeRoot } from "../sign/write-root.ts";
-import { type FleetSetup, hubYaml, rootYaml } from "./fleet-setup.ts";
+import { DEPLOY_KEY, type FleetSetup, hubYaml, rootYaml } from "./fleet-setup.ts";
 
 /**
  * These keys belong to people. They have the same names in the root and in `keys/` of the fleet's
@@ -101,6 +101,7 @@ export async function writeHubConfig(
   const token = await keep(join(folder, "token"), journal, () => `${randomBytes(SECRET_BYTES).toString("hex")}\n`);
   const ownCopy = sharedTokenFile(`https://${setup.hub.host}:${setup.hub.port}`, env);
   if (ownCopy !== null) await writeSecret(ownCopy, token, journal);
+  if (setup.hostKeys !== undefined) await keepKey(join(folder, DEPLOY_KEY), "skerry-hub", journal);
   const gitTokenFile = join(folder, "git-token");
   if (gitToken !== null) await writeSecret(gitTokenFile, gitToken, journal);
   const hasGitToken = (await readTextOrEmpty(gitTokenFile)) !== "";

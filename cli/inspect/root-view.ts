@@ -1,5 +1,4 @@
-import { createHash } from "node:crypto";
-import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
+import { fingerprint, type PublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { ROOT_NAMESPACE, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
@@ -51,9 +50,4 @@ function keysIn(document: SignedDocument): ReadonlyMap<string, PublicKey> {
     if (error instanceof AppError) return new Map();
     throw error;
   }
-}
-
-/** Returns the fingerprint as `ssh-keygen -l` prints it. */
-function fingerprint({ wire }: PublicKey): string {
-  return `SHA256:${createHash("sha256").update(wire).digest("base64").replace(/=+$/, "")}`;
 }

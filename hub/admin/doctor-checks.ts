@@ -9,6 +9,7 @@ import { bad, type Finding, ok } from "../../shared/finding.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
 import { certificatesIn, pinProblem } from "../../shared/http/pinned-certificate.ts";
 import type { Source } from "../../shared/source/source.ts";
+import { readDeployKey } from "../../shared/source/ssh-access.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { allParts, findDamage, isLayer } from "../common/mirror/find-damage.ts";
@@ -25,6 +26,7 @@ export function checkCredentials({ assignKey, http, repository }: HubConfig): Fi
   try {
     readAssignKey(assignKey);
     readCredentials(repository);
+    if (repository.sshKeyFile !== undefined) readDeployKey(repository.sshKeyFile);
     if (repository.status !== undefined) readCredentials(repository.status);
     for (const file of [http.tokenFile, http.hookSecretFile]) if (file !== undefined) readToken(file);
     return ok("credentials", "all files can be read");

@@ -3,8 +3,6 @@ import { durationMs } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import { followFile } from "../../shared/files/follow-files.ts";
 import { processIdentity } from "../../shared/process/process-identity.ts";
-import { gitSource } from "../../shared/source/git.ts";
-import { withCredentials } from "../../shared/source/with-credentials.ts";
 import { type HubConfig, plainPorts, readAssignKey, readToken } from "../config.ts";
 import { Engine } from "../engine/engine.ts";
 import { EngineState } from "../engine/engine-state.ts";
@@ -29,6 +27,7 @@ import { hubHealth } from "./hub-health.ts";
 import { logAuditHead } from "./log-audit-head.ts";
 import { brokerQuestions, openBroker, serverCertificate } from "./open-broker.ts";
 import { openPeople } from "./open-people.ts";
+import { openRepository } from "./open-repository.ts";
 import { openHubStore } from "./open-store.ts";
 import { startAlerts } from "./start-alerts.ts";
 import { startStatusSender } from "./start-status-sender.ts";
@@ -79,15 +78,7 @@ export async function runHub(
     const recordProofs = new RecordProofs(assignKey, config.root.digest);
     const { roots, records, unproven } = await verifyStoredDocuments(stored, config.root.digest, { recordProofs, log });
     const mirrorFolder = join(config.dataDir, "mirror");
-    const source = withCredentials(config.repository, (credentials) =>
-      gitSource({
-        url: config.repository.git,
-        dir: join(config.dataDir, "git"),
-        child: gitChild,
-        proxy: process.env,
-        ...credentials,
-      }),
-    );
+    const source = openRepository(config.repository, { dir: join(config.dataDir, "git"), child: gitChild });
     const repository = new RepositoryReader({ source, journal, digest: config.root.digest, roots, records });
     const mirror = new RepositoryMirror({ folder: mirrorFolder, source, log });
     const report = (message: string) =>

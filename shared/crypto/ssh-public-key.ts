@@ -2,7 +2,7 @@
  * OpenSSH public keys (RFC 4253 section 6.6, RFC 5656 section 3.1, RFC 8709; for security tokens,
  * PROTOCOL.u2f). Only the canonical form is accepted, so that every key has exactly one encoding.
  */
-import { createPublicKey, type JsonWebKey, type KeyObject } from "node:crypto";
+import { createHash, createPublicKey, type JsonWebKey, type KeyObject } from "node:crypto";
 import { AppError } from "../errors.ts";
 import { sha256Hex } from "./sha256.ts";
 import { SshReader, sshMpint, sshString, strictBase64 } from "./ssh-wire.ts";
@@ -83,6 +83,11 @@ export function parsePublicKey(line: string): PublicKey {
 export function formatPublicKey(key: PublicKey, comment = ""): string {
   const line = `${key.type} ${Buffer.from(key.wire).toString("base64")}`;
   return comment === "" ? line : `${line} ${comment}`;
+}
+
+/** Returns the fingerprint as `ssh-keygen -l` prints it. */
+export function fingerprint({ wire }: Pick<PublicKey, "wire">): string {
+  return `SHA256:${createHash("sha256").update(wire).digest("base64").replace(/=+$/, "")}`;
 }
 
 /** Throws `malformed`, `key` or `unsupported`. */

@@ -140,7 +140,11 @@ export class HttpClient {
     const { promise, resolve, reject } = Promise.withResolvers<HttpResponse>();
     let response: http.IncomingMessage | undefined;
     const fail = (message: string) => (response ?? outgoing).destroy(new AppError("unreachable", message));
-    const stopWatch = watchRate(outgoing, minimumRate, fail);
+    let bytesBefore = 0;
+    outgoing.once("socket", (socket) => {
+      bytesBefore = socket.bytesRead;
+    });
+    const stopWatch = watchRate(() => (outgoing.socket?.bytesRead ?? 0) - bytesBefore, minimumRate, fail);
     outgoing.on("timeout", () => fail(`the server sends nothing for ${idleTimeoutMs / 1000} s`));
     outgoing.on("close", stopWatch);
     outgoing.on("error", reject);
@@ -178,23 +182,19 @@ export function isAccessDenied(message: string): boolean {
 /** How often the rate is measured in each period. */
 const SAMPLES = 6;
 
-function watchRate(
-  outgoing: http.ClientRequest,
+/** Calls `fail` if `bytesRead` grows too slowly. Returns the function that ends the watch. */
+export function watchRate(
+  bytesRead: () => number,
   { bytes, withinMs }: TransferRate,
   fail: (message: string) => void,
 ): () => void {
-  const bytesRead = () => outgoing.socket?.bytesRead ?? 0;
-  let bytesBefore = 0;
-  outgoing.once("socket", () => {
-    bytesBefore = bytesRead();
-  });
   /** The byte counts of the last period, oldest first. */
   let samples: number[] = [];
   const watch = setInterval(() => {
     const read = bytesRead();
     // Before the first byte, the server may still be preparing its response. The idle timeout
     // limits that wait.
-    if (read > bytesBefore) samples = [...samples.slice(-SAMPLES), read];
+    if (read > 0) samples = [...samples.slice(-SAMPLES), read];
     const [oldest = read] = samples;
     if (samples.length > SAMPLES && read - oldest < bytes) {
       fail(`the server sends less than ${bytes} bytes in ${withinMs / 1000} s`);

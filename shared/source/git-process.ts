@@ -21,10 +21,12 @@ import {
   type ToChild,
 } from "./git-calls.ts";
 import { memoryExceeded } from "./git-pack.ts";
-import { type GitRemote, GitServer } from "./git-server.ts";
+import type { GitRemote, GitTransport } from "./git-server.ts";
 
 export interface GitProcessOptions {
   remote: GitRemote & GitCache;
+  /** Is called once, before the first request. */
+  transport(remote: GitRemote): GitTransport;
   /** The path of the child's script. */
   child: string;
   /** The child's memory limit, in MiB. An idle child takes 64 MiB. */
@@ -45,7 +47,7 @@ const WATCH_MS = 100;
 
 export class GitProcess {
   readonly #options: GitProcessOptions;
-  #knownServer: GitServer | undefined;
+  #knownServer: GitTransport | undefined;
   #running: ChildProcess | undefined;
   #idle: NodeJS.Timeout | undefined;
   readonly #calls = new SerialQueue();
@@ -102,8 +104,8 @@ export class GitProcess {
   }
 
   /** Throws `config` where a proxy variable is not an address. */
-  #server(): GitServer {
-    this.#knownServer ??= new GitServer(this.#options.remote);
+  #server(): GitTransport {
+    this.#knownServer ??= this.#options.transport(this.#options.remote);
     return this.#knownServer;
   }
 

@@ -9,7 +9,9 @@ export const SERVICE = "git-upload-pack";
 /** Matches the branches that belong to a fleet. The repository may have other branches too. */
 const BRANCH = /^refs\/heads\/(main|trust|sites-[0-9a-f]|bundles\/[a-z0-9-]{1,63})$/;
 export const BRANCHES = ["main", "trust", "sites-", "bundles/"];
-const FLUSH = "0000";
+/** This is enough for about 60,000 branches. A fleet has a few dozen. */
+export const HEADS_MAX_BYTES = 4 * 1024 * 1024;
+export const FLUSH = "0000";
 const DELIMITER = "0001";
 
 export type Packet = Uint8Array | "flush" | "delimiter";

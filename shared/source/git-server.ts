@@ -16,6 +16,7 @@ import {
   BRANCHES,
   fetchRequest,
   fetchRequestV1,
+  HEADS_MAX_BYTES,
   lsRefsRequest,
   type RefListing,
   readPack,
@@ -25,8 +26,6 @@ import {
   type Wanted,
 } from "./git-protocol.ts";
 
-/** This is enough for about 60,000 branches. A fleet has a few dozen. */
-const HEADS_MAX_BYTES = 4 * 1024 * 1024;
 /** Some servers recognise Git clients by this user agent. */
 const HEADERS = { "user-agent": "git/skerry", "accept-encoding": "gzip" };
 
@@ -34,6 +33,9 @@ export interface GitRemote extends Omit<HttpClientOptions, "pins"> {
   /** The size limit for one response from the server. */
   maxResponseBytes: number;
 }
+
+/** The calls that a Git source needs from a server, whether they travel over HTTP or SSH. */
+export type GitTransport = Pick<GitServer, "heads" | "download" | "disconnect">;
 
 /**
  * Talks to one repository on a server, over a persistent connection. It never opens a pack, and

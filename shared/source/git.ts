@@ -5,6 +5,7 @@ import { authorizationHeader, type HttpAuth, splitCredentials } from "../http/so
 import type { BranchCommit, GitCommit } from "./git-calls.ts";
 import { GitProcess } from "./git-process.ts";
 import { BRANCHES } from "./git-protocol.ts";
+import { type GitRemote, GitServer, type GitTransport } from "./git-server.ts";
 import type { BlobChunk, Source, VersionRef } from "./source.ts";
 
 /** Reads files from the fleet repository's branch `main`, for the hub. */
@@ -21,6 +22,8 @@ export interface FleetFiles {
 export interface GitSourceOptions {
   /** An address such as `https://host/path`. Credentials in it are sent, but never displayed. */
   url: string;
+  /** Replaces HTTP. The caller passes it in, so that the agent contains no code for SSH. */
+  transport?(remote: GitRemote): GitTransport;
   /** Used if `url` has no credentials. */
   auth?: HttpAuth;
   /** The trusted certificate authorities, as PEM. The default is those that Node trusts. */
@@ -54,7 +57,7 @@ const FLEET_FILE_MAX_BYTES = MiB;
  * commit. Throws `config` for an invalid address, without quoting the address.
  */
 export function gitSource(options: GitSourceOptions): Source & FleetFiles {
-  const { url, auth = options.auth } = splitCredentials(options.url);
+  const { url, auth = options.auth } = options.transport === undefined ? splitCredentials(options.url) : options;
   const memoryMb = options.memoryMb ?? 256;
   const git = new GitProcess({
     remote: {
@@ -68,6 +71,7 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
       // Several copies of a response are in memory while it is unpacked.
       maxResponseBytes: (memoryMb * MiB) / 4,
     },
+    transport: options.transport ?? ((remote) => new GitServer(remote)),
     child: options.child,
     memoryMb,
     idleMs: options.idleMs ?? 10_000,

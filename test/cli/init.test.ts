@@ -222,8 +222,9 @@ test.each([
   ["10.0.0.5", { host: "10.0.0.5", port: 8443 }],
   ["Hub.example.com:9000", { host: "hub.example.com", port: 9000 }],
   ["https://hub.example.com/", { host: "hub.example.com", port: 443 }],
-])("--hub %s, with an origin for SSH", (address, hub) => {
-  expect(fleetSetup({ hub: address }, "git@git.example.com:acme/Shops.git")).toEqual({
+])("--hub %s, with an origin for SSH and a token", async (address, hub) => {
+  const tree = { folder: clone, origin: "git@git.example.com:acme/Shops.git" };
+  expect(await fleetSetup({ hub: address, gitTokenFile: "token" }, tree)).toEqual({
     fleet: "shops",
     hub,
     rights: "follow",
@@ -231,7 +232,8 @@ test.each([
   });
 });
 
-test("an address with a password is refused, because the command prints it", () => {
+test("an address with a password is refused, because the command prints it", async () => {
   const options = { hub: "hub.example.com", git: "https://:token@git.example.com/shops.git" };
-  expect(() => fleetSetup(options, "git@git.example.com:shops.git")).toThrow("cannot read the fleet repository");
+  const tree = { folder: clone, origin: "git@git.example.com:shops.git" };
+  await expect(fleetSetup(options, tree)).rejects.toThrow("cannot read the fleet repository");
 });

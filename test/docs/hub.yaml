@@ -96,6 +96,18 @@ examples:
       assignKey: assign
       mqtt: { port: 1883 }
       http: { port: 8080 }
+  - title: A hub that reads the repository over SSH
+    text: |
+      fleet: shops
+      dataDir: /var/lib/skerry-hub
+      root: { digest: 9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0 }
+      repository:
+        git: "git@git.example.com:shops/fleet.git"
+        sshKeyFile: deploy-key
+        hostKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKmh8DFGZwsjAq/M9On65AChz0IOrNTX5q+UFSGr/xAF]
+      assignKey: assign
+      mqtt: { port: 1883 }
+      http: { port: 8080 }
   - title: The shortest one, with a token for Git
     text: |
       fleet: shops
@@ -155,7 +167,9 @@ keys:
   lease: If the hub does not renew its lease for this long, another hub with the same store may take over.
   assignmentsExpire: How long a site may start the version that it was assigned without hearing from the hub again.
   log: The lowest level of messages in the log.
-  repository.git: The HTTP(S) address of the fleet repository.
+  repository.git: The HTTP(S) or [SSH](../hub/hub.md#read-the-repository-over-ssh) address of the fleet repository.
+  repository.sshKeyFile: The file with the private deploy key, in OpenSSH format and without a passphrase. Required for SSH.
+  repository.hostKeys: The public host keys of the Git server. The hub refuses every other key. Required for SSH.
   repository.user: The user for HTTP basic authentication. Goes with `passwordFile`.
   repository.passwordFile: The file with the password of `user`.
   repository.tokenFile: The file with a bearer token. Not with `user`.

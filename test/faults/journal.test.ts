@@ -95,6 +95,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "shared/source/git-branch.ts": "a copy of the remote repository, which is cloned again when it is damaged",
   "shared/source/git-process.ts": "a copy of the remote repository, which is cloned again when it is damaged",
   "shared/source/git-server.ts": "downloads a pack into a temporary file of git-branch.ts",
+  "shared/source/git-ssh.ts": "downloads a pack into a temporary file of git-branch.ts",
 };
 
 /** Files whose journal calls are more than `NEAR` lines away from the effects. */

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { plainPorts, readAssignKey, readConfig, readToken } from "../../hub/config.ts";
 import { formatEd25519, generateEd25519 } from "../../shared/crypto/ssh-private-key.ts";
+import { formatPublicKey } from "../../shared/crypto/ssh-public-key.ts";
 
 let dir: string;
 let file: string;
@@ -102,14 +103,24 @@ test.each([
   expect(() => readConfig(file)).toThrow(expect.objectContaining({ code }));
 });
 
-test("a repository by SSH is refused with the address to write instead", () => {
-  writeFileSync(file, LINES.join("\n").replace("https://git.example.com/fleet.git", "git@git.example.com:fleet.git"));
+const HOST_KEY = formatPublicKey(generateEd25519().public);
+const SSH = { git: "git@git.example.com:fleet.git", sshKeyFile: "deploy-key", hostKeys: [HOST_KEY] };
+
+test.each([
+  [{ hostKeys: undefined }, "", "needs hostKeys"],
+  [{ hostKeys: [] }, "/hostKeys", ""],
+  [{ hostKeys: [`git.example.com ${HOST_KEY}`] }, "/hostKeys/0", "without a host name"],
+  [{ sshKeyFile: undefined }, "", "needs sshKeyFile"],
+  [{ tokenFile: "token" }, "/tokenFile", "only for HTTP(S)"],
+  [{ git: "ssh://git.example.com/fleet.git" }, "/git", "needs a user"],
+  [{ git: "ssh://git:secret@git.example.com/fleet.git" }, "/git", "must be an address"],
+  [{ git: "ssh://git@git.example.com:70000/fleet.git" }, "/git", "must be an address"],
+  [{ git: "https://git.example.com/fleet.git", hostKeys: undefined }, "/sshKeyFile", "only for an SSH address"],
+])("wrong settings for SSH are refused (%#)", (change, key, message) => {
+  writeFileSync(file, LINES.with(3, `repository: ${JSON.stringify({ ...SSH, ...change })}`).join("\n"));
+  const where = `${file}:4 /repository${key}`;
   expect(() => readConfig(file)).toThrow(
-    expect.objectContaining({
-      code: "schema",
-      message: "is an address for SSH, which is not supported: write https://git.example.com/fleet.git",
-      where: `${file}:4 /repository/git`,
-    }),
+    expect.objectContaining({ code: "schema", message: expect.stringContaining(message), where }),
   );
 });
 

@@ -80,3 +80,13 @@ export async function startRegistry(folder: string): Promise<Registry> {
     },
   };
 }
+
+/** A script that runs a command with its own arguments, and ends with it. */
+export function launcher(command: string, args: readonly string[]): string {
+  return `import { spawn } from "node:child_process";
+const args = [...${JSON.stringify(args)}, ...process.argv.slice(2)];
+const child = spawn(${JSON.stringify(command)}, args, { stdio: "inherit" });
+process.on("SIGTERM", () => child.kill("SIGTERM"));
+child.on("exit", (code) => process.exit(code ?? 1));
+`;
+}

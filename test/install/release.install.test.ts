@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { VERSION } from "../../shared/version.ts";
 import { join1, STORY, waves } from "../lab/demo/story.ts";
-import { buildRelease, loadImage, type Registry, startRegistry } from "./images.ts";
+import { buildRelease, launcher, loadImage, type Registry, startRegistry } from "./images.ts";
 import { joinWithFile, play } from "./play.ts";
 
 const run = promisify(execFile);
@@ -53,7 +53,7 @@ it("pushes images for amd64 and arm64, and each of them starts", async () => {
 it("lists the packages that the programs contain, and no others", async () => {
   const sbom = JSON.parse(await readFile(join(checkout, "out", `skerry-${VERSION}.cdx.json`), "utf8"));
   const names = sbom.components.map(({ name }: { name: string }) => name);
-  expect(names).toEqual(expect.arrayContaining(["better-sqlite3", "mqtt", "preact"]));
+  expect(names).toEqual(expect.arrayContaining(["better-sqlite3", "mqtt", "preact", "ssh2"]));
   expect(names).not.toContain("vitest");
 });
 
@@ -120,14 +120,4 @@ async function hashes(dist: string): Promise<Record<string, string>> {
     return [file.slice(dist.length), hash.digest("hex")];
   });
   return Object.fromEntries(await Promise.all(pairs));
-}
-
-/** A script that runs a command with its own arguments, and ends with it. */
-function launcher(command: string, args: readonly string[]): string {
-  return `import { spawn } from "node:child_process";
-const args = [...${JSON.stringify(args)}, ...process.argv.slice(2)];
-const child = spawn(${JSON.stringify(command)}, args, { stdio: "inherit" });
-process.on("SIGTERM", () => child.kill("SIGTERM"));
-child.on("exit", (code) => process.exit(code ?? 1));
-`;
 }
