@@ -18,6 +18,13 @@ export type PipelineKind = (typeof PIPELINES)[number];
 const INSTALL = `npm install --global "\${SKERRY_PACKAGE:?set this variable to the address of the package}"`;
 /** The login is written to a file, because Helm and cosign do not read the variable. */
 const LOGIN = `if [ -n "$DOCKER_AUTH_CONFIG" ]; then export DOCKER_CONFIG="$(mktemp -d)"; printf %s "$DOCKER_AUTH_CONFIG" > "$DOCKER_CONFIG/config.json"; fi`;
+/** The helper only answers, because Git would otherwise store the token of a push in its file. */
+const GIT_LOGIN = [
+  'if [ -n "$GIT_CREDENTIALS" ]; then logins="$(mktemp)"',
+  'printf %s "$GIT_CREDENTIALS" > "$logins"',
+  'git config credential.helper "!f() { test \\$1 != get || git credential-store --file $logins get; }; f"',
+  "fi",
+].join("; ");
 const PLAN = `if [ -n "$SKERRY_TOKEN" ]; then for file in $(git ls-files 'rollouts/*.yaml'); do skerry rollout plan "$file"; done; fi`;
 
 const GITHUB = `# Checks pull requests, and releases what is new: after a merge, and when a tag policy finds an image.
@@ -42,9 +49,11 @@ jobs:
       - name: Check, and plan the waves
         env:
           DOCKER_AUTH_CONFIG: \${{ secrets.DOCKER_AUTH_CONFIG }}
+          GIT_CREDENTIALS: \${{ secrets.GIT_CREDENTIALS }}
           SKERRY_TOKEN: \${{ secrets.SKERRY_TOKEN }}
         run: |
           ${LOGIN}
+          ${GIT_LOGIN}
           skerry release --all --dry-run
           ${PLAN}
   release:
@@ -63,9 +72,11 @@ jobs:
         env:
           KEY: \${{ secrets.SKERRY_RELEASE_KEY }}
           DOCKER_AUTH_CONFIG: \${{ secrets.DOCKER_AUTH_CONFIG }}
+          GIT_CREDENTIALS: \${{ secrets.GIT_CREDENTIALS }}
           SKERRY_TOKEN: \${{ secrets.SKERRY_RELEASE_TOKEN }}
         run: |
           ${LOGIN}
+          ${GIT_LOGIN}
           (umask 077; printf '%s\\n' "$KEY" > "$RUNNER_TEMP/key")
           skerry release --all --key "$RUNNER_TEMP/key"
 `;
@@ -76,6 +87,7 @@ const GITLAB = `# Checks merge requests, and releases what is new: after a merge
   before_script:
     - ${INSTALL}
     - ${LOGIN}
+    - ${GIT_LOGIN}
 skerry-check:
   extends: .skerry
   rules:
@@ -100,6 +112,7 @@ const PACKAGE = `the address of skerry-${VERSION}.tgz, or git+https://HOST/PATH.
 const RELEASE_TOKEN = "for `imageMirror`; a token of the hub with the role operator";
 const OPTIONAL = [
   '  DOCKER_AUTH_CONFIG: for private registries; a login that only reads: {"auths":{"HOST":{"auth":"..."}}}',
+  "  GIT_CREDENTIALS: for content from private repositories; a login that only reads: https://USER:TOKEN@HOST",
   "  SKERRY_TOKEN: optional; a token of the hub with the role viewer, to plan the waves",
 ];
 

@@ -74,6 +74,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/git/write-commit.ts": "temporary files",
   "cli/build/content/helm.ts": "temporary files",
   "cli/build/content/files-above.ts": "temporary files",
+  "cli/repositories/remote-repositories.ts": "temporary files",
   "cli/release/pull-chart.ts": "temporary files",
   "cli/build/content/workspace.ts": "temporary files",
   "cli/hub-client.ts": "a request to the hub, which stores it before it answers",

@@ -10,6 +10,7 @@ import { serveApi } from "../../hub/http/serve.ts";
 import { imageOf, noise } from "../../support/oci-image.ts";
 import { startFakeRegistry } from "../build/fake-registry.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
+import { startApplication } from "./application-repository.ts";
 import { ADA, type ReleaseFleet, releaseFleet } from "./release-fleet.ts";
 
 const SKERRY = join(import.meta.dirname, "../../../dist/skerry.js");
@@ -18,6 +19,8 @@ const SKERRY = join(import.meta.dirname, "../../../dist/skerry.js");
 async function runJob(fleet: ReleaseFleet, name: string, lines: readonly string[], more: object): Promise<string> {
   const clone = fleet.clone(name, "--depth=1");
   clone.git("checkout", "--quiet", "--detach");
+  // GitHub's checkout leaves such a header, whose token opens only the fleet repository.
+  clone.git("config", "http.extraHeader", `Authorization: Basic ${btoa("job:token")}`);
   const env = {
     PATH: process.env["PATH"],
     HOME: clone.base,
@@ -60,7 +63,7 @@ const JOBS = {
   },
 };
 
-test.each(["github", "gitlab"] as const)("the pipeline for %s releases a private image to the hub", async (kind) => {
+test.each(["github", "gitlab"] as const)("the pipeline for %s releases private content and images", async (kind) => {
   const [fleet, registry] = await Promise.all([releaseFleet(), startFakeRegistry()]);
   onTestFinished(() => registry.stop());
   const image = imageOf([noise("app", 100)]);
@@ -74,7 +77,9 @@ test.each(["github", "gitlab"] as const)("the pipeline for %s releases a private
   };
   const [mirror, token] = [join(fleet.base, "mirror"), "a-long-random-word"];
   const hub = await serveApi(new ScriptedHub(), { mirror, token });
+  const app = await startApplication(fleet);
   const set = {
+    GIT_CREDENTIALS: app.login,
     SKERRY_PACKAGE: "https://example.com/skerry.tgz",
     SKERRY_RELEASE_KEY: readFileSync(join(fleet.base, "ada"), "utf8").trim(),
     SKERRY_RELEASE_TOKEN: token,
@@ -87,9 +92,10 @@ test.each(["github", "gitlab"] as const)("the pipeline for %s releases a private
   await fleet.ok("release", "pos", ...ADA);
   const todo = (await fleet.ok("init", "--pipeline", kind)).join();
   expect(Object.keys(set).filter((name) => !todo.includes(name))).toEqual([]);
-  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}imageMirror: { platforms: [linux/amd64] }\n`);
+  const source = BUNDLE_YAML.replace(/manifests: [\w./]+/, `manifests: { git: "${app.url}", branch: main }`);
+  await fleet.write("bundles/pos/bundle.yaml", `${source}imageMirror: { platforms: [linux/amd64] }\n`);
   const till = TILL_YAML.replace("replicas: 2", "replicas: 3").replace(/image: .*/, `image: ${registry.host}/till:2`);
-  await fleet.write("bundles/pos/manifests/till.yaml", till);
+  app.commit({ "till.yaml": till });
   fleet.commit("more tills");
   fleet.git("push", "--quiet");
   const refs = fleet.refs();
