@@ -50,6 +50,7 @@ install_packages() {
   need bin/promtool prometheus
   need lib/postgresql postgresql
   need sbin/sshd openssh-server
+  need bin/gpg-agent gnupg
   need bin/zsh zsh
   need bin/fish fish
   # They build the images, start those for arm64, and receive them.

@@ -51,6 +51,8 @@ export interface BuiltBundle {
   body: Uint8Array;
   digest: string;
   files: { path: string; bytes: Uint8Array }[];
+  /** Says where each of the `files` comes from. */
+  sources: readonly ObjectFile[];
   /** Each warning begins with `file:line`. */
   warnings: string[];
 }
@@ -80,10 +82,9 @@ export async function checkBundle(
   path: string,
   rootFor: (folder: BundleFolder) => Promise<RootDocument>,
   readHistory: ReadHistory,
-): Promise<{ faults: AppError[]; warnings: string[] }> {
+): Promise<BuildResult> {
   const folder = { folder: repository.folder, treeish: await writeWorkTree(repository, path), path };
-  const { faults, warnings } = await tryBuild(repository, folder, await rootFor(folder), readHistory);
-  return { faults, warnings };
+  return tryBuild(repository, folder, await rootFor(folder), readHistory);
 }
 
 interface BuildResult {
@@ -197,7 +198,11 @@ export async function tryBuild(
   if (faults.length > 0) return { built: null, faults, warnings };
   const body = Buffer.from(canonicalJson(manifest));
   const content = files.map(({ path, bytes }) => ({ path, bytes }));
-  return { built: { manifest, body, digest: sha256Hex(body), files: content, warnings }, faults, warnings };
+  return {
+    built: { manifest, body, digest: sha256Hex(body), files: content, sources: files, warnings },
+    faults,
+    warnings,
+  };
 }
 
 /** These results stand in for a part with errors, so that the other parts can still be checked. */

@@ -17,6 +17,7 @@ import { verifyImageSignatures } from "../images/verify-signatures.ts";
 import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
 import { diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
 import { findVersion } from "../inspect/versions.ts";
+import { enforcePolicies } from "../policies/enforce-policies.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
@@ -54,6 +55,7 @@ export async function release(
   const mayPrompt = await mayFetch(checkout.repository.folder, `bundles/${request.folder}`);
   const plan = await context.progress.during(`building bundles/${request.folder}`, planning, { mayPrompt });
   const { name, version, root, draft, newDelegation } = plan;
+  await enforcePolicies(context, checkout.repository, plan.built);
   await verifyImageSignatures(context, draft, plan.built.manifest);
   const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
   for (const { file, deployed } of plan.wentBack) {

@@ -107,7 +107,7 @@ function hasSampledValue({ type, default: defaultValue, enum: enumValues }: Vari
  * Returns the empty set, each overlay alone, and each overlay together with all others that can
  * select the same site.
  */
-function overlayCombinations(overlays: readonly Overlay[]): (readonly Overlay[])[] {
+export function overlayCombinations(overlays: readonly Overlay[]): (readonly Overlay[])[] {
   const overlapping = overlays.map((overlay) => {
     const group = new Set([overlay]);
     for (const other of overlays) {

@@ -262,7 +262,7 @@ function renderObjectOrNull(
   }
 }
 
-function renderObject(
+export function renderObject(
   object: KubeObject,
   values: ReadonlyMap<string, Value>,
   bundle: string,

@@ -145,6 +145,8 @@ codes:
   policy:
     - cause: A rule under `checks` of the bundle is not true for an object.
       cure: Correct the object, or the rule.
+    - cause: An object violates a Kyverno policy or a Rego rule in the folder `policies` of the fleet repository.
+      cure: Change the object, or add an exception to the policy.
   patch:
     - cause: An overlay has no target, or cannot be applied to it.
       cure: Write `apiVersion`, `kind`, `metadata.name` and `metadata.namespace` as in the target.

@@ -15,6 +15,7 @@ export const PREBUILT = {
   kustomize: "5.8.1",
   "kubernetes-helm": "4.2.0",
   "go-sops": "3.13.1",
+  vault: "1.21.4",
   conftest: "0.68.0",
   "kyverno-cli": "1.17.1",
   flux: "2.8.8",

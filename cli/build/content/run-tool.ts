@@ -31,7 +31,7 @@ async function isProgram(file: string): Promise<boolean> {
  * settings or clusters. It gets no network either: Git may use no protocol, and the HTTP proxy does
  * not exist.
  */
-function toolEnvironment(home: string): Record<string, string> {
+export function toolEnvironment(home: string): Record<string, string> {
   const noProxy = "http://127.0.0.1:9";
   return {
     PATH: process.env["PATH"] ?? "",

@@ -18,6 +18,7 @@ import { HubClient, type HubOptions } from "../../hub-client.ts";
 import type { MirrorOptions } from "../../images/version-images.ts";
 import { querySites } from "../../inspect/site-query.ts";
 import { printSites } from "../../inspect/site-table.ts";
+import { enforcePolicies } from "../../policies/enforce-policies.ts";
 import { verifyStaged } from "../../publish/bundle-branch.ts";
 import { rootForCheck } from "../../release/extend-root.ts";
 import { repairLines } from "../../release/repair-keys.ts";
@@ -58,6 +59,7 @@ export function bundleCommand(context: CliContext): Command {
       const build = () => buildBundle(repository, path, newest.document, history);
       const built = await context.progress.during(`building ${path}`, build);
       context.printNotes("warning", built.warnings);
+      await enforcePolicies(context, repository, built);
       const file = await stageBundle(repository.folder, built, context.journal);
       const { manifest, digest } = built;
       context.print(`${manifest.name}@${manifest.version} ${manifest.epoch}.${manifest.seq} sha256:${digest}`, file);
@@ -71,9 +73,10 @@ export function bundleCommand(context: CliContext): Command {
       const history = historyReader(context, repository, chain);
       const check = () =>
         checkBundle(repository, path, (bundle) => rootForCheck(newest.document, bundle, context.now), history);
-      const { faults, warnings } = await context.progress.during(`checking ${path}`, check);
+      const { built, faults, warnings } = await context.progress.during(`checking ${path}`, check);
       context.printNotes("warning", warnings);
-      if (faults.length > 0) throw combineErrors(faults);
+      if (built === null) throw combineErrors(faults);
+      await enforcePolicies(context, repository, built, "work tree");
       context.print(`${path}: no errors`);
     });
   command
@@ -95,8 +98,10 @@ export function bundleCommand(context: CliContext): Command {
       const keys = roleKeys(newest.document, delegationFor(newest.document, name));
       const { fleet } = newest.document;
       await signingKeys(context, options, fleet, keys); // A usage error is reported first.
-      const { file } = await readStagedBundle(repository.folder, name, version);
-      await signAndPrint(context, options, { fleet, files: [file], namespace: BUNDLE_NAMESPACE, keys });
+      const staged = await readStagedBundle(repository.folder, name, version);
+      // The policies or the sites may have changed since the build.
+      await enforcePolicies(context, repository, staged);
+      await signAndPrint(context, options, { fleet, files: [staged.file], namespace: BUNDLE_NAMESPACE, keys });
     },
   );
   command

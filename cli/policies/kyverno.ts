@@ -1,0 +1,176 @@
+/** This file runs policies with `kyverno apply`, and finds those that it skips without an error. */
+import * as z from "zod/mini";
+import { AppError } from "../../shared/errors.ts";
+import { type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
+import type { ErrorList } from "../build/error-list.ts";
+import { hasRuleFor, nameOf, onlyWarns, sortDocuments, withNamespaces } from "./kyverno-policies.ts";
+import {
+  type Findings,
+  type PolicyTool,
+  parseReport,
+  type ToolOutput,
+  toolFailure,
+  type Violation,
+} from "./policy-tool.ts";
+import { type KyvernoDocument, POLICIES_FOLDER } from "./read-policies.ts";
+import type { SiteObject } from "./site-objects.ts";
+
+const VALUES_FILE = `${POLICIES_FOLDER}/values.yaml`;
+
+const result = z.object({
+  policy: z.string(),
+  rule: z.optional(z.string()),
+  result: z.string(),
+  message: z.optional(z.string()),
+  resources: z.tuple([z.object({ uid: z.string() })]),
+});
+const report = z.object({ summary: z.object({}), results: z.nullish(z.array(result)) });
+
+interface Input {
+  policies: readonly KyvernoDocument[];
+  exceptions: readonly KyvernoDocument[];
+  values: JsonObject;
+  objects: readonly SiteObject[];
+}
+
+/** Broken policies are added to `errors`, so that the others can still report their violations. */
+export async function runKyverno(
+  run: PolicyTool,
+  documents: readonly KyvernoDocument[],
+  objects: readonly SiteObject[],
+  errors: ErrorList,
+): Promise<Findings> {
+  const { withRules, withCel, exceptions, values: given, warnings } = sortDocuments(documents);
+  const { values, unknown } = withNamespaces(
+    given,
+    objects.map(({ object }) => object),
+  );
+  for (const { object, where } of unknown.length > 0 ? [...withRules, ...withCel] : []) {
+    if (!/namespaceSelector|namespaceObject/.test(JSON.stringify(object))) continue;
+    warnings.push(
+      `${where}: the policy needs the labels of the namespace ${unknown.join(", ")}; add them to ${VALUES_FILE}`,
+    );
+  }
+  const check = async (input: Input): Promise<Violation[]> => {
+    if (input.policies.length === 0 || input.objects.length === 0) return [];
+    const output = await apply(run, input);
+    // A ValidatingPolicy stops the whole run at the first object of a kind that kyverno lacks.
+    const [, apiVersion, kind] = /failed to map gvk to gvr (\S+), Kind=(\w+)/.exec(output.stderr) ?? [];
+    const isKnown = ({ object }: SiteObject): boolean => object.apiVersion !== apiVersion || object.kind !== kind;
+    const custom = input.objects.find((each) => !isKnown(each));
+    if (custom === undefined) return readOutput(output, input, errors);
+    noteUnchecked(input.policies, custom.object, warnings, errors);
+    return check({ ...input, objects: input.objects.filter(isKnown) });
+  };
+  // Kyverno applies a rule for Pods to workloads too, so the groups without a dot always take part.
+  const mayMatch = ({ object }: SiteObject): boolean =>
+    !groupOf(object).includes(".") ||
+    withCel.some((policy) => [groupOf(object), "*"].some((group) => hasRuleFor(policy, group, object.kind)));
+  const inputs = [
+    { policies: withRules, exceptions, values, objects },
+    { policies: withCel, exceptions, values, objects: objects.filter(mayMatch) },
+  ];
+  const violations = await Promise.all(inputs.map((input) => errors.attempt(() => check(input), [])));
+  return { violations: violations.flat(), warnings };
+}
+
+function groupOf({ apiVersion }: KubeObject): string {
+  return apiVersion.replace(/\/?[^/]*$/, "");
+}
+
+function noteUnchecked(
+  policies: readonly KyvernoDocument[],
+  object: KubeObject,
+  warnings: string[],
+  errors: ErrorList,
+): void {
+  const message = `this kyverno cannot run a ValidatingPolicy on the kind ${object.kind} without a cluster`;
+  for (const policy of policies) {
+    const { where } = policy;
+    const isNamed = hasRuleFor(policy, groupOf(object), object.kind);
+    if (isNamed && !onlyWarns(policy, "", "")) {
+      errors.add([
+        new AppError("unsupported", message, { where, fix: "write the rule as a ClusterPolicy, or in Rego" }),
+      ]);
+    } else if (isNamed || hasRuleFor(policy, "*", object.kind)) warnings.push(`${where}: ${message}`);
+  }
+}
+
+function apply(run: PolicyTool, { policies, exceptions, values, objects }: Input): Promise<ToolOutput> {
+  const asFiles = (name: string, documents: readonly KyvernoDocument[]) =>
+    documents.map(({ object }, index) => ({ path: `${name}-${index}.yaml`, text: JSON.stringify(object) }));
+  const [policyFiles, exceptionFiles] = [asFiles("policy", policies), asFiles("exception", exceptions)];
+  // The forms of an object have the same name, so the UID tells them apart in the report.
+  const resources = objects.map(({ object }, uid) =>
+    JSON.stringify({ ...object, metadata: { ...object.metadata, uid: String(uid) } }),
+  );
+  const args = [
+    ...policyFiles.map(({ path }) => path),
+    ...exceptionFiles.map(({ path }) => `--exception=${path}`),
+    "--resource=objects.yaml",
+    `--values-file=${VALUES_FILE}`,
+    "--policy-report",
+    "--output-format=json",
+    // Below this level, kyverno does not log that it has skipped an invalid file.
+    "--v=3",
+  ];
+  return run(
+    ["apply", ...args],
+    [
+      ...policyFiles,
+      ...exceptionFiles,
+      { path: "objects.yaml", text: resources.join("\n---\n") },
+      { path: VALUES_FILE, text: JSON.stringify(values) },
+    ],
+  );
+}
+
+function readOutput(output: ToolOutput, input: Input, errors: ErrorList): Violation[] {
+  const { stdout, stderr } = output;
+  const skipped = skippedPolicies(output, input.policies);
+  errors.add(skipped);
+  const parsed = parseReport(report, /^\{.*/m.exec(stdout)?.[0] ?? "");
+  if (parsed !== undefined) {
+    const failed = (parsed.results ?? []).filter((each) => each.result !== "pass" && each.result !== "skip");
+    return failed.map((each) => violationOf(each, input));
+  }
+  if (skipped.length > 0) return [];
+  const said = /^Error: (.*)/ms.exec(stderr)?.[1] ?? `${stdout}\n${stderr}`;
+  throw toolFailure("kyverno", said, input.policies.find((each) => said.includes(`policy ${nameOf(each)} `))?.where);
+}
+
+function skippedPolicies({ stdout, stderr }: ToolOutput, policies: readonly KyvernoDocument[]): AppError[] {
+  const reasonIn = (line: string): string =>
+    /error="((?:\\.|[^"\\])*)"/.exec(line)?.[1]?.replaceAll('\\"', '"') ?? line;
+  const unread = [...stderr.matchAll(/skipping .*policy-(\d+)\.yaml.*/g)].map(([line, index]) =>
+    toolFailure("kyverno", reasonIn(line).replace(/^failed to load file \S+ /, ""), policies[Number(index)]?.where),
+  );
+  // The report names the invalid policies, and the log has the reasons without the names.
+  const reasons = (stderr.match(/policy validation error.*/g) ?? []).map(reasonIn);
+  const names = new Set([...stdout.matchAll(/^\d+\. (\S+)$/gm)].map(([, name]) => name));
+  const invalid = policies.filter((each) => names.has(nameOf(each).split("/").at(-1)));
+  const refused = Array.from({ length: Math.max(reasons.length, invalid.length) }, (_, index) =>
+    toolFailure("kyverno", reasons[index] ?? "it has skipped this policy", invalid[index]?.where),
+  );
+  return [...unread, ...refused];
+}
+
+function violationOf(found: z.infer<typeof result>, { policies, objects }: Input): Violation {
+  const { policy: name, rule = "", message = "", resources } = found;
+  const of = objects[Number(resources[0].uid)];
+  if (of === undefined) throw toolFailure("kyverno", "its report names an unknown object");
+  const namespace = refOf(of.object).namespace ?? "";
+  const policy = [name, `${namespace}/${name}`].flatMap((wanted) =>
+    policies.filter((each) => nameOf(each) === wanted),
+  )[0];
+  return {
+    of,
+    rule: `${name}${rule && `/${rule}`} of ${policy?.where ?? `${POLICIES_FOLDER}/`}`,
+    message: message.replace(/^validation (?:error|failure): /, ""),
+    pointer: /failed at path (\/\S*?)\/?(?:\s|$)/.exec(message)?.[1],
+    ...(found.result === "error" && {
+      fix: `correct the rule; if it reads from a cluster, put that data into ${VALUES_FILE}`,
+    }),
+    isWarning: policy !== undefined && onlyWarns(policy, rule, namespace),
+  };
+}

@@ -1,0 +1,88 @@
+/** This file runs `kyverno` or `conftest` on files in a temporary folder. */
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import type * as z from "zod/mini";
+import { AppError } from "../../shared/errors.ts";
+import { findTool, toolEnvironment } from "../build/content/run-tool.ts";
+import type { CliContext } from "../context.ts";
+import { inOneLine, runProcess } from "../run-process.ts";
+import { POLICIES_FOLDER, type PolicyFile } from "./read-policies.ts";
+import type { SiteObject } from "./site-objects.ts";
+
+const TIMEOUT_MS = 600_000;
+const MAX_QUOTED = 2000;
+const INSTALL = { kyverno: "https://kyverno.io/docs/kyverno-cli/", conftest: "https://www.conftest.dev/install/" };
+
+type ToolName = keyof typeof INSTALL;
+
+export interface Violation {
+  of: SiteObject;
+  /** Names the rule, and the file that has it. */
+  rule: string;
+  message: string;
+  /** Points to the wrong field, if the tool names it. */
+  pointer?: string | undefined;
+  fix?: string;
+  isWarning: boolean;
+}
+
+export interface Findings {
+  violations: Violation[];
+  /** Each warning names something that was not checked. */
+  warnings: string[];
+}
+
+export interface ToolOutput {
+  stdout: string;
+  stderr: string;
+}
+
+/** The exit code is left out, because it does not tell a violation from a broken policy. */
+export type PolicyTool = (args: readonly string[], files: readonly PolicyFile[]) => Promise<ToolOutput>;
+
+/** The tool gets none of the user's settings or clusters, so that every signer has the same result. */
+export async function policyTool(name: ToolName, env: CliContext["env"]): Promise<PolicyTool> {
+  const program = await findTool([name], env["PATH"] ?? "");
+  if (program === null) {
+    throw new AppError("config", `the fleet has policies for ${name}, and ${name} is not on the PATH`, {
+      where: `${POLICIES_FOLDER}/`,
+      fix: `install ${name}: ${INSTALL[name]}`,
+    });
+  }
+  return async (args, files) => {
+    const home = await mkdtemp(join(tmpdir(), "skerry-policies-"));
+    try {
+      for (const { path, text } of files) {
+        await mkdir(dirname(join(home, path)), { recursive: true });
+        await writeFile(join(home, path), text);
+      }
+      const options = { cwd: home, env: toolEnvironment(home), timeout: TIMEOUT_MS, killSignal: "SIGKILL" } as const;
+      const { error, stdout, stderr } = await runProcess(program, args, options);
+      if (error?.killed === true) throw toolFailure(name, `it did not end within ${TIMEOUT_MS / 1000} s`);
+      if (error !== null && error.code !== 1)
+        throw toolFailure(name, `it ended with ${error.signal ?? error.code}\n${stderr}`);
+      return { stdout: stdout.toString(), stderr: stripVTControlCharacters(stderr) };
+    } finally {
+      await rm(home, { recursive: true, force: true });
+    }
+  };
+}
+
+export function toolFailure(name: ToolName, said: string, where = `${POLICIES_FOLDER}/`): AppError {
+  const reason = inOneLine(said.slice(0, MAX_QUOTED)) || "it printed no report";
+  return new AppError("config", `${name} cannot run the policies: ${reason}`, {
+    where,
+    fix: `correct the policy, or install a version of ${name} that supports it`,
+  });
+}
+
+/** Returns undefined if the text is not such a report. */
+export function parseReport<T>(schema: z.ZodMiniType<T>, text: string): T | undefined {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
