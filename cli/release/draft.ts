@@ -37,14 +37,16 @@ function isSame(before: Buffer | null, content: string | Uint8Array | null, file
 
 export async function saveDraft({ folder, edits }: Draft, journal: Journal): Promise<void> {
   for (const [file, content] of edits) {
-    if (content === null) await deleteFile(folder, file);
+    if (content === null) await deleteFile(folder, file, journal);
     else await writeJournaled(join(folder, file), content, journal);
   }
 }
 
 /** Like Git, this also deletes the folders that become empty. */
-async function deleteFile(folder: string, file: string): Promise<void> {
+async function deleteFile(folder: string, file: string, journal: Journal): Promise<void> {
+  journal("build.write", "before");
   await rm(join(folder, file), { force: true });
   for (let parent = dirname(file); parent !== "."; parent = dirname(parent))
     await rmdir(join(folder, parent)).catch(() => {});
+  journal("build.write", "after");
 }

@@ -171,7 +171,10 @@ async function updateSources(
   // Two people could never sign the same bytes if each took the newest commit of a busy branch.
   const follows = gitSourcesOf(source).some(({ ref }) => ref.kind === "branch" || ref.kind === "semver");
   const waits = follows && (await isHalfSigned(checkout, root, source));
-  if (waits) context.print(`${source.name}@${source.version} waits for a signature, so it keeps its locked commits`);
+  if (waits)
+    context.print(
+      `${source.name}@${source.version} waits for a signature, so it keeps its locked commits; to take newer ones, run \`skerry bundle lock ${named.path}\``,
+    );
   const { draft, ...locked } = await lockSources(named, waits ? "none" : "ranges", context.env);
   context.print(locked.charts);
   context.printNotes("warning", locked.warnings);

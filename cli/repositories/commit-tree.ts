@@ -44,7 +44,7 @@ export class CommitTree {
     this.#readBlobs = readBlobs;
   }
 
-  /** Follows symbolic links. For a path into a submodule or a broken link, that entry is returned. */
+  /** Follows symbolic links. A path into a submodule or a broken link gives that entry. */
   find(path: string): TreeEntry | undefined {
     let links = 0;
     const walk = (start: TreeEntry, rest: string): TreeEntry | undefined => {

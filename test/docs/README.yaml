@@ -25,6 +25,11 @@ types:
   name:
     meaning: Up to 63 lower-case letters, digits and hyphens. It begins and ends with a letter or a digit.
     examples: [pos, north-2]
+  Git folder:
+    meaning: >-
+      A folder of [another repository](../bundles/repositories.md). `git` is its address, one of `tag`, `branch`,
+      `semver` and `commit` chooses the commit, and `path` names the folder (default: the top folder).
+    examples: [{ git: "git@git.example.com:shops/till.git", tag: v1.4.2, path: deploy }]
   site id:
     meaning: A name, but not `all`.
     examples: [s-0017]

@@ -110,6 +110,14 @@ examples:
       version: 1.4.2
       content: { kustomize: overlays/store }
       scope: [{ sites: {} }]
+  - title: A kustomization in the application's repository
+    text: |
+      kind: BundleSource/v1
+      name: pos
+      version: 1.4.2
+      content:
+        kustomize: { git: "https://git.example.com/shops/till.git", semver: "1.x", path: deploy/store }
+      scope: [{ sites: {} }]
   - title: A version that removes the bundle
     text: |
       kind: BundleSource/v1
@@ -262,7 +270,9 @@ sections:
   overlays: Patches and Helm values for some sites.
   images: Which tags of its images the bundle uses.
   cosign: Who must have [signed the images](../bundles/image-signatures.md). Each image gets the first rule that matches.
-  content: Where the objects come from. `manifests` or `kustomize`, `helm` or `charts`, or one of each pair.
+  content: >-
+    Where the objects come from. `manifests` or `kustomize`, `helm` or `charts`, or one of each pair. Each folder can
+    be in [another Git repository](../bundles/repositories.md).
   variables: >-
     Values that differ between sites. `${NAME}` in an object stands for the value of the variable `NAME`.
   health: When a site accepts the version, and when it gives up.

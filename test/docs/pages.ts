@@ -1,5 +1,6 @@
 import { config as agentConfig } from "../../agent/config.ts";
 import { bundleSource, readBundleSource } from "../../cli/build/bundle-source.ts";
+import { gitFolder } from "../../cli/build/content/git-source.ts";
 import { rootDraft } from "../../cli/sign/write-root.ts";
 import { siteDraft } from "../../cli/sign/write-site-records.ts";
 import { config as hubConfig } from "../../hub/config.ts";
@@ -47,6 +48,7 @@ export const TYPES: readonly NamedType[] = (
     ["variable values", types.variableValues],
     ["value", types.variableValue],
     ["version number", types.versionOrder],
+    ["Git folder", gitFolder],
   ] as const
 ).map(([name, schema]) => ({ name, schema, link: "README.md#types" }));
 

@@ -39,7 +39,9 @@ export async function separateEncrypted(bundle: BundleFolder, files: readonly Ob
         fix: "commit the Secret as `sops` wrote it",
       });
     }
-    return encryptedFile(source.path, source.text, source.path.slice(bundle.path.length + 1), (committedObject) => {
+    // Another repository may have folders such as `.k8s`, which a path in a version cannot have.
+    const name = source.path.slice(bundle.path.length + 1).replaceAll(/(?<=\/)[.-]|[^\w./-]/g, "_");
+    return encryptedFile(source.path, source.text, name, (committedObject) => {
       const changed = applyBuildChanges(committedObject, file);
       if (changed !== committedObject && !hasPartialMac(committedObject)) minAgent = MIN_AGENT_FOR_NAMESPACE;
       return changed;
