@@ -199,7 +199,7 @@ async function deployKeyStep(hub: string): Promise<string[]> {
   const access = accessIn(await readTextOrEmpty(join(hub, "hub.yaml")));
   if (access?.hostKeys === undefined || (await readBytesOrNull(file)) === null) return [];
   return [
-    `The hub needs this public key to read ${access.git}. At the Git server, add it as a read-only deploy key:`,
+    "At the Git server, add the hub's public key to the repository as a read-only deploy key:",
     `  ${readDeployKey(file).publicKey} skerry-hub`,
   ];
 }

@@ -3,7 +3,7 @@
  */
 import { rename } from "node:fs/promises";
 import { join } from "node:path";
-import { isMap, parseDocument } from "yaml";
+import { isMap } from "yaml";
 import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
 import { ROOT_NAMESPACE, type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";

@@ -21,12 +21,12 @@ import {
   type ToChild,
 } from "./git-calls.ts";
 import { memoryExceeded } from "./git-pack.ts";
-import type { GitRemote, GitTransport } from "./git-server.ts";
+import { type GitRemote, GitServer, type GitTransport } from "./git-server.ts";
 
 export interface GitProcessOptions {
   remote: GitRemote & GitCache;
-  /** Is called once, before the first request. */
-  transport(remote: GitRemote): GitTransport;
+  /** The default is HTTP. */
+  transport?: ((remote: GitRemote) => GitTransport) | undefined;
   /** The path of the child's script. */
   child: string;
   /** The child's memory limit, in MiB. An idle child takes 64 MiB. */
@@ -78,7 +78,7 @@ export class GitProcess {
 
   /** Rethrows the child's error, or throws `too-large` if the child exceeds its memory limit. */
   call<C extends keyof GitCalls>(method: C, params: GitCalls[C]["params"]): Promise<GitCalls[C]["result"]> {
-    const result = this.#enqueue(() => this.#run({ method, ...params } as unknown as GitCall));
+    const result = this.#enqueue(() => this.#runAtAnyCommit({ method, ...params } as unknown as GitCall));
     return result as Promise<GitCalls[C]["result"]>;
   }
 
@@ -105,7 +105,8 @@ export class GitProcess {
 
   /** Throws `config` where a proxy variable is not an address. */
   #server(): GitTransport {
-    this.#knownServer ??= this.#options.transport(this.#options.remote);
+    const { remote, transport } = this.#options;
+    this.#knownServer ??= transport?.(remote) ?? new GitServer(remote);
     return this.#knownServer;
   }
 
@@ -134,6 +135,20 @@ export class GitProcess {
     if (child === undefined || hasEnded(child)) return;
     child.kill("SIGKILL");
     await once(child, "exit");
+  }
+
+  /** If the server refuses an older commit, that commit is fetched with the head's history. */
+  async #runAtAnyCommit(call: GitCall): Promise<unknown> {
+    try {
+      return await this.#run(call);
+    } catch (error) {
+      if (failureOf(error).code !== "not-found" || !this.#server().mayServeOnlyHeads) throw error;
+      const { branch } = call;
+      const head = (await this.#poll([branch])).get(branch);
+      if (head === undefined || head === call.commit) throw error;
+      await this.#run({ method: "log", branch, commit: head });
+      return this.#run(call);
+    }
   }
 
   async #run(call: GitCall): Promise<unknown> {

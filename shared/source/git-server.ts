@@ -35,7 +35,10 @@ export interface GitRemote extends Omit<HttpClientOptions, "pins"> {
 }
 
 /** The calls that a Git source needs from a server, whether they travel over HTTP or SSH. */
-export type GitTransport = Pick<GitServer, "heads" | "download" | "disconnect">;
+export interface GitTransport extends Pick<GitServer, "heads" | "download" | "disconnect"> {
+  /** Over SSH, a server with protocol version 1 refuses every commit that is not a head. */
+  mayServeOnlyHeads?: true;
+}
 
 /**
  * Talks to one repository on a server, over a persistent connection. It never opens a pack, and

@@ -60,6 +60,7 @@ export function sshTransport(login: SshLogin, remote: GitRemote): GitTransport {
     }
   };
   return {
+    mayServeOnlyHeads: true,
     heads: (prefixes) =>
       run(async ({ input, packets }) => {
         let { heads } = await readRefs(untilFlush(packets));

@@ -5,7 +5,7 @@ import { authorizationHeader, type HttpAuth, splitCredentials } from "../http/so
 import type { BranchCommit, GitCommit } from "./git-calls.ts";
 import { GitProcess } from "./git-process.ts";
 import { BRANCHES } from "./git-protocol.ts";
-import { type GitRemote, GitServer, type GitTransport } from "./git-server.ts";
+import type { GitRemote, GitTransport } from "./git-server.ts";
 import type { BlobChunk, Source, VersionRef } from "./source.ts";
 
 /** Reads files from the fleet repository's branch `main`, for the hub. */
@@ -71,7 +71,7 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
       // Several copies of a response are in memory while it is unpacked.
       maxResponseBytes: (memoryMb * MiB) / 4,
     },
-    transport: options.transport ?? ((remote) => new GitServer(remote)),
+    transport: options.transport,
     child: options.child,
     memoryMb,
     idleMs: options.idleMs ?? 10_000,

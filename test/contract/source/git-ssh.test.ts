@@ -11,10 +11,12 @@ import { Undo } from "../../lab/demo/undo.ts";
 import { openLine } from "../../lab/git/line.ts";
 import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { GIT_SHELL, LACKS_SSHD, newSshKey, startSshd } from "../../lab/git/sshd.ts";
-import { CHILD, headOf } from "../../shared/source/git-lab.ts";
+import { headOf } from "../../shared/source/git-lab.ts";
 import { PATIENCE_MS, waitUntil } from "../../support/wait.ts";
 import { sourceSuite } from "./suite.ts";
 
+/** The built child starts much faster than its source. It takes no part in SSH. */
+const CHILD = join(import.meta.dirname, "../../../dist/skerry-git.js");
 const VERSION_2 = "AcceptEnv GIT_PROTOCOL";
 
 async function sshLab(...settings: string[]) {
@@ -78,8 +80,14 @@ describe.skipIf(LACKS_SSHD)("with sshd, from the package openssh-server", () => 
     await waitUntil(() => line.openConnections() === 0);
   });
 
-  test("version 2 is used where the server accepts it, so a push does not disturb a poll", async () => {
+  test("version 2 is used where the server accepts it", async () => {
     const { open, repository } = await withCommit(VERSION_2);
+    commitFiles(repository, "trust", {}, "root");
+    expect([...(await open().heads(["trust"])).keys()]).toEqual(["trust"]);
+  });
+
+  test("a commit can be read after a push has moved its branch", async () => {
+    const { open, repository } = await withCommit();
     const source = open();
     const head = await headOf(source, "main");
     commitFiles(repository, "main", {}, "second");
