@@ -53,7 +53,7 @@ function withWatchOptions(command: Command): Command {
 export function releaseCommand(context: CliContext): Command {
   const command = new Command("release")
     .description("commit, build, sign, publish and roll out bundles/<name>; does nothing if nothing is new")
-    .argument("[name]", "folder in bundles/")
+    .argument("[name...]", "folders in bundles/")
     .addOption(
       new Option("--all", "all bundles that have a rollout file").conflicts([
         "image",
@@ -77,24 +77,22 @@ export function releaseCommand(context: CliContext): Command {
     )
     .option("--second-key <file>", "also sign with this key; --delegate adds it to the root, and accepts a .pub file")
     .option("--to <folder>", "also publish the version to this mirror folder; its images go there, not to the hub");
-  return withWatchOptions(withCommitOptions(command)).action(
-    async (name: string | undefined, options: ReleaseOptions) => {
-      const { image: images = [], version, delegate, secondKey } = options;
-      checkArguments(name, options);
-      const signing = await openSigningContext(context, options);
-      const errors = new ErrorList();
-      const plans: ReleasePlan[] = [];
-      // One broken bundle must not hold back the others.
-      for (const folder of name === undefined ? await releasedFolders(signing, errors) : [name]) {
-        const request = { folder, images, charts: options.chart, refs: options.ref, version, delegate, secondKey };
-        const plan = await errors.attempt(() => release(signing, request, options), null);
-        if (plan !== null) plans.push(plan);
-      }
-      const faults = errors.sorted();
-      if (faults.length > 0) throw combineErrors(faults);
-      await finish(signing, plans, options);
-    },
-  );
+  return withWatchOptions(withCommitOptions(command)).action(async (names: string[], options: ReleaseOptions) => {
+    const { image: images = [], version, delegate, secondKey } = options;
+    checkArguments(names, options);
+    const signing = await openSigningContext(context, options);
+    const errors = new ErrorList();
+    const plans: ReleasePlan[] = [];
+    // One broken bundle must not hold back the others.
+    for (const folder of options.all ? await releasedFolders(signing, errors) : new Set(names)) {
+      const request = { folder, images, charts: options.chart, refs: options.ref, version, delegate, secondKey };
+      const plan = await errors.attempt(() => release(signing, request, options), null);
+      if (plan !== null) plans.push(plan);
+    }
+    const faults = errors.sorted();
+    if (faults.length > 0) throw combineErrors(faults);
+    await finish(signing, plans, options);
+  });
 }
 
 export function bundleRemoveCommand(context: CliContext): Command {
@@ -109,9 +107,13 @@ export function bundleRemoveCommand(context: CliContext): Command {
   );
 }
 
-function checkArguments(name: string | undefined, { all, image = [], version }: ReleaseOptions): void {
-  if ((name === undefined) === (all === undefined)) throw new AppError("usage", "name one bundle, or use --all");
-  if (name !== undefined && !dnsLabel.safeParse(name).success) {
+function checkArguments(names: readonly string[], { all, image = [], chart, ref, version }: ReleaseOptions): void {
+  if ((names.length === 0) === (all === undefined)) throw new AppError("usage", "name one bundle, or use --all");
+  if (names.length > 1 && (image[0] ?? chart ?? ref ?? version) !== undefined) {
+    throw new AppError("usage", "--image, --chart, --ref and --version work for only one bundle at a time");
+  }
+  const name = names.find((each) => !dnsLabel.safeParse(each).success);
+  if (name !== undefined) {
     throw new AppError("usage", `${name} is not a bundle name`, { fix: "write NAME for the folder bundles/NAME" });
   }
   if (version !== undefined && !versionSchema.safeParse(version).success) {
