@@ -57,9 +57,9 @@ export function renderForBuild(
   const withVariables = new Set(files.filter(({ object }) => hasVariable(object)).map(({ path }) => path));
   const patches = new Set(overlays.map(({ patch }) => patch));
   const originals = new Map(files.filter(({ path }) => !patches.has(path)).map(({ path, object }) => [path, object]));
-  for (const selected of overlayCombinations(overlays)) {
+  for (const [index, selected] of overlayCombinations(overlays).entries()) {
     for (const { values, valueDescription } of valueCombinations(manifest)) {
-      const isFirst = selected.length === 0 && valueDescription === "";
+      const isFirst = index === 0 && valueDescription === "";
       const description = [valueDescription, ...selected.map(({ patch }) => `overlay ${patch}`)]
         .filter((part) => part !== "")
         .join(", ");
@@ -104,8 +104,8 @@ function hasSampledValue({ type, default: defaultValue, enum: enumValues }: Vari
 }
 
 /**
- * Returns the empty set, each overlay alone, and each overlay together with all others that can
- * select the same site.
+ * Returns no overlay, each overlay alone, and each overlay together with all others that can select
+ * the same site. Each set also has the overlays for all sites, because no site runs without them.
  */
 export function overlayCombinations(overlays: readonly Overlay[]): (readonly Overlay[])[] {
   const overlapping = overlays.map((overlay) => {
@@ -117,7 +117,9 @@ export function overlayCombinations(overlays: readonly Overlay[]): (readonly Ove
   });
   // Overlays with the same selector always apply together, such as the documents of one patch file.
   const alone = overlays.map((overlay) => overlays.filter(({ sites }) => equalJson(sites, overlay.sites)));
-  const all = [[], ...alone, ...overlapping];
+  const all = [[], ...alone, ...overlapping].map((some: readonly Overlay[]) =>
+    overlays.filter((overlay) => some.includes(overlay) || equalJson(overlay.sites, {})),
+  );
   return [
     ...new Map(all.map((selected) => [selected.map((overlay) => overlays.indexOf(overlay)).join(), selected])).values(),
   ];
