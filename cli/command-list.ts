@@ -208,6 +208,11 @@ export const COMMANDS: Sections = {
     ["init", "start a fleet in a Git repository", async () => (await import("./commands/init.ts")).initCommand],
     ["join", "create the files with which new machines join", JOIN],
     ["bundle", "add, check, compare and remove applications", BUNDLE],
+    [
+      "import",
+      "make bundles from a repository of Flux or Argo CD",
+      async () => (await import("./commands/import.ts")).importCommand,
+    ],
     ["agent", "upgrade the agents", AGENT],
   ],
   "People and access:": [

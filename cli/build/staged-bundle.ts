@@ -9,7 +9,7 @@ import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { readBytes, readBytesOrNull, readSignedDocument, writeWhole } from "../sign/signed-files.ts";
 import type { BuiltBundle } from "./build-bundle.ts";
 
-const STAGING_FOLDER = ".skerry";
+export const STAGING_FOLDER = ".skerry";
 
 export interface StagedBundle {
   /** This is the absolute path of `bundle.json`. */

@@ -45,6 +45,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   "fleet status": ["skerry fleet status"],
   "head sign": ["skerry head sign --key ~/.ssh/id_ed25519"],
+  import: ["skerry import ../gitops", "skerry import ../gitops/clusters/shop pos signage --public SECRET_DOMAIN"],
   init: [
     "skerry init --hub hub.example.com",
     "skerry init --pipeline github",

@@ -12,7 +12,7 @@ const SITE_COLUMN = /^(?:site|site[ _-]?id|id)$/i;
 /** Matches a rounded number such as `1.23457E+15`. */
 const ROUNDED_NUMBER = /^-?\d(?:[.,]\d+)?E[+-]\d+$/;
 
-function problemOf(value: string): string | null {
+export function problemOf(value: string): string | null {
   if (value === "") return "the value is empty";
   const count = (word: string): number => value.split(`-----${word} `).length;
   if (/^\s*-----BEGIN /.test(value) && count("BEGIN") > count("END")) return "the key or certificate is cut off";

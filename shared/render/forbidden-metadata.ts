@@ -2,7 +2,7 @@ import { AppError } from "../errors.ts";
 import { formatRef, type KubeObject, refOf } from "../kubernetes/kube-object.ts";
 
 /** Metadata that the API server writes, or that refers to other objects of one cluster. */
-const SERVER_METADATA = [
+export const SERVER_METADATA = [
   "creationTimestamp",
   "deletionGracePeriodSeconds",
   "deletionTimestamp",

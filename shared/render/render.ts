@@ -281,7 +281,7 @@ function withLabel(object: KubeObject, bundle: string): KubeObject {
  * Removes `ttlSecondsAfterFinished` from a Job. If the cluster deleted the Job, the agent could not
  * tell whether it had run. The agent deletes the Job itself, after it has recorded the result.
  */
-function withoutJobTtl(object: KubeObject): KubeObject {
+export function withoutJobTtl(object: KubeObject): KubeObject {
   if (groupKindOf(object) !== "Job.batch") return object;
   const { ttlSecondsAfterFinished: ttl, ...spec } = objectAt(object, "spec");
   return ttl === undefined ? object : { ...object, spec };

@@ -26,7 +26,7 @@ export async function readChartFiles(bundle: BundleFolder, path: string): Promis
   return new Map(files.flatMap((file) => textsIn(file.path, file.bytes, 0)));
 }
 
-function textsIn(path: string, bytes: Buffer, depth: number): [string, string][] {
+export function textsIn(path: string, bytes: Buffer, depth: number): [string, string][] {
   if (!path.endsWith(".tgz")) return [[path, bytes.toString()]];
   if (depth === MAX_NESTED_ARCHIVES) return [];
   return unpack(bytes).flatMap((entry) => {
@@ -117,7 +117,7 @@ export function sourceOf(files: ChartFiles, chart: string, template: string): st
 }
 
 /** Errors are ignored, because Helm has already read these files and reported their errors. */
-function mappingIn(text = ""): JsonObject {
+export function mappingIn(text = ""): JsonObject {
   const value: unknown = parseDocument(text).toJS();
   return isJsonObject(value) ? value : {};
 }

@@ -40,7 +40,8 @@ function isDelegatedClusterWide(kind: string, delegatedKinds: readonly string[])
   return hasWildcard || /^Cluster|Class\./.test(kind);
 }
 
-function definedScope(object: KubeObject): [string, string][] {
+/** Returns the kind and the scope that a CRD defines, and nothing for other objects. */
+export function definedScope(object: KubeObject): [string, string][] {
   if (groupKindOf(object) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
   const { group, scope, names } = objectAt(object, "spec");
   return isJsonObject(names) ? [[`${String(names["kind"])}.${String(group)}`, String(scope)]] : [];

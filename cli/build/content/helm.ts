@@ -31,7 +31,7 @@ import { findVariants, type Rendering, type Variant } from "./variants.ts";
 import { type Workspace, withWorkspace } from "./workspace.ts";
 
 /** This is the oldest supported Kubernetes. Newer releases accept its objects. */
-const KUBE_VERSION = "1.30";
+export const KUBE_VERSION = "1.30";
 
 /** Holds what all runs of Helm in one build have in common. */
 interface Chart {

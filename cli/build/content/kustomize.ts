@@ -37,13 +37,7 @@ export async function renderKustomize(
 ): Promise<{ files: ObjectFile[]; faults: AppError[]; warnings: string[]; inputs: Record<string, string> }> {
   const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`);
   const kustomizations = await readKustomizations(bundle, committed, folder);
-  const file = await findTool(["kustomize", "kubectl"]);
-  if (file === null) {
-    throw new AppError("config", "neither kustomize nor kubectl is on the PATH", {
-      where,
-      fix: "install kustomize (https://kubectl.docs.kubernetes.io/installation/kustomize) or kubectl",
-    });
-  }
+  const file = await findKustomize(where);
   const path = folder === "." ? bundle.path : `${bundle.path}/${folder}`;
   const isKubectl = file.endsWith("kubectl");
   return await withWorkspace(bundle, async ({ content, home }) => {
@@ -59,6 +53,15 @@ export async function renderKustomize(
     const documents = splitDocuments(stdout).map((text) => ({ path: `kustomize build ${path}`, text }));
     const warnings = stderrLines(stderr, content, bundle.path).map((line) => `${path}: kustomize: ${line}`);
     return { ...parseToolOutput({ documents, warnings }, where), inputs: { kustomize: version } };
+  });
+}
+
+export async function findKustomize(where: string): Promise<string> {
+  const file = await findTool(["kustomize", "kubectl"]);
+  if (file !== null) return file;
+  throw new AppError("config", "neither kustomize nor kubectl is on the PATH", {
+    where,
+    fix: "install kustomize (https://kubectl.docs.kubernetes.io/installation/kustomize) or kubectl",
   });
 }
 

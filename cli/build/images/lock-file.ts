@@ -105,7 +105,7 @@ export function unpinnedImages(files: readonly ObjectFile[], imagesIn = allImage
 }
 
 /** Replaces a missing digest, so that the later checks can run. */
-const PLACEHOLDER_DIGEST = `sha256:${"0".repeat(64)}`;
+export const PLACEHOLDER_DIGEST = `sha256:${"0".repeat(64)}`;
 
 /**
  * This error has its own class, so that a release that could not write the lock can report its own

@@ -1,0 +1,179 @@
+/** This file follows Argo CD's Applications from the first ones, and returns what they install. */
+import * as z from "zod/mini";
+import { type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { type Application, newApplication, type OldObject } from "../application.ts";
+import { attempt, finding, readSpec } from "../findings.ts";
+import { noteUnreached, ofOneCluster, uninstalled, writtenObjects } from "../old/entry-points.ts";
+import { isWithin, pathOf } from "../old/files.ts";
+import type { GitReference } from "../old/git-sources.ts";
+import { kustomize } from "../old/kustomize.ts";
+import type { OldRepository } from "../old/repository.ts";
+import { generateApplications } from "./application-set.ts";
+import { addIgnoredFields, ignoreDifferences } from "./ignore-differences.ts";
+import { addSource, gitReferenceOf, sourceSchema } from "./sources.ts";
+import { waveOf } from "./sync-waves.ts";
+
+const text = z.string();
+const schema = z.partial(
+  z.object({
+    source: sourceSchema,
+    sources: z.array(sourceSchema),
+    destination: z.partial(z.object({ namespace: text, server: text, name: text })),
+    syncPolicy: z.partial(z.object({ syncOptions: z.array(text), managedNamespaceMetadata: z.record(text, z.json()) })),
+    ignoreDifferences: z.array(ignoreDifferences),
+  }),
+);
+/** These settings say how Argo CD works, and do not change the objects. */
+const HARMLESS =
+  /^(?:project|info|revisionHistoryLimit|syncPolicy\.(?:automated|retry)|sources?\.(?:name|helm\.(?:version|passCredentials|skipTests)))$/;
+
+/** If `names` is not empty, the search ends as soon as it has found these Applications. */
+export async function argoApplications(old: OldRepository, names: readonly string[]): Promise<Application[]> {
+  const written = await writtenObjects(old, "Application.argoproj.io", "ApplicationSet.argoproj.io");
+  const queue = (await entryPointsOf(old, written)).map((from) => ({
+    from,
+    ids: [] as string[],
+    dependsOn: [] as string[],
+  }));
+  const reached: OldObject[] = [];
+  const applications: Application[] = [];
+  const isWanted = ({ from }: { from: OldObject }): boolean => names.includes(from.object.metadata.name);
+  for (let next = queue.find(isWanted) ?? queue[0]; next !== undefined; next = queue.find(isWanted) ?? queue[0]) {
+    queue.splice(queue.indexOf(next), 1);
+    const { from, dependsOn } = next;
+    if (reached.some((each) => idOf(each) === idOf(from))) continue;
+    reached.push(from);
+    const application = {
+      ...newApplication(from.object.metadata.name, "Argo CD", from),
+      ids: [...next.ids, idOf(from)],
+      dependsOn,
+    };
+    const read = () =>
+      from.object.kind === "ApplicationSet" ? generateApplications(old, from) : render(old, from, application);
+    const children = (await attempt(application, read)) ?? [];
+    applications.push(application);
+    for (const child of children) {
+      const earlier = children.filter(({ object }) => waveOf(object) < waveOf(child.object));
+      const previous = earlier.filter(({ object }) => earlier.every((each) => waveOf(each.object) <= waveOf(object)));
+      queue.push({
+        from: child,
+        ids: application.ids,
+        dependsOn: previous.length === 0 ? dependsOn : previous.map(idOf),
+      });
+    }
+    const isOpen = (name: string): boolean =>
+      applications.every((each) => each.name !== name) ||
+      queue.some(({ ids }) => ids.some((id) => id.endsWith(`/${name}`)));
+    if (names.length > 0 && !names.some(isOpen)) return applications;
+  }
+  if (reached.length > 0) noteUnreached(old, written, reached);
+  return applications;
+}
+
+/** The namespace is left out, because a manifest often gets it only when it is applied. */
+function idOf({ object }: OldObject): string {
+  return `${object.kind} /${object.metadata.name}`;
+}
+
+export function isOfArgo({ apiVersion, kind }: KubeObject): boolean {
+  return apiVersion.startsWith("argoproj.io/") && ["Application", "ApplicationSet", "AppProject"].includes(kind);
+}
+
+function installsOthers({ object }: OldObject): boolean {
+  return isOfArgo(object) && object.kind !== "AppProject";
+}
+
+async function entryPointsOf(old: OldRepository, written: readonly OldObject[]): Promise<OldObject[]> {
+  const { files, sources, entry } = old;
+  const referencesOf = ({ object }: OldObject): GitReference[] =>
+    [objectAt(objectAt(object, "spec"), "source"), ...objectsAt(objectAt(object, "spec"), "sources")].flatMap(
+      (each) => {
+        const source = sourceSchema.safeParse(each).data;
+        return source?.path === undefined || source.chart !== undefined ? [] : [gitReferenceOf(source)];
+      },
+    );
+  sources.recognize(written.flatMap(referencesOf));
+  // The user's folder may be a chart or a kustomization that a person installs to start Argo CD.
+  const chart = pathOf(entry, "Chart.yaml");
+  if (files.has(chart)) {
+    const release = {
+      file: chart,
+      line: 1,
+      name: "root",
+      namespace: "argocd",
+      chart: entry,
+      values: [],
+      parameters: [],
+      skipCrds: true,
+    };
+    return (await old.charts.render(release)).wanted
+      .map((object) => ({ object, file: chart, line: 1 }))
+      .filter(installsOthers);
+  }
+  const file = written.length === 0 ? undefined : files.kustomizationIn(entry);
+  const built = file === undefined ? [] : (await kustomize(old, entry, (own) => own, { file, line: 1 })).objects;
+  if (built.some(installsOthers)) return built.filter(installsOthers);
+  const foldersOf = (each: OldObject): string[] =>
+    (each.object.kind === "ApplicationSet" ? generateApplications(old, each) : [each])
+      .flatMap(referencesOf)
+      .flatMap(({ url, path }) => (sources.isOwn(url) ? [pathOf(path)] : []));
+  // A patch of an Application has no project.
+  const candidates = written.filter(
+    ({ file, object }) =>
+      isWithin(file, entry) && ["project", "destination", "generators"].some((key) => key in objectAt(object, "spec")),
+  );
+  return ofOneCluster(old, await uninstalled(old, candidates, foldersOf));
+}
+
+/** Fills `application`, and returns the Applications and ApplicationSets that it installs. */
+async function render(old: OldRepository, from: OldObject, application: Application): Promise<OldObject[]> {
+  const {
+    source,
+    sources = source ? [source] : [],
+    destination = {},
+    syncPolicy = {},
+    ...spec
+  } = readSpec(schema, from, HARMLESS, application.notes);
+  const { namespace, server, name: cluster = server ?? "in-cluster" } = destination;
+  application.namespace = namespace || "default";
+  if (sources.length === 0) throw finding(from, "the Application has no source", "add spec.source");
+  if (!/^in-cluster$|^https:\/\/kubernetes\.default\.svc\b/.test(cluster)) {
+    const message = `Argo CD installs this in the cluster ${cluster}, but the rollout selects all sites that have the bundle`;
+    application.notes.push(finding(from, message, "choose the sites with `skerry bundle add --selector`"));
+  }
+  for (const option of syncPolicy.syncOptions?.filter((each) =>
+    /^(?:Force=true|(?:Prune|Delete)=(?:false|confirm))$/.test(each),
+  ) ?? []) {
+    application.notes.push(
+      finding(
+        from,
+        `the sync option ${option} is not converted`,
+        "see `recreate` and `prune` in docs/reference/bundle.md",
+      ),
+    );
+  }
+  if (syncPolicy.syncOptions?.includes("CreateNamespace=true")) {
+    application.namespaces.push({
+      apiVersion: "v1",
+      kind: "Namespace",
+      metadata: { name: application.namespace, ...syncPolicy.managedNamespaceMetadata },
+    });
+  }
+  for (const rule of spec.ignoreDifferences ?? []) addIgnoredFields(application, rule);
+  for (const each of sources) await attempt(application, () => addSource(old, each, sources, application));
+  const own = application.objects.filter(({ object }) => isOfArgo(object));
+  application.objects = application.objects.filter((each) => !own.includes(each));
+  // Other charts are downloaded only for the applications that the user has chosen.
+  for (const release of application.releases.filter(
+    ({ chart }) => typeof chart === "string" || chart.name === "argocd-apps",
+  )) {
+    const { wanted } = await old.charts.render(release);
+    own.push(...wanted.filter(isOfArgo).map((object) => ({ object, file: from.file, line: from.line })));
+    if (wanted.every(isOfArgo)) application.releases = application.releases.filter((each) => each !== release);
+  }
+  const fix = "the root says what each bundle may do, as docs/security/teams.md shows";
+  old.notes.push(
+    ...own.flatMap((each) => (installsOthers(each) ? [] : finding(each, "an AppProject is left out", fix))),
+  );
+  return own.filter(installsOthers);
+}

@@ -1,0 +1,112 @@
+/** This file works out which objects the old tool has installed for an application. */
+import { formatRef, isSecret, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { setDefaultNamespace } from "../../build/content/default-namespace.ts";
+import { convertHooks } from "../../build/content/helm-hooks.ts";
+import { isOneVersion } from "../../build/content/locked-chart.ts";
+import type { ObjectFile } from "../../build/content/manifests.ts";
+import type { Application, OldObject } from "../application.ts";
+import { isOfArgo } from "../argo/applications.ts";
+import { stageOf } from "../argo/sync-waves.ts";
+import { finding } from "../findings.ts";
+import type { RenderedRelease } from "../old/charts.ts";
+import { entriesOf, withStringData } from "../old/encrypted.ts";
+import { MISSING_KIND } from "../old/kustomize.ts";
+import type { OldRepository } from "../old/repository.ts";
+import { asStored, type Scopes } from "./scope.ts";
+
+export interface Installed extends OldObject {
+  chart?: RenderedRelease;
+  isHelmHook?: boolean;
+}
+
+export interface BundleChart extends RenderedRelease {
+  skipHooks: string[];
+  /** Holds the objects that a build will get from the chart, before any patch. */
+  built: KubeObject[];
+}
+
+export function nameOf(object: KubeObject): string {
+  return formatRef(refOf(object));
+}
+
+/** Lets the functions of the build work on an object that is in no bundle yet. */
+export function asFile(object: KubeObject): ObjectFile {
+  return { object, path: "", bytes: new Uint8Array(), where: () => "" };
+}
+
+/** Leaves out the hooks that a site cannot run, and adds a note for each to the application. */
+export async function installedBy(
+  { variables }: OldRepository,
+  application: Application,
+  rendered: readonly RenderedRelease[],
+  scopes: Scopes,
+): Promise<{ objects: Installed[]; charts: BundleChart[] }> {
+  const { notes } = application;
+  const decoded = (object: KubeObject): KubeObject =>
+    isSecret(object)
+      ? withStringData(
+          object,
+          [...entriesOf(object)].filter(([, text]) => variables.usedIn(text).length > 0),
+        )
+      : object;
+  const objects: Installed[] = application.objects.map((each) => ({
+    ...each,
+    object: asStored(each.object, application.namespace, scopes),
+  }));
+  const charts: BundleChart[] = [];
+  for (const chart of rendered) {
+    const { release } = chart;
+    const { file, line, namespace } = release;
+    const refused = chart.rendered.flatMap((object) =>
+      convertHooks([asFile(object)], []).faults.map(({ message }) => [object.metadata.name, message] as const),
+    );
+    for (const [name, message] of new Map(refused)) {
+      notes.push(
+        finding(
+          release,
+          `${name} is listed under skipHooks, because ${message}`,
+          "if new sites need its work, add it as a manifest",
+        ),
+      );
+    }
+    const skipHooks = [...new Map(refused).keys()];
+    const converted = (some: readonly KubeObject[]): ObjectFile[] =>
+      convertHooks(some.map(decoded).map(asFile), skipHooks).files;
+    charts.push({
+      ...chart,
+      skipHooks,
+      built: setDefaultNamespace(converted(chart.rendered), namespace).map(({ object }) => object),
+    });
+    for (const { object, hook } of converted((await release.postRender?.(chart.wanted)) ?? chart.wanted)) {
+      objects.push({
+        file,
+        line,
+        chart,
+        object: asStored(object, application.namespace ?? namespace, scopes),
+        isHelmHook: hook !== undefined,
+      });
+    }
+    notes.push(...chart.notes);
+    if (typeof release.chart !== "string" && !isOneVersion(release.chart)) {
+      const message =
+        "the chart's version is a range, so the proof is for the newest version, which a cluster may not run yet";
+      notes.push(finding(release, message, "read the dry run before the takeover"));
+    }
+  }
+  const isApplied = (each: Installed): boolean => {
+    if (each.object.kind === MISSING_KIND) return false;
+    if (application.tool === "Flux" || (stageOf(each.object) !== -1 && !isOfArgo(each.object))) return true;
+    const reason = isOfArgo(each.object)
+      ? "it is a setting of Argo CD"
+      : "Argo CD does not apply it in a sync that succeeds";
+    notes.push(
+      finding(each, `${nameOf(each.object)} is left out, because ${reason}`, "check that you can do without it"),
+    );
+    return false;
+  };
+  // Of two objects with the same name, the cluster has the later one.
+  return {
+    objects: [...new Map(objects.filter(isApplied).map((each) => [nameOf(each.object), each])).values()],
+    charts,
+  };
+}

@@ -1,0 +1,66 @@
+import { equalJson, stringifySorted } from "../../../shared/documents/canonical-json.ts";
+import { jsonPointer } from "../../../shared/documents/validate.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type KubeObject,
+  refOf,
+} from "../../../shared/kubernetes/kube-object.ts";
+
+/** Returns the overlay that turns an object of a chart into `wanted`, or that leaves it out. */
+export function patchFor(built: KubeObject, wanted: KubeObject | undefined): KubeObject[] {
+  const { apiVersion, kind, name, namespace } = refOf(built);
+  const patch = operations(built, wanted, "");
+  return patch.length === 0
+    ? []
+    : [{ apiVersion, kind, metadata: { name, ...(namespace !== "" && { namespace }) }, patch }];
+}
+
+/** Kustomize drops some empty fields, which makes no difference to the API server. */
+export function isUnset(value: Json | undefined, key: unknown): boolean {
+  return (value ?? null) === null || ((key === "annotations" || key === "labels") && equalJson(value ?? null, {}));
+}
+
+function operations(before: Json | undefined, after: Json | undefined, path: string): JsonObject[] {
+  if ([before, after].every((value) => isUnset(value, path.split("/").at(-1)))) return [];
+  if (after === undefined) return [{ op: "remove", path }];
+  if (before === undefined) return [{ op: "add", path, value: after }];
+  if (isJsonObject(before) && isJsonObject(after)) {
+    return Object.keys({ ...before, ...after }).flatMap((key) =>
+      operations(before[key], after[key], path + jsonPointer([key])),
+    );
+  }
+  const inList = Array.isArray(before) && Array.isArray(after) ? listOperations(before, after, path) : null;
+  return (
+    inList ??
+    (equalJson(before, after)
+      ? []
+      : [
+          { op: "test", path, value: before },
+          { op: "replace", path, value: after },
+        ])
+  );
+}
+
+/**
+ * Returns null unless all items keep their order. The `test` operations make a later build fail if
+ * the chart or its values change, where the patch would otherwise change the wrong item.
+ */
+function listOperations(before: readonly Json[], after: readonly Json[], path: string): JsonObject[] | null {
+  const identityOf = (item: Json): string => stringifySorted(isJsonObject(item) ? (item["name"] ?? item) : item);
+  const identities = before.map(identityOf);
+  const isKept = (item: Json): boolean => identities.includes(identityOf(item));
+  const kept = after.filter(isKept);
+  if (!equalJson(kept.map(identityOf), identities)) return null;
+  const changes = before.flatMap((item, index) => {
+    const inner = operations(item, kept[index], `${path}/${index}`);
+    return inner.length > 0 && isJsonObject(item)
+      ? [{ op: "test", path: `${path}/${index}/name`, value: item["name"] ?? null }, ...inner]
+      : [];
+  });
+  return [
+    ...changes,
+    ...after.flatMap((value, index) => (isKept(value) ? [] : [{ op: "add", path: `${path}/${index}`, value }])),
+  ];
+}

@@ -1,0 +1,31 @@
+import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
+import { CLUSTER_SCOPED_KINDS } from "../../../shared/kubernetes/cluster-scoped-kinds.ts";
+import { groupKindOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { SERVER_METADATA } from "../../../shared/render/forbidden-metadata.ts";
+
+/** Maps custom kinds to the `scope` of their CRDs. */
+export type Scopes = ReadonlyMap<string, string>;
+
+/**
+ * Returns the object as the API server stores it. The old tools ask the cluster whether a kind has
+ * namespaces, so their manifests may have a namespace too many, or lack one. Sites accept neither.
+ */
+export function asStored(object: KubeObject, fallback: string | undefined, scopes: Scopes): KubeObject {
+  const kind = groupKindOf(object);
+  const isClusterScoped = isBuiltInGroup(kind.slice(object.kind.length + 1))
+    ? CLUSTER_SCOPED_KINDS.has(kind)
+    : (scopes.get(kind) ?? (/^Cluster.|Class$/.test(object.kind) ? "Cluster" : "")) === "Cluster";
+  const namespace = isClusterScoped ? undefined : refOf(object).namespace || fallback;
+  const dropped = new Set<string>(["namespace", ...SERVER_METADATA]);
+  const kept = Object.entries(object.metadata).filter(
+    ([key, value]) => !dropped.has(key) || (value === null && key !== "namespace"),
+  );
+  return {
+    ...object,
+    metadata: {
+      name: object.metadata.name,
+      ...(namespace !== undefined && { namespace }),
+      ...Object.fromEntries(kept),
+    },
+  };
+}

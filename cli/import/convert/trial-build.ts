@@ -1,0 +1,94 @@
+/** This file builds a draft as a release would, and renders it with the code of the sites. */
+import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
+import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
+import { groupKindOf, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { applyOverlays } from "../../../shared/render/overlays.ts";
+import { renderObject } from "../../../shared/render/render.ts";
+import { allVariables } from "../../../shared/render/secret-variables.ts";
+import { tryBuild } from "../../build/build-bundle.ts";
+import { MissingRights } from "../../build/checks/missing-rights.ts";
+import { neededRights } from "../../build/checks/needed-rights.ts";
+import { combineErrors } from "../../build/error-list.ts";
+import { PLACEHOLDER_DIGEST, unpinnedImages } from "../../build/images/lock-file.ts";
+import type { Repository } from "../../git/repository.ts";
+import { writeBlobs, writeTree } from "../../git/write-commit.ts";
+import { namespacesOf } from "../../release/extend-root.ts";
+import { type Draft, filesOf } from "./draft.ts";
+import { asFile } from "./installed.ts";
+
+/** `repository` is an empty one, so that the fleet's own repository gets no trace of a draft. */
+export interface Trial {
+  repository: Repository;
+  root: RootDocument;
+}
+
+export interface Rights {
+  delegation: Delegation;
+  needsDelegate: boolean;
+  /** `release --delegate` cannot tell that these kinds have no namespaces. */
+  unknownKinds: string[];
+}
+
+export function rightsFor(name: string, objects: readonly KubeObject[]): Rights {
+  const first = {
+    pattern: name,
+    keys: [],
+    threshold: 1,
+    epoch: 1,
+    namespaces: namespacesOf(objects.map(asFile)),
+    kinds: ["*"],
+  };
+  const needed = neededRights(name, first, objects.map(asFile))?.delegation ?? first;
+  const kinds = objects.filter(({ metadata }) => !("namespace" in metadata)).map(groupKindOf);
+  const unknownKinds = [...new Set(kinds)].filter((kind) => isCustomKind(kind) && !needed.kinds.includes(kind));
+  return {
+    delegation: { ...needed, kinds: [...needed.kinds, ...unknownKinds] },
+    needsDelegate: needed !== first,
+    unknownKinds,
+  };
+}
+
+function isCustomKind(kind: string): boolean {
+  return !isBuiltInGroup(kind.replace(/^[^.]*\.?/, ""));
+}
+
+/**
+ * Returns the objects of a site whose secret variables have their stand-ins as values. The images
+ * of `expected` get a placeholder digest, so that the import needs no registry.
+ */
+export async function buildDraft(
+  { repository, root }: Trial,
+  draft: Draft,
+  delegation: Delegation,
+  expected: readonly KubeObject[],
+): Promise<KubeObject[]> {
+  const images = Object.fromEntries(
+    unpinnedImages(expected.map(asFile)).map(({ image }) => [image, PLACEHOLDER_DIGEST]),
+  );
+  const path = `bundles/${draft.name}`;
+  const { folder } = repository;
+  const blobs = [...filesOf(draft, { images })].map(([file, content]) => ({
+    path: `${path}/${file}`,
+    bytes: Buffer.from(content),
+  }));
+  const treeish = await writeTree(folder, await writeBlobs(folder, blobs));
+  const noHistory = async () => ({ head: null, versions: [], archived: [], reserved: [] });
+  const { built, faults } = await tryBuild(
+    repository,
+    { folder, treeish, path },
+    { ...root, bundles: [delegation] },
+    noHistory,
+  );
+  if (built === null)
+    throw combineErrors(
+      faults.flatMap((fault) => (fault instanceof MissingRights ? [...fault.reasons.values()].flat() : fault)),
+    );
+  const { overlays = [], variables, secretVariables } = built.manifest;
+  const declared = Object.entries(allVariables(variables, secretVariables));
+  const values = new Map(
+    declared.map(([name, each]) => [name, each.default ?? draft.variables.get(name)?.standIn ?? ""]),
+  );
+  return applyOverlays(built.sources, overlays, overlays).map((file) =>
+    renderObject(file.object, values, draft.name, file.path),
+  );
+}

@@ -1,0 +1,70 @@
+import type * as z from "zod/mini";
+import { schemaError, validationIssues } from "../../shared/documents/validate.ts";
+import { AppError } from "../../shared/errors.ts";
+import { isJsonObject, type Json } from "../../shared/kubernetes/kube-object.ts";
+import { ErrorList } from "../build/error-list.ts";
+import { type Findings, formatPlace, type OldObject, type Place } from "./application.ts";
+import type { Variable } from "./old/variables.ts";
+
+export function finding(place: Place, message: string, fix: string): AppError {
+  return new AppError("unsupported", message, { where: formatPlace(place), fix });
+}
+
+/** Returns null after an error, and keeps the error, so that it stops only one application. */
+export async function attempt<T>({ problems }: Findings, work: () => T | Promise<T>): Promise<T | null> {
+  const errors = new ErrorList();
+  const result = await errors.attempt<T | null>(work, null);
+  problems.push(...errors.sorted());
+  return result;
+}
+
+/**
+ * Parses the `spec` of an object. Each setting that the schema lacks gets a note, unless `harmless`
+ * matches its path, so that a setting from a newer Flux or Argo CD is never dropped silently.
+ */
+export function readSpec<T>(schema: z.ZodMiniType<T>, from: OldObject, harmless: RegExp, notes: AppError[]): T {
+  const spec = withoutNulls(from.object["spec"] ?? {});
+  const result = schema.safeParse(spec, { reportInput: true });
+  if (!result.success) throw schemaError(validationIssues(result.error.issues, ["spec"]), () => formatPlace(from));
+  for (const path of droppedPaths(spec, result.data).filter((each) => !harmless.test(each))) {
+    const fix = "check whether the application needs it; docs/start/import.md lists the equivalents";
+    notes.push(finding(from, `the setting spec.${path} of the ${from.object.kind} is not converted`, fix));
+  }
+  return result.data;
+}
+
+/** The API server drops a setting that is null. In Helm values, null deletes a default. */
+function withoutNulls(value: Json): Json {
+  if (Array.isArray(value)) return value.map(withoutNulls);
+  if (!isJsonObject(value)) return value;
+  const entries = Object.entries(value).filter(([, item]) => item !== null);
+  return Object.fromEntries(
+    entries.map(([key, item]) => [key, /^values(?:Object)?$/.test(key) ? item : withoutNulls(item)]),
+  );
+}
+
+function droppedPaths(given: Json, parsed: unknown): string[] {
+  if (Array.isArray(given) && Array.isArray(parsed)) return given.flatMap((item, at) => droppedPaths(item, parsed[at]));
+  if (!isJsonObject(given) || !isJsonObject(parsed)) return [];
+  return Object.entries(given).flatMap(([key, item]) => {
+    if (key in parsed) return droppedPaths(item, parsed[key]).map((path) => `${key}.${path}`);
+    return ["false", '""', "{}", "[]"].includes(JSON.stringify(item)) ? [] : [key];
+  });
+}
+
+/** Reports a variable at a place where a site cannot insert it, with the user's choices. */
+export class NeedsValue extends AppError {
+  constructor(
+    { name, isSecret, source }: Variable,
+    place: Place,
+    use: string,
+    otherChoice = "change this place in the checkout",
+  ) {
+    const flag = `\`--public ${name}${source === undefined ? "=VALUE" : ""}\``;
+    const what = isSecret ? "is secret" : "has no value in the checkout";
+    super("variable", `${name} ${what}, and is used ${use}`, {
+      where: formatPlace(place),
+      fix: `if everyone who has the bundle may read it, add ${flag}; otherwise ${otherChoice}`,
+    });
+  }
+}

@@ -1,0 +1,125 @@
+import { posix } from "node:path";
+import * as z from "zod/mini";
+import type { AppError } from "../../../shared/errors.ts";
+import { objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import type { OldObject } from "../application.ts";
+import { finding } from "../findings.ts";
+import { unsealObject } from "../old/encrypted.ts";
+import { isWithin, pathOf } from "../old/files.ts";
+import type { OldRepository } from "../old/repository.ts";
+
+export const FLUX_NAMESPACE = "flux-system";
+
+export const reference = z.object({ kind: z.string(), name: z.string(), namespace: z.optional(z.string()) });
+export const dependsOn = z.array(z.omit(reference, { kind: true }));
+const texts = z.record(z.string(), z.string());
+export const commonMetadata = z.partial(z.object({ labels: texts, annotations: texts }));
+
+type Reference = z.infer<typeof reference>;
+
+/** Returns `Kind namespace/name`. A reference without a namespace has that of its object. */
+export function idOf(from: OldObject, { kind, name, namespace }: Reference = refOf(from.object)): string {
+  return `${kind} ${namespace || refOf(from.object).namespace || FLUX_NAMESPACE}/${name}`;
+}
+
+/** Holds the objects that Flux has applied so far, in which its controllers look up references. */
+export class Cluster {
+  readonly old: OldRepository;
+  /** Holds the ids of the objects from which Flux itself reads variables, values or addresses. */
+  readonly readByFlux = new Set<string>();
+  readonly #objects = new Map<string, OldObject>();
+
+  constructor(old: OldRepository) {
+    this.old = old;
+  }
+
+  apply(objects: readonly OldObject[]): void {
+    for (const each of objects) this.#objects.set(idOf(each), each);
+  }
+
+  has(id: string): boolean {
+    return this.#objects.has(id);
+  }
+
+  /** People apply some files by hand before Flux starts, so all other files are searched, too. */
+  async find(from: OldObject, wanted: Reference): Promise<OldObject | undefined> {
+    const id = idOf(from, wanted);
+    if (!this.has(id) && !this.readByFlux.has(id)) {
+      const found = this.#written(
+        wanted.kind,
+        (each) =>
+          idOf(from, { ...refOf(each.object), namespace: refOf(each.object).namespace || wanted.namespace }) === id,
+      );
+      if (found !== undefined) {
+        this.#objects.set(id, { ...found, object: await unsealObject(this.old, found.object, found) });
+        const message = `no Kustomization applies this ${wanted.kind}, but Flux refers to it, so the import has used it`;
+        if (!wanted.kind.endsWith("Repository"))
+          this.old.notes.push(finding(found, message, "check that the clusters have the same one"));
+      }
+    }
+    this.readByFlux.add(id);
+    return this.#objects.get(id);
+  }
+
+  async require(from: OldObject, wanted: Reference): Promise<OldObject> {
+    const found = await this.find(from, wanted);
+    if (found !== undefined) return found;
+    const how = wanted.kind === "Secret" ? ", and encrypt it with sops" : "";
+    throw finding(from, `the checkout does not have the ${idOf(from, wanted)}`, `save it there from a cluster${how}`);
+  }
+
+  /** Returns the top folder of a source, a folder in it, and the patterns that Flux ignores. */
+  async folderOf(
+    from: OldObject,
+    source: Reference,
+    path: string,
+    notes: AppError[],
+  ): Promise<{ top: string; folder: string; ignore: string }> {
+    const { files, sources } = this.old;
+    if (source.kind === "ExternalArtifact") return this.folderOf(from, ...this.#copiedFrom(from, source, path), notes);
+    const isHere = files.below(pathOf(path)).length > 0;
+    const found = await (isHere ? this.find(from, source) : this.require(from, source));
+    const { url, ref, ignore = "" } = objectAt(found?.object ?? {}, "spec");
+    const { commit, name, semver, tag, branch } = objectAt({ ref: ref ?? null }, "ref");
+    const git = { url: String(url), revision: String(commit ?? name ?? semver ?? tag ?? branch ?? ""), path };
+    const isGit = found !== undefined && source.kind === "GitRepository";
+    if (!isGit && found !== undefined && !(isHere && source.name === FLUX_NAMESPACE)) {
+      const fix = "save its files in the checkout, and let sourceRef name the checkout's GitRepository";
+      throw finding(from, `the import does not read files from the ${idOf(from, source)}`, fix);
+    }
+    if (isGit && source.name === FLUX_NAMESPACE) sources.recognize([git]);
+    const top = isGit && source.name !== FLUX_NAMESPACE ? await sources.topOf(git, from, notes) : ".";
+    return { top, folder: pathOf(top, path), ignore: String(ignore) };
+  }
+
+  /** Returns the source and path from which an ArtifactGenerator copies a folder. */
+  #copiedFrom(from: OldObject, { name }: Reference, path: string): [Reference, string] {
+    const artifactOf = (each?: OldObject) =>
+      objectsAt(objectAt(each?.object ?? {}, "spec"), "artifacts").find((one) => one["name"] === name);
+    const generator = this.#written("ArtifactGenerator", (each) => artifactOf(each) !== undefined);
+    for (const copy of objectsAt(artifactOf(generator) ?? {}, "copy").toReversed()) {
+      const [, alias, folder = ""] = /^@([^/]+)\/([^*]*)\*\*$/.exec(String(copy["from"])) ?? [];
+      const to = pathOf(String(copy["to"]).replace("@artifact", ""));
+      const source = reference.safeParse(
+        objectsAt(objectAt(generator?.object ?? {}, "spec"), "sources").find((each) => each["alias"] === alias),
+      ).data;
+      if (source?.kind === "GitRepository" && isWithin(pathOf(path), to))
+        return [source, pathOf(folder, posix.relative(to, pathOf(path)))];
+    }
+    throw finding(
+      from,
+      `no ArtifactGenerator copies a whole folder to ${path}`,
+      "let sourceRef name the GitRepository",
+    );
+  }
+
+  /** Returns nothing if several files match, unless only one of them is in the user's folder. */
+  #written(kind: string, matches: (each: OldObject) => boolean): OldObject | undefined {
+    const { files, entry } = this.old;
+    const all = files
+      .search(new RegExp(`kind: ${kind.replaceAll(/\W/g, "")}\\b`))
+      .flatMap((file) => files.objects(file));
+    const found = all.filter((each) => each.object.kind === kind && matches(each));
+    return [found.filter(({ file }) => isWithin(file, entry)), found].find((some) => some.length === 1)?.[0];
+  }
+}

@@ -1,0 +1,174 @@
+/** This file converts the variables of Flux's `postBuild` into variables of a bundle. */
+import * as z from "zod/mini";
+import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { AppError } from "../../../shared/errors.ts";
+import { type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { formatPlace, type OldObject } from "../application.ts";
+import { attempt, finding, NeedsValue } from "../findings.ts";
+import { leavesOf } from "../json-leaves.ts";
+import { entriesOf, unsealObject } from "../old/encrypted.ts";
+import { parseObjects } from "../old/files.ts";
+import type { OldRepository } from "../old/repository.ts";
+import type { Variable } from "../old/variables.ts";
+import { type Cluster, idOf, reference } from "./cluster.ts";
+import { envsubst, type Use } from "./envsubst.ts";
+
+export const postBuild = z.partial(
+  z.object({
+    substitute: z.record(z.string(), z.coerce.string()),
+    substituteFrom: z.array(z.extend(reference, { optional: z.optional(z.boolean()) })),
+  }),
+);
+
+export interface PostBuild {
+  /** A string is a value that contains a secret variable of the parent Kustomization. */
+  known: Map<string, Variable | string>;
+  /** Lists the ids of the ConfigMaps and Secrets that only the clusters have. */
+  missing: string[];
+}
+
+export async function readPostBuild(
+  cluster: Cluster,
+  from: OldObject,
+  { substitute = {}, substituteFrom = [] }: z.infer<typeof postBuild> = {},
+): Promise<PostBuild> {
+  const { variables } = cluster.old;
+  const result: PostBuild = { known: new Map(), missing: [] };
+  const add = async (name: string, text: string, { file, line }: OldObject): Promise<void> => {
+    const value = String(variables.resolve(text));
+    const [inner] = variables.usedIn(value);
+    if (inner === undefined) result.known.set(name, variables.add({ name, file, line, value, isSecret: false }));
+    else if (inner.source?.key !== name || value !== inner.standIn) result.known.set(name, value);
+    else result.known.set(name, await variables.addUnlessPublic({ ...inner, name }));
+  };
+  for (const wanted of substituteFrom) {
+    const found = await cluster.find(from, wanted);
+    if (found === undefined) result.missing.push(idOf(from, wanted));
+    else for (const [name, text] of entriesOf(found.object)) await add(name, text, found);
+  }
+  for (const [name, text] of Object.entries(substitute)) await add(name, text, from);
+  return result;
+}
+
+/**
+ * Flux replaces variables in the YAML text, whereas a site replaces them in parsed values. A
+ * variable gets its stand-in only where both give the same object, and otherwise its value.
+ */
+export async function substituted(
+  old: OldRepository,
+  built: OldObject & { text: string },
+  given: PostBuild,
+): Promise<OldObject> {
+  const { text, problems = [], notes = [], ...rest } = built;
+  const result = { ...rest, problems: [...problems], notes: [...notes], fixed: [] as Variable[] };
+  if (given.known.size + given.missing.length === 0 || hasMark(built.object, "substitute", "disabled")) {
+    return { ...result, object: (await attempt(result, () => unsealObject(old, built.object, built))) ?? built.object };
+  }
+  const { known, computed } = await usedVariables(old, built, given, result.notes);
+  const values = new Map<Variable, string>();
+  const render = (inserted: ReadonlyMap<Variable, string>): KubeObject => {
+    const valueOf = (name: string): string => {
+      const variable = known.get(name) ?? "";
+      return (typeof variable === "string" ? variable : (inserted.get(variable) ?? variable.standIn)).replaceAll(
+        "\n",
+        "",
+      );
+    };
+    return parseObjects(envsubst(text, valueOf), `${formatPlace(built)}, after postBuild`)[0] ?? built.object;
+  };
+  // The parser's error is dropped, because it could quote a decrypted value.
+  const tryRender = (inserted: ReadonlyMap<Variable, string>) =>
+    attempt({ problems: [], notes: [] }, () => render(inserted));
+  for (const [name, variable] of known) {
+    if (typeof variable === "string") continue;
+    const value = await old.variables.plaintextOf(variable);
+    const kept = await tryRender(values);
+    const isSame =
+      typeof value !== "string" ||
+      equalJson(
+        old.variables.resolve(kept, (each) => (each === variable ? value : undefined)),
+        await tryRender(new Map(values).set(variable, value)),
+      );
+    const place = old.files.lineWith(built, `\${${name}`);
+    if (
+      computed.has(name) ||
+      kept === null ||
+      old.variables.usedIn(fixedFieldsOf(kept)).includes(variable) ||
+      (!isSame && !variable.isSecret)
+    ) {
+      if (variable.value !== undefined) values.set(variable, variable.value);
+      else result.problems.push(new NeedsValue(variable, place, "in a name, an image or an expression"));
+    } else if (!isSame) {
+      const message = `Flux changes the value of ${name} when it inserts it into YAML, and a site would get it unchanged`;
+      const fix = `remove its line breaks, quotes or comment in ${formatPlace(variable)}, or add \`--public ${variable.name}\``;
+      result.problems.push(finding(place, message, fix));
+    }
+  }
+  const object = (await attempt(result, () => unsealObject(old, render(values), built))) ?? built.object;
+  result.problems.push(...(await hiddenUses(old, built.object, object)));
+  return { ...result, object, fixed: [...values.keys()] };
+}
+
+/** Returns the variables that a text uses, and the names of those that it computes with. */
+async function usedVariables(
+  { files, variables }: OldRepository,
+  built: OldObject & { text: string },
+  { known: all, missing }: PostBuild,
+  notes: AppError[],
+): Promise<{ known: PostBuild["known"]; computed: Set<string> }> {
+  const uses: [string, Use][] = [];
+  envsubst(built.text, (name, use) => {
+    uses.push([name, use]);
+    return "";
+  });
+  const known: PostBuild["known"] = new Map();
+  for (const [name, use] of uses) {
+    const place = files.lineWith(built, `\${${name}`);
+    const isSecret = missing.some((id) => id.startsWith("Secret"));
+    const variable =
+      all.get(name) ??
+      (missing.length === 0 ? undefined : await variables.addUnlessPublic({ ...place, name, isSecret }));
+    if (variable === undefined) {
+      const message = `\${${name}} has no value, so Flux replaces it with nothing, and so does the bundle`;
+      if (use !== "default") notes.push(finding(place, message, "correct the bundle if that is a mistake"));
+    } else if (all.has(name) || use !== "default" || (variable as Variable).value !== undefined)
+      known.set(name, variable);
+    else {
+      const message = `the bundle has the default of a variable, because the checkout does not have the ${missing.join(" or the ")}`;
+      notes.push(finding(place, message, "if the clusters set the variable, add --public NAME=VALUE"));
+    }
+  }
+  return { known, computed: new Set(uses.flatMap(([name, use]) => (use === "computed" ? [name] : []))) };
+}
+
+/** A site inserts no variable into the identity of an object, a YAML key or an image. */
+function fixedFieldsOf(object: KubeObject): unknown[] {
+  const isFlux = object.apiVersion.includes(".fluxcd.io/");
+  const leaves = leavesOf(object).map(({ leaf, path }) => {
+    const isSetting =
+      isFlux && path[0] === "spec" && !["values", "postBuild", "patches", "postRenderers"].includes(String(path[1]));
+    return [path, isSetting || path.includes("image") ? leaf : null];
+  });
+  return [refOf(object), leaves];
+}
+
+/** Flux also replaces variables in the `stringData` that it has decrypted. */
+async function hiddenUses({ variables }: OldRepository, sealed: KubeObject, object: KubeObject): Promise<AppError[]> {
+  const keys = sealed["sops"] === undefined ? [] : Object.keys(objectAt(sealed, "stringData"));
+  const problems: AppError[] = [];
+  for (const variable of variables.usedIn(keys.map((key) => objectAt(object, "stringData")[key]))) {
+    const value = await variables.plaintextOf(variable);
+    if (typeof value !== "string" || !/\$[${]/.test(value)) continue;
+    const fix =
+      "with `sops edit`, write the value as the clusters have it, and add the annotation `kustomize.toolkit.fluxcd.io/substitute: disabled`";
+    problems.push(
+      finding(variable, "Flux replaces `${...}` and `$$` inside this encrypted value, and a site does not", fix),
+    );
+  }
+  return problems;
+}
+
+export function hasMark({ metadata }: KubeObject, name: string, value: string): boolean {
+  const marks = { ...objectAt(metadata, "labels"), ...objectAt(metadata, "annotations") };
+  return String(marks[`kustomize.toolkit.fluxcd.io/${name}`]).toLowerCase() === value;
+}

@@ -1,0 +1,228 @@
+/** This file renders a Helm release from the old tool's own inputs, as the reference of the proof. */
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { dirname, join, posix } from "node:path";
+import satisfies from "semver/functions/satisfies.js";
+import { validate } from "../../../shared/documents/validate.ts";
+import { type AppError, messageOf } from "../../../shared/errors.ts";
+import {
+  formatRef,
+  type JsonObject,
+  type KubeObject,
+  objectsAt,
+  refOf,
+} from "../../../shared/kubernetes/kube-object.ts";
+import { listFirst } from "../../../shared/list-first.ts";
+import { mappingIn, textsIn, withChangedTemplates } from "../../build/content/chart-files.ts";
+import { type RepositoryChart, repositoryChart } from "../../build/content/chart-source.ts";
+import { findHelm, KUBE_VERSION } from "../../build/content/helm.ts";
+import { apiArguments, withListedApisOnly } from "../../build/content/helm-capabilities.ts";
+import { mapActions, queriedApis } from "../../build/content/helm-templates.ts";
+import { archivePath, digestOf, lockKeyOf } from "../../build/content/locked-chart.ts";
+import { runTool } from "../../build/content/run-tool.ts";
+import { splitDocuments } from "../../build/content/tool-output.ts";
+import type { LockedChart } from "../../build/images/lock-file.ts";
+import type { CliContext } from "../../context.ts";
+import { withDetails } from "../../error-details.ts";
+import { pullChart } from "../../release/pull-chart.ts";
+import { formatPlace, type Place, type Release } from "../application.ts";
+import { finding } from "../findings.ts";
+import { type OldFiles, parseObjects, pathOf } from "./files.ts";
+import type { Variables } from "./variables.ts";
+
+interface Chart {
+  /** This folder or archive, and the paths of the files, are relative to bundle.yaml. */
+  path: string;
+  files: [path: string, bytes: Buffer][];
+  locked: Record<string, LockedChart>;
+}
+
+export interface RenderedRelease extends Chart {
+  release: Release;
+  /** Holds all that Helm renders, and the same without the CRDs that the old tool skips. */
+  rendered: KubeObject[];
+  wanted: KubeObject[];
+  kubeVersion: string;
+  apiVersions: string[];
+  notes: AppError[];
+}
+
+export class Charts {
+  readonly #files: OldFiles;
+  readonly #variables: Variables;
+  readonly #env: CliContext["env"];
+  readonly #pulled = new Map<string, ReturnType<typeof pullChart>>();
+  readonly #rendered = new Map<Release, Promise<RenderedRelease>>();
+  readonly #usedApis = new Map<string, boolean>();
+
+  constructor(files: OldFiles, variables: Variables, env: CliContext["env"]) {
+    this.#files = files;
+    this.#variables = variables;
+    this.#env = env;
+  }
+
+  render(release: Release): Promise<RenderedRelease> {
+    const rendered = this.#rendered.get(release) ?? this.#render(release);
+    this.#rendered.set(release, rendered);
+    return rendered;
+  }
+
+  async #render(release: Release): Promise<RenderedRelease> {
+    const chart = await this.#read(release);
+    const texts = new Map(chart.files.flatMap(([path, bytes]) => textsIn(path, bytes, 0)));
+    const kubeVersion = lowestKubernetes(mappingIn(texts.get(`${chart.path}/Chart.yaml`)));
+    const home = await mkdtemp(join(this.#files.home, "chart-"));
+    const template = await this.#prepare(release, chart, kubeVersion, home);
+    const queried = queriedApis(texts);
+    const apiVersions = queried.filter((api) => this.#isUsed(api));
+    const rendered = await template(apiVersions, "--include-crds").catch((error: unknown) => {
+      // A chart that refuses to render without an API proves that the clusters have that API.
+      const demanded = queried.filter((api) => !apiVersions.includes(api) && messageOf(error).includes(api));
+      if (demanded.length === 0) throw error;
+      apiVersions.push(...demanded);
+      return template(apiVersions, "--include-crds");
+    });
+    const wanted = release.skipCrds ? await template(apiVersions) : rendered;
+    const unknown = queried.filter((api) => !apiVersions.includes(api));
+    const names = new Set(rendered.map((object) => formatRef(refOf(object))));
+    const withAll = unknown.length === 0 ? [] : await template(queried).catch(() => []);
+    const extra = withAll.map((object) => formatRef(refOf(object))).filter((name) => !names.has(name));
+    await rm(home, { recursive: true });
+    const message = `the chart also renders ${listFirst(extra, 3)} in a cluster that has ${unknown.join(" or ")}`;
+    const notes =
+      extra.length === 0 ? [] : [finding(release, message, "add your clusters' APIs to content.apiVersions")];
+    return { ...chart, release, rendered, wanted, kubeVersion, apiVersions, notes };
+  }
+
+  /** Writes the chart and its values into `home`, and returns a function that runs Helm there. */
+  async #prepare(
+    release: Release,
+    chart: Chart,
+    kubeVersion: string,
+    home: string,
+  ): Promise<(apis: readonly string[], ...flags: string[]) => Promise<KubeObject[]>> {
+    const where = formatPlace(release);
+    const file = await findHelm(where);
+    for (const [path, bytes] of chart.files) {
+      await mkdir(dirname(join(home, path)), { recursive: true });
+      await writeFile(
+        join(home, path),
+        withChangedTemplates(path, bytes, (text) => mapActions(text, withListedApisOnly)),
+      );
+    }
+    const kubernetes = `v${kubeVersion}.0`;
+    const options = [`--namespace=${release.namespace}`, `--kube-version=${kubernetes}`, "--skip-tests"];
+    for (const [index, { values }] of release.values.entries()) {
+      await writeFile(join(home, `${index}.json`), JSON.stringify(this.#variables.resolve(values)));
+      options.push(`--values=${index}.json`);
+    }
+    options.push(
+      ...release.parameters.map(({ path, value, isString }) => `--set${isString ? "-string" : ""}=${path}=${value}`),
+    );
+    return async (apis, ...flags) => {
+      const args = [
+        "template",
+        ...options,
+        ...flags,
+        ...apiArguments(kubernetes, apis),
+        "--",
+        release.name,
+        `./${chart.path}`,
+      ];
+      const { stdout } = await runTool({ file, args, home }).catch((error: unknown) => {
+        const unknown = this.#variables
+          .usedIn([release.values, release.parameters])
+          .filter(({ value }) => value === undefined);
+        const names = unknown.map(({ name }) => name).join(", ");
+        const hint =
+          names && `; Helm got stand-ins for ${names}, so if the chart needs a real value, add --public NAME`;
+        throw withDetails(error, { where, fix: `correct the values${hint}` });
+      });
+      return splitDocuments(stdout).flatMap((text) =>
+        parseObjects(text, `${where} ${/^# Source: (.+)/m.exec(text)?.[1]}`),
+      );
+    };
+  }
+
+  /** The import asks no cluster, so it assumes the APIs that the repository's own objects use. */
+  #isUsed(api: string): boolean {
+    const apiVersion = api.split("/").slice(0, 2).join("/").replaceAll(/\W/g, String.raw`\$&`);
+    const isUsed =
+      this.#usedApis.get(api) ??
+      this.#files
+        .search(new RegExp(`^apiVersion: "?${apiVersion}\\b`, "m"))
+        .some((file) => !file.includes("/templates/"));
+    this.#usedApis.set(api, isUsed);
+    return isUsed;
+  }
+
+  async #read(release: Release): Promise<Chart> {
+    const { chart, name } = release;
+    if (typeof chart === "string") {
+      const path = `charts/${name}`;
+      return { path, files: await this.#copy(chart, path, release, []), locked: {} };
+    }
+    const { version, archive } = await this.#pull(chart, release);
+    const path = archivePath(chart.name, version);
+    return { path, files: [[path, archive]], locked: { [lockKeyOf(chart)]: { version, digest: digestOf(archive) } } };
+  }
+
+  /** Adds the dependencies that the old tool downloads, because a build uses no network. */
+  async #copy(folder: string, to: string, place: Place, parents: readonly string[]): Promise<Chart["files"]> {
+    const files = this.#files;
+    files.original(pathOf(folder, "Chart.yaml"), place);
+    const dependenciesIn = (...names: string[]): JsonObject[] =>
+      names.flatMap((name) =>
+        files.has(pathOf(folder, name))
+          ? objectsAt(mappingIn(String(files.bytes(pathOf(folder, name)))), "dependencies")
+          : [],
+      );
+    const own = files
+      .below(folder)
+      .map((file): [string, Buffer] => [pathOf(to, posix.relative(folder, file)), files.bytes(file)]);
+    // The chart's .gitignore would keep these dependencies out of the fleet repository.
+    const copied = own.filter(([path]) => !posix.basename(path).startsWith(".git"));
+    for (const dependency of dependenciesIn("Chart.yaml", "requirements.yaml")) {
+      const locked = dependenciesIn("Chart.lock", "requirements.lock").find(
+        (each) => each["name"] === dependency["name"],
+      );
+      const [name = "", repository = "", version] = ["name", "repository", "version"].map((key) =>
+        String((locked ?? dependency)[key] ?? ""),
+      );
+      const target = `${to}/charts/${posix.basename(name)}`;
+      if (copied.some(([path]) => path.startsWith(target) && /^(?:\/|-v?\d.*\.tgz$)/.test(path.slice(target.length))))
+        continue;
+      if (repository.startsWith("file://") && !parents.includes(folder)) {
+        copied.push(
+          ...(await this.#copy(pathOf(folder, repository.slice("file://".length)), target, place, [
+            ...parents,
+            folder,
+          ])),
+        );
+      } else {
+        const pulled = await this.#pull(chartAt(repository, name, version, place), place);
+        copied.push([`${target}-${pulled.version}.tgz`, pulled.archive]);
+      }
+    }
+    return copied;
+  }
+
+  #pull(chart: RepositoryChart, place: Place): ReturnType<typeof pullChart> {
+    const pulled = this.#pulled.get(lockKeyOf(chart)) ?? pullChart(chart, this.#env, "");
+    this.#pulled.set(lockKeyOf(chart), pulled);
+    return pulled.catch((error: unknown) => Promise.reject(withDetails(error, { where: formatPlace(place) })));
+  }
+}
+
+/** In an OCI registry, the name of a chart may be part of the address, or have folders itself. */
+export function chartAt(url: string, name: string, version: string | undefined, place: Place): RepositoryChart {
+  const [, repository, last] = /^(.*[^/])\/+([^/]+)\/*$/.exec(`${url.replace(/\/+$/, "")}/${name}`) ?? [];
+  return validate(repositoryChart, { repository, name: last, version: version || "*" }, formatPlace(place));
+}
+
+function lowestKubernetes({ kubeVersion }: JsonObject): string {
+  const oldest = Number(KUBE_VERSION.split(".")[1]);
+  const versions = Array.from({ length: 20 }, (_, index) => `1.${oldest + index}`);
+  return (
+    versions.find((each) => satisfies(`${each}.0`, String(kubeVersion ?? "*").replaceAll(",", " "))) ?? KUBE_VERSION
+  );
+}

@@ -1,0 +1,140 @@
+import { cpSync, existsSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { join, posix } from "node:path";
+import { AppError } from "../../../shared/errors.ts";
+import { decodeText } from "../../../shared/files/decode-text.ts";
+import { isJsonObject, type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
+import type { YamlDocument } from "../../../shared/yaml/yaml-reader.ts";
+import { runGit } from "../../git/run-git.ts";
+import { formatPlace, type OldObject, type Place } from "../application.ts";
+
+/** Other repositories that the old one refers to are copied into this folder. */
+export const OTHER_REPOSITORIES = ".repositories";
+
+/**
+ * Holds a temporary copy of the old repository, which the import may change. Files that Git ignores
+ * are left out, because they may be decrypted secrets.
+ */
+export class OldFiles {
+  /** Tools run in this temporary folder. */
+  readonly home: string;
+  readonly top: string;
+  /** Maps each path to the file that it was copied from. */
+  readonly #originals = new Map<string, string>();
+  readonly #documents = new Map<string, YamlDocument[]>();
+
+  constructor(home: string) {
+    this.home = home;
+    this.top = join(home, "old");
+  }
+
+  /** A symbolic link is followed only inside `folder`, so that no private file gets into a bundle. */
+  async copy(folder: string, to: string): Promise<void> {
+    const listed = existsSync(join(folder, ".git"))
+      ? (await runGit(folder, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"])).toString().split("\0")
+      : await this.list(folder, ["--exclude-per-directory=.gitignore"]);
+    const add = (name: string, as: string, depth: number): void => {
+      const file = existsSync(join(folder, name)) ? realpathSync(join(folder, name)) : "";
+      if (!file.startsWith(`${folder}/`)) return;
+      if (statSync(file).isFile()) {
+        cpSync(file, join(this.top, as));
+        this.#originals.set(as, file);
+        return;
+      }
+      const target = posix.relative(folder, file);
+      for (const below of depth < 2 ? listed.filter((each) => each.startsWith(`${target}/`)) : []) {
+        add(below, as + below.slice(target.length), depth + 1);
+      }
+    };
+    for (const name of listed.toSorted()) add(name, posix.join(to, name), 0);
+  }
+
+  /** Lists the files in any folder. The arguments are the exclusions of `git ls-files`. */
+  async list(folder: string, exclusions: readonly string[]): Promise<string[]> {
+    const env = { GIT_DIR: join(this.home, "empty.git"), GIT_WORK_TREE: folder };
+    if (!existsSync(env.GIT_DIR)) await runGit(this.home, ["init", "--quiet", "--bare", env.GIT_DIR]);
+    return (await runGit(folder, ["ls-files", "-z", "--others", ...exclusions], { env })).toString().split("\0");
+  }
+
+  has(file: string): boolean {
+    return this.#originals.has(file);
+  }
+
+  below(folder: string): string[] {
+    return [...this.#originals.keys()].filter((file) => isWithin(file, folder));
+  }
+
+  /** Returns the path of the file outside the copy, which the import never changes. */
+  original(file: string, from: Place = { file, line: 1 }): string {
+    const found = this.#originals.get(file);
+    if (found !== undefined) return found;
+    const fix = "correct the path, or add the file";
+    throw new AppError("not-found", `the checkout has no file ${file}`, { where: formatPlace(from), fix });
+  }
+
+  bytes(file: string, from?: Place): Buffer {
+    return readFileSync(this.original(file, from));
+  }
+
+  documents(file: string, from?: Place): YamlDocument[] {
+    const found =
+      this.#documents.get(file) ?? readYamlAsKubectl(decodeText(this.bytes(file, from), file), file).documents;
+    this.#documents.set(file, found);
+    return found;
+  }
+
+  /** A repository also has templates and other files that are not valid YAML. */
+  documentsOrNone(file: string): YamlDocument[] {
+    try {
+      return this.documents(file);
+    } catch (error) {
+      if (error instanceof AppError) return [];
+      throw error;
+    }
+  }
+
+  objects(file: string, documents = this.documentsOrNone(file)): OldObject[] {
+    return documents.flatMap(({ value, lineOf }) =>
+      objectsIn(value).map((object) => ({ object, file, line: lineOf("") })),
+    );
+  }
+
+  /** Returns the YAML and JSON files of the old repository that match. */
+  search(pattern: RegExp): string[] {
+    return this.below(".").filter((file) => /\.(?:ya?ml|json)$/.test(file) && pattern.test(String(this.bytes(file))));
+  }
+
+  /** Returns the first line at or after `place` that has the text, or else `place`. */
+  lineWith({ file, line }: Place, text: string): Place {
+    const lines = this.has(file) ? String(this.bytes(file)).split("\n") : [];
+    const index = lines.findIndex((each, at) => at >= line - 1 && each.includes(text) && !/^\s*#/.test(each));
+    return { file, line: index === -1 ? line : index + 1 };
+  }
+
+  kustomizationIn(folder: string): string | undefined {
+    const names = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+    return names.map((name) => posix.join(folder, name)).find((file) => this.has(file));
+  }
+}
+
+export function isWithin(path: string, folder: string): boolean {
+  return folder === "." ? !isWithin(path, OTHER_REPOSITORIES) : `${path}/`.startsWith(`${folder}/`);
+}
+
+/** Joins the parts of a path, and leaves no `/` at its end. */
+export function pathOf(...parts: string[]): string {
+  return posix.join(".", ...parts, ".");
+}
+
+/** A hook of Argo CD may have only `generateName`, whereas a bundle needs a fixed name. */
+export function objectsIn(value: unknown): KubeObject[] {
+  if (!isJsonObject(value) || typeof value["kind"] !== "string" || typeof value["apiVersion"] !== "string") return [];
+  if (value["kind"].endsWith("List") && "items" in value) return objectsAt(value, "items").flatMap(objectsIn);
+  const { generateName, ...metadata } = objectAt(value, "metadata");
+  const name = String(metadata["name"] ?? String(generateName ?? "").replace(/-$/, ""));
+  return [{ ...value, apiVersion: value["apiVersion"], kind: value["kind"], metadata: { ...metadata, name } }];
+}
+
+export function parseObjects(text: string, where: string): KubeObject[] {
+  return readYamlAsKubectl(text, where).documents.flatMap(({ value }) => objectsIn(value));
+}

@@ -1,0 +1,108 @@
+import { mkdtemp } from "node:fs/promises";
+import { join } from "node:path";
+import maxSatisfying from "semver/ranges/max-satisfying.js";
+import validRange from "semver/ranges/valid.js";
+import { AppError } from "../../../shared/errors.ts";
+import { withDetails } from "../../error-details.ts";
+import { repositoryName } from "../../git/repository.ts";
+import { gitText, gitTextOrNull, withoutCredentials } from "../../git/run-git.ts";
+import { dnsName, formatPlace, type Place, takeName } from "../application.ts";
+import { finding } from "../findings.ts";
+import { type OldFiles, OTHER_REPOSITORIES, pathOf } from "./files.ts";
+
+export interface GitReference {
+  url: string;
+  /** This is a branch, a tag, a commit or a semver range. */
+  revision: string | undefined;
+  path: string;
+}
+
+/** Finds the files of the Git repositories that Flux or Argo CD reads. */
+export class GitSources {
+  readonly #files: OldFiles;
+  readonly #checkout: string;
+  readonly #folders = new Map<string, Promise<string>>();
+  readonly #names = new Set<string>();
+  /** This is the name by which the manifests refer to the checkout's own repository. */
+  #own: string | undefined;
+
+  constructor(files: OldFiles, checkout: string, origin: string | null) {
+    this.#files = files;
+    this.#checkout = checkout;
+    const path = /\/(.+)/.exec(nameOf(origin ?? ""))?.[1];
+    const escaped = path?.replaceAll(/\W/g, String.raw`\$&`);
+    const pattern = new RegExp(String.raw`url"?: *["']?(\S+[/:]${escaped})(?:\.git)?/?(?![\w./-])`, "i");
+    const [file] = path === undefined ? [] : files.search(pattern);
+    this.#own = file && nameOf(pattern.exec(String(files.bytes(file)))?.[1] ?? "");
+  }
+
+  /**
+   * The checkout may come from a fork or a mirror. If no manifest names its origin, it stands for
+   * the address with the most paths that exist in it.
+   */
+  recognize(references: readonly GitReference[]): void {
+    const present = references.filter(({ path }) => this.#files.below(pathOf(path)).length > 0);
+    const byName = Map.groupBy(present, ({ url }) => nameOf(url));
+    this.#own ??= [...byName].toSorted(([, a], [, b]) => b.length - a.length)[0]?.[0];
+  }
+
+  isOwn(url: string): boolean {
+    return nameOf(url) === this.#own;
+  }
+
+  /** Returns the top folder of the repository at this revision, which is `.` for the checkout. */
+  async topOf(reference: GitReference, place: Place, notes: AppError[]): Promise<string> {
+    this.recognize([reference]);
+    const revision = reference.revision?.replace(/^refs\/heads\//, "") || "HEAD";
+    const isOwn = this.isOwn(reference.url);
+    const key = `${nameOf(reference.url)} at ${revision}`;
+    const found = this.#folders.get(key) ?? (isOwn ? this.#local(revision) : this.#fetch(reference.url, revision));
+    this.#folders.set(key, found);
+    const folder = await found.catch((error: unknown) => {
+      const fix = `check that \`git ls-remote ${withoutCredentials(reference.url)}\` works, and has ${revision}`;
+      throw withDetails(error, { where: formatPlace(place), fix });
+    });
+    const fix = "to follow that repository, name it in bundle.yaml, as docs/bundles/repositories.md shows";
+    if (folder !== ".") notes.push(finding(place, `the bundle has a copy of files from ${key}`, fix));
+    return folder;
+  }
+
+  /** The checkout, with its uncommitted changes, stands for its own branch and the default one. */
+  async #local(revision: string): Promise<string> {
+    const git = (...args: string[]): Promise<string | null> => gitTextOrNull(this.#checkout, args);
+    const branch = await git("branch", "--show-current");
+    if (branch === null || ["HEAD", "main", "master", branch].includes(revision)) return ".";
+    const commitOf = (name: string) => git("rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`);
+    const commit = (await commitOf(`origin/${revision}`)) ?? (await commitOf(revision));
+    return commit !== null && commit === (await commitOf("HEAD"))
+      ? "."
+      : this.#fetch(this.#checkout, commit ?? revision);
+  }
+
+  async #fetch(url: string, revision: string): Promise<string> {
+    const clone = await mkdtemp(join(this.#files.home, "clone-"));
+    const git = (...args: string[]): Promise<string> => gitText(clone, args, { failure: "unreachable" });
+    await git("init", "--quiet");
+    const tags = validRange(revision) === null ? "" : await git("ls-remote", "--tags", "--refs", "--", url);
+    const names: string[] = tags.match(/(?<=refs\/tags\/)\S+/g) ?? [];
+    const wanted = names.includes(revision) ? revision : (maxSatisfying(names, revision) ?? revision);
+    await git("fetch", "--quiet", "--depth=1", "--", url, wanted);
+    await git("-c", "core.autocrlf=false", "checkout", "--quiet", "FETCH_HEAD");
+    const folder = pathOf(
+      OTHER_REPOSITORIES,
+      takeName(dnsName(`${nameOf(url).split("/").at(-1)}-${wanted}`), this.#names),
+    );
+    await this.#files.copy(clone, folder);
+    return folder;
+  }
+}
+
+function nameOf(url: string): string {
+  return repositoryName(url).toLowerCase();
+}
+
+export function requireFolder(files: OldFiles, folder: string, place: Place): string {
+  if (files.below(folder).length > 0) return folder;
+  const fix = "correct the path, or remove this object from the checkout";
+  throw new AppError("not-found", `the repository has no folder ${folder}`, { where: formatPlace(place), fix });
+}

@@ -1,0 +1,85 @@
+/** This file says what an import has proved, what it has left out, and what to do next. */
+import type { AppError } from "../../shared/errors.ts";
+import type { Application } from "./application.ts";
+import type { Comparison } from "./convert/compare.ts";
+import type { Converted } from "./convert/convert.ts";
+import { DRAFTS_FOLDER, SECRETS_FILE } from "./write-files.ts";
+
+/** About this many passwords fit into a site record. */
+const MAX_SECRET_VALUES = 80;
+
+export function report(
+  applications: readonly Application[],
+  converted: readonly Converted[],
+  general: readonly AppError[],
+): string[] {
+  const done = converted.filter(({ application }) => application.problems.length === 0);
+  const failed = applications.filter(({ problems }) => problems.length > 0);
+  const notes = [...general, ...applications.flatMap((each) => each.notes)];
+  const problems = failed.flatMap(({ name, problems }) => [name, ...listed(problems).map((line) => `  ${line}`)]);
+  const hasDrafts = converted.some(({ application, draft }) => application.problems.length > 0 && draft.files.size > 0);
+  return [
+    ...section(
+      "Imported:",
+      done.flatMap(({ application, comparison }) => (comparison === null ? [] : proofOf(application, comparison))),
+    ),
+    ...section("Left out or changed:", listed(notes)),
+    ...section("Not imported:", problems),
+    `Imported ${done.length} of ${count(applications.length, "application")}. Nothing was signed, committed or pushed.`,
+    ...(failed.length === 0
+      ? []
+      : ["For the others, add the options or change the old checkout as shown above, and import again."]),
+    ...(hasDrafts ? [`To finish one by hand instead, start from its draft in ${DRAFTS_FOLDER}.`] : []),
+    ...nextSteps(done),
+  ];
+}
+
+function section(title: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`), ""];
+}
+
+function count(number: number, noun: string): string {
+  return `${number} ${noun}${number === 1 ? "" : "s"}`;
+}
+
+function proofOf({ name, tool }: Application, { objects, differences, restarts, jobs }: Comparison): string[] {
+  const content =
+    differences.length === 0
+      ? `the same as with ${tool}`
+      : `of which ${differences.length} ${differences.length === 1 ? "differs" : "differ"} from ${tool}`;
+  const pods = restarts.length === 0 ? "No Pod restarts." : `The Pods of ${restarts.join(", ")} restart.`;
+  const details = [...differences.flat(), ...jobs.map((job) => `${job} runs again at the takeover.`)];
+  return [`${name}: ${count(objects, "object")}, ${content}. ${pods}`, ...details.map((line) => `  ${line}`)];
+}
+
+/** Findings with the same advice are listed together, each with all of its places. */
+function listed(findings: readonly AppError[]): string[] {
+  return [...Map.groupBy(findings, ({ fix }) => fix)].flatMap(([fix, some]) => [
+    ...[...Map.groupBy(some, ({ message }) => message)].flatMap(([message, same]) => {
+      const places = [...new Set(same.map(({ where }) => where))];
+      return places.length === 1
+        ? [`${places[0]}: ${message}`]
+        : [`In ${places.length} places, ${message}`, ...places.map((place) => `    ${place}`)];
+    }),
+    ...(fix === undefined ? [] : [`  -> ${fix}`]),
+  ]);
+}
+
+function nextSteps(done: readonly Converted[]): string[] {
+  if (done.length === 0) return [];
+  const names = done.map(({ draft }) => draft.name).join(" ");
+  const secrets = done.flatMap(({ draft }) =>
+    [...draft.variables.values()].filter(({ source }) => source !== undefined),
+  );
+  const delegate = done.some(({ rights }) => rights.needsDelegate) ? " --delegate" : "";
+  const secondKey = done.some(({ rights }) => rights.delegation.threshold > 1) ? " --second-key FILE" : "";
+  const tooMany = `These bundles have ${secrets.length} secret values, and a site has room for about ${MAX_SECRET_VALUES}. See the limits in docs/start/import.md.`;
+  return [
+    ...(secrets.length > MAX_SECRET_VALUES ? [tooMany] : []),
+    "",
+    `Next, stop ${done[0]?.application.tool} for these applications, as docs/start/migrate.md shows. Then start their dry run:`,
+    `  skerry bundle add ${names}`,
+    ...(secrets.length > 0 ? [`  skerry secret set --from-sops ${SECRETS_FILE}`] : []),
+    `  skerry release ${names}${delegate}${secondKey}`,
+  ];
+}

@@ -1,0 +1,85 @@
+/** This file names the bundles, chooses among them, and orders them. */
+import { posix } from "node:path";
+import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
+import { AGENT_BUNDLE } from "../release/extend-root.ts";
+import { type Application, dnsName, takeName } from "./application.ts";
+import { finding } from "./findings.ts";
+
+/** Applications with the same name get the nearest folder that tells them apart as a prefix. */
+export function withBundleNames(applications: readonly Application[]): Application[] {
+  const taken = new Set([AGENT_BUNDLE]);
+  const foldersOf = ({ file }: Application): string[] => posix.dirname(file).split("/");
+  return applications.map((application) => {
+    const twins = applications.filter((each) => each !== application && each.name === application.name);
+    const prefix =
+      twins.length === 0
+        ? ""
+        : foldersOf(application).findLast((folder) => twins.every((twin) => !foldersOf(twin).includes(folder)));
+    return { ...application, name: takeName(dnsName(`${prefix ?? ""}-${application.name}`) || "app", taken) };
+  });
+}
+
+/** A name selects the bundle of that name, or else all that an object of that name installs. */
+export function select(applications: readonly Application[], names: readonly string[]): Application[] {
+  const matching = (name: string): Application[] => {
+    const exact = applications.filter((each) => each.name === name);
+    return exact.length > 0 ? exact : applications.filter(({ ids }) => ids.some((id) => id.endsWith(`/${name}`)));
+  };
+  const unknown = names.filter((name) => matching(name).length === 0);
+  if (unknown.length > 0) {
+    const fix = `choose from ${listFirst(applications.map(({ name }) => name).toSorted(), 200)}`;
+    throw new AppError("not-found", `the repository has no application ${unknown.join(", ")}`, { fix });
+  }
+  const chosen = names.length === 0 ? applications : [...new Set(names.flatMap(matching))];
+  return chosen.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/**
+ * Returns the bundles that each application requires. A site would wait forever for a bundle that
+ * is not `available`, or in a cycle, so such a dependency only gets a note.
+ */
+export function requirementsOf(
+  applications: readonly Application[],
+  available: ReadonlySet<string>,
+): Map<string, string[]> {
+  const requires = new Map<string, string[]>();
+  const leadsTo = (from: string, to: string): boolean => {
+    const reached = new Set([from]);
+    for (const name of reached) for (const next of requires.get(name) ?? []) reached.add(next);
+    return reached.has(to);
+  };
+  for (const application of applications) {
+    const { name, dependsOn, ids, notes, tool } = application;
+    const others = applications.filter((each) => each.ids.some((id) => dependsOn.includes(id) && !ids.includes(id)));
+    for (const id of dependsOn.filter((each) => applications.every((other) => !other.ids.includes(each)))) {
+      notes.push(
+        finding(
+          application,
+          `the dependency on the ${id.replace(" /", " ")} is left out, because no bundle comes from it`,
+          "if new sites need it, add `requires`",
+        ),
+      );
+    }
+    for (const other of others.map((each) => each.name)) {
+      if (!available.has(other)) {
+        notes.push(
+          finding(
+            application,
+            `the dependency on ${other} is left out, because that stays with ${tool}`,
+            "import both to get it",
+          ),
+        );
+      } else if (leadsTo(other, name)) {
+        notes.push(
+          finding(
+            application,
+            `the dependency on ${other} is left out, because ${other} requires ${name}`,
+            "merge the two, and use phases",
+          ),
+        );
+      } else requires.set(name, [...(requires.get(name) ?? []), other]);
+    }
+  }
+  return requires;
+}
