@@ -51,7 +51,7 @@ export async function decrypt({ path, format }: SopsFile, output: SopsFormat, en
   if (error === null) return asText(stdout, path);
   // The message of sops is left out here, because it has a hash of the plaintext.
   if (error.code === MAC_MISMATCH) {
-    const repair = `sops rotate --ignore-mac --in-place --input-type ${format} --output-type ${format} ${path}`;
+    const repair = `sops --rotate --ignore-mac --in-place --input-type ${format} --output-type ${format} ${path}`;
     throw new AppError("signature", "the MAC does not match, so the file was edited without sops; Flux ignores this", {
       where: path,
       fix: `review the edits with \`git log -p\`, and accept them with \`${repair}\``,
