@@ -87,11 +87,13 @@ function asErrors(violations: readonly Violation[], { sources = [] }: Version): 
     const source = sources.find(({ path }) => path === of.path);
     const where =
       source === undefined ? `files/${of.path} ${formatRef(refOf(of.object))}` : locationIn(source, pointer);
-    return new AppError(
-      "policy",
-      `the rule ${rule} fails for ${listFirst(sites, NAMED_SITES)}: ${inOneLine(message)}`,
-      { where, fix },
-    );
+    const overlays = sources
+      .filter(({ path }) => group.every((each) => each.of.patches.includes(path)))
+      .map((patch) => patch.where(pointer))
+      .filter((place) => place !== source?.where(""));
+    const who =
+      listFirst(sites, NAMED_SITES) + (overlays.length > 0 ? `, with the overlay ${overlays.join(" and ")}` : "");
+    return new AppError("policy", `the rule ${rule} fails for ${who}: ${inOneLine(message)}`, { where, fix });
   });
 }
 

@@ -68,10 +68,14 @@ function onlyValidating({ object, where }: KyvernoDocument, warnings: string[]):
   return rules.length === 0 ? [] : [{ where, object: { ...object, spec: { ...spec, rules } } }];
 }
 
+export function isNamespaced(kind: string): boolean {
+  return /^(?:Policy|Namespaced)/.test(kind);
+}
+
 /** Returns the name that the policy has in a report. */
 export function nameOf({ object }: KyvernoDocument): string {
   const { namespace = "default", name } = objectAt(object, "metadata");
-  return /^(?:Policy|Namespaced)/.test(String(object["kind"])) ? `${namespace}/${name}` : String(name);
+  return isNamespaced(String(object["kind"])) ? `${namespace}/${name}` : String(name);
 }
 
 /**

@@ -4,6 +4,7 @@ import { AppError } from "../../shared/errors.ts";
 import { type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { ErrorList } from "../build/error-list.ts";
 import { hasRuleFor, nameOf, onlyWarns, sortDocuments, withNamespaces } from "./kyverno-policies.ts";
+import { PROBE, PROBE_OBJECT, probesFor } from "./kyverno-probes.ts";
 import {
   type Findings,
   type PolicyTool,
@@ -52,7 +53,7 @@ export async function runKyverno(
     );
   }
   const check = async (input: Input): Promise<Violation[]> => {
-    if (input.policies.length === 0 || input.objects.length === 0) return [];
+    if (input.policies.length === 0) return [];
     const output = await apply(run, input);
     // A ValidatingPolicy stops the whole run at the first object of a kind that kyverno lacks.
     const [, apiVersion, kind] = /failed to map gvk to gvr (\S+), Kind=(\w+)/.exec(output.stderr) ?? [];
@@ -97,9 +98,10 @@ function noteUnchecked(
 }
 
 function apply(run: PolicyTool, { policies, exceptions, values, objects }: Input): Promise<ToolOutput> {
-  const asFiles = (name: string, documents: readonly KyvernoDocument[]) =>
+  const asFiles = (name: string, documents: readonly { object: JsonObject }[]) =>
     documents.map(({ object }, index) => ({ path: `${name}-${index}.yaml`, text: JSON.stringify(object) }));
-  const [policyFiles, exceptionFiles] = [asFiles("policy", policies), asFiles("exception", exceptions)];
+  const policyFiles = [...asFiles("policy", policies), ...asFiles("probe", probesFor(policies))];
+  const exceptionFiles = asFiles("exception", exceptions);
   // The forms of an object have the same name, so the UID tells them apart in the report.
   const resources = objects.map(({ object }, uid) =>
     JSON.stringify({ ...object, metadata: { ...object.metadata, uid: String(uid) } }),
@@ -119,7 +121,7 @@ function apply(run: PolicyTool, { policies, exceptions, values, objects }: Input
     [
       ...policyFiles,
       ...exceptionFiles,
-      { path: "objects.yaml", text: resources.join("\n---\n") },
+      { path: "objects.yaml", text: [...resources, JSON.stringify(PROBE_OBJECT)].join("\n---\n") },
       { path: VALUES_FILE, text: JSON.stringify(values) },
     ],
   );
@@ -127,16 +129,24 @@ function apply(run: PolicyTool, { policies, exceptions, values, objects }: Input
 
 function readOutput(output: ToolOutput, input: Input, errors: ErrorList): Violation[] {
   const { stdout, stderr } = output;
-  const skipped = skippedPolicies(output, input.policies);
-  errors.add(skipped);
-  const parsed = parseReport(report, /^\{.*/m.exec(stdout)?.[0] ?? "");
-  if (parsed !== undefined) {
-    const failed = (parsed.results ?? []).filter((each) => each.result !== "pass" && each.result !== "skip");
-    return failed.map((each) => violationOf(each, input));
+  const { policies } = input;
+  errors.add(skippedPolicies(output, policies));
+  // Each policy of a namespace gets a report of its own.
+  const reports = (stdout.match(/^\{.*/gm) ?? []).map((line) => parseReport(report, line));
+  const said = /^Error: (.*)/ms.exec(stderr)?.[1];
+  if (reports.length === 0 && said !== undefined) {
+    throw toolFailure("kyverno", said, policies.find((each) => said.includes(`policy ${nameOf(each)} `))?.where);
   }
-  if (skipped.length > 0) return [];
-  const said = /^Error: (.*)/ms.exec(stderr)?.[1] ?? `${stdout}\n${stderr}`;
-  throw toolFailure("kyverno", said, input.policies.find((each) => said.includes(`policy ${nameOf(each)} `))?.where);
+  if (reports.includes(undefined)) throw toolFailure("kyverno", "its report has an unknown format");
+  const results = reports.flatMap((each) => each?.results ?? []);
+  for (const { name, object, policies: ignored } of probesFor(policies)) {
+    if (results.some(({ policy }) => policy.endsWith(name))) continue;
+    const reason = `it ignores a ${object["kind"]} with the apiVersion ${object["apiVersion"]}`;
+    errors.add(ignored.map(({ where }) => toolFailure("kyverno", reason, where)));
+  }
+  return results
+    .filter((each) => each.result !== "pass" && each.result !== "skip" && each.resources[0].uid !== PROBE)
+    .map((each) => violationOf(each, input));
 }
 
 function skippedPolicies({ stdout, stderr }: ToolOutput, policies: readonly KyvernoDocument[]): AppError[] {

@@ -6,7 +6,7 @@ import { type LabelSelector, matchesAnyPattern, type VariableValues } from "../.
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { valueProblem } from "../../shared/documents/variable.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { withClaimsRetained } from "../../shared/render/data-protection.ts";
 import { redactSecret } from "../../shared/render/encrypted-secret.ts";
@@ -30,6 +30,8 @@ export interface SiteObject {
   /** Names the object's file in the version. */
   path: string;
   object: KubeObject;
+  /** Names the files of the overlays that have changed the object. */
+  patches: string[];
   /** Has the ids of the sites that get this form, or else describes a site that would get it. */
   sites: Set<string>;
   /** This is true if the bundle has sites, but none of them gets this form. */
@@ -119,8 +121,10 @@ function renderer(
     object: secrets.includes(path) ? redactSecret(object, path) : object,
   }));
   const secretValues = standIns(name, secretVariables, NEW_SITE);
+  const targets = new Map(files.map(({ path, object }) => [path, formatRef(refOf(object))]));
   const byContent = new Map<string, SiteObject>();
-  const fileRenderer = ({ path, object: file }: BundleFiles[number]) => {
+  const fileRenderer = ({ path, object: file }: BundleFiles[number], selected: readonly Overlay[]) => {
+    const patches = selected.flatMap(({ patch }) => (targets.get(patch) === targets.get(path) ? patch : []));
     const text = JSON.stringify(file);
     const used = text.includes("${") ? Object.keys(variables).filter((each) => text.includes(each)) : [];
     const secretKeys = keysWithVariables(file, secretVariables);
@@ -133,14 +137,20 @@ function renderer(
           const plain = renderObject(file, new Map([...values, ...secretValues]), name, path);
           const object =
             secretKeys.length > 0 ? withPlaceholders(plain, secretKeys) : withClaimsRetained(plain, prune.allow ?? []);
-          return remember(byContent, object, () => ({ path, object, sites: new Set<string>(), isUnused: false }));
+          return remember(byContent, object, () => ({
+            path,
+            object,
+            patches,
+            sites: new Set<string>(),
+            isUnused: false,
+          }));
         },
       );
   };
   const byOverlays = new Map<string, ReturnType<typeof fileRenderer>[]>();
   return (selected, values) => {
     const renderers = remember(byOverlays, selected, () =>
-      applyOverlays(redacted, overlays, selected).map(fileRenderer),
+      applyOverlays(redacted, overlays, selected).map((file) => fileRenderer(file, selected)),
     );
     return renderers.map((render) => render(values));
   };
