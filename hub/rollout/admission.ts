@@ -14,9 +14,10 @@ import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Assigned } from "../fleet/site.ts";
 import { type BundleFacts, contentOf, type RunFacts } from "./bundle-facts.ts";
 import { completionsOf, type History } from "./history.ts";
+import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
-import { isUnderWay, type Run } from "./run.ts";
+import { isStopped, isUnderWay, lastOpenedWave, type Run } from "./run.ts";
 import { rolloutOf } from "./run-id.ts";
 import {
   assignmentOfRun,
@@ -56,13 +57,6 @@ export interface Wait {
 }
 
 /**
- * Returns true if the run's pace lets one more site start, and uses up a slot each time it does.
- * The function is null while a hub that has just started waits for its sites and starts nothing
- * new.
- */
-export type TakeSlot = ((run: Run) => boolean) | null;
-
-/**
  * Returns the run that decides what a site runs. Among the runs whose file selects the site, this
  * is the one that began last. However, a run that is under way keeps the sites that it has updated,
  * and a stopped run keeps only those sites.
@@ -72,10 +66,9 @@ export function ownerOf(site: SiteState, facts: BundleFacts): RunFacts | undefin
   const selecting = facts.current.filter(({ run }) => run.sites.has(member.id));
   if (selecting.length < 2) return selecting[0];
   const hasSent = ({ run }: RunFacts) => sent !== undefined && rolloutOf(sent.run) === run.rollout;
-  const possible = selecting.filter((each) => {
-    const isStopped = each.run.revert !== undefined || each.run.abort !== undefined;
-    return exclusion(each.run, site, facts) === null && (!isStopped || hasSent(each));
-  });
+  const possible = selecting.filter(
+    (each) => exclusion(each.run, site, facts) === null && (!isStopped(each.run) || hasSent(each)),
+  );
   return possible.find(({ run }) => run.id === sent?.run && isUnderWay(run)) ?? possible[0] ?? selecting[0];
 }
 
@@ -100,8 +93,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   if (progress.outcome === "reverted" && !isAskedAgain) return { reason: "gave-up" };
 
   const skipsGates = run.back && isOnItsWayDown(run, site, facts.history) && hasProved(target, site, facts.history);
-  const opened = stage.kind === "rolling" ? stage.wave : stage.kind === "completed" ? progress.wave : -1;
-  if (progress.wave > opened && !skipsGates) return { reason: "wave" };
+  if (progress.wave > lastOpenedWave(run) && !skipsGates) return { reason: "wave" };
   const needsDryRun = preparesFirst(run) && progress.assignedAt === null && progress.retriedAt === undefined;
   if (needsDryRun && !isReady(run, progress, site)) return { reason: "not-ready" };
   if (holdOfBundle(member.site, target.bundle) !== null) return { reason: "held" };

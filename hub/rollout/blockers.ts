@@ -3,7 +3,7 @@ import type { BlockingRun, PauseReason, RunStatus } from "../common/contract/run
 import { versionKey } from "../fleet/commits.ts";
 import type { PauseEntry } from "../fleet/pause-entry.ts";
 import { completedAt, type History, stopsOf } from "./history.ts";
-import { isFinal, isUnderWay, type Pause, type Run } from "./run.ts";
+import { isFinal, isStopped, isUnderWay, type Pause, type Run } from "./run.ts";
 import { describeStop } from "./run-status.ts";
 import type { SeenRollout } from "./seen-rollout.ts";
 
@@ -129,8 +129,7 @@ function precedingRollouts({ spec, back, stage, target }: Run, { history, now }:
 }
 
 function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
-  const isStopped = run.revert !== undefined || run.abort !== undefined;
-  const stopped = isStopped ? run : stopsOf(history, versionKey(run.target), run.rollout)[0]?.run;
+  const stopped = isStopped(run) ? run : stopsOf(history, versionKey(run.target), run.rollout)[0]?.run;
   if (stopped === undefined) return [];
   const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout}\``;
   const because = { kind: "person", who: `rollout ${stopped.rollout}`, reason } as const;

@@ -4,6 +4,13 @@ import { UPDATING } from "./sites/site-progress.ts";
 
 const MINUTE_MS = 60_000;
 
+/**
+ * Returns true if the run's pace lets one more site start, and uses up a slot each time it does.
+ * The function is null while a hub that has just started waits for its sites and starts nothing
+ * new.
+ */
+export type TakeSlot = ((run: Run) => boolean) | null;
+
 export interface CountedRun {
   run: Run;
   counts: SiteCounts;

@@ -150,9 +150,19 @@ export function isFinal({ abort, superseded }: Pick<Run, "abort" | "superseded">
   return abort !== undefined || superseded !== undefined;
 }
 
+/** Returns true if the run was reverted or aborted. */
+export function isStopped({ revert, abort }: Pick<Run, "revert" | "abort">): boolean {
+  return revert !== undefined || abort !== undefined;
+}
+
 /** Returns the index of the open wave, even while the run is paused, or null if no wave is open. */
 export function openWave(run: Pick<Run, "stage" | "revert" | "abort" | "superseded">): number | null {
   return run.stage.kind === "rolling" && run.revert === undefined && !isFinal(run) ? run.stage.wave : null;
+}
+
+/** Returns -1 before the first wave has opened. */
+export function lastOpenedWave({ stage, plan }: Run): number {
+  return stage.kind === "rolling" ? stage.wave : stage.kind === "completed" ? plan.waves.length - 1 : -1;
 }
 
 /** Returns true if sites prepare, update or roll back in this run, or will do so after a pause. */

@@ -83,9 +83,10 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
           ({ run }) => run.target.bundle === bundle.bundle && getsOtherValuesOnResume(run, member),
         );
         const warning = getsOtherValues ? `then gets site record ${member.record}, which may have other values` : null;
-        const reasons = [reasonOf(bundle, view), warning, leftBehind(member, bundle)].filter((each) => each !== null);
-        const why = reasons.join("; ") || (view.cause?.code === "not-reverted" ? null : reverted(member, bundle));
-        return { ...bundle, why: why ?? outdatedReason(member, bundle, readsLabels) };
+        const reason =
+          reasonOf(bundle, view) ?? (view.cause?.code === "not-reverted" ? null : reverted(member, bundle));
+        const reasons = [reason, warning, leftBehind(member, bundle)].filter((each) => each !== null);
+        return { ...bundle, why: reasons.join("; ") || outdatedReason(member, bundle, readsLabels) };
       }),
     };
   };

@@ -4,7 +4,6 @@ import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import { CODE_TEXT } from "../common/texts/code-text.ts";
 import {
-  keepsReverted,
   REASON_IN_RUN,
   reasonByAssignment,
   reasonDuringRollback,
@@ -38,7 +37,6 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
         ? `The run is paused ${describePause(status.why, { partial: true })}`
         : describeStatus(status).replace(/\.$/, ""),
     excluded: new Map(run.plan.left.flatMap(({ site, why }) => (run.sites.has(site) ? [] : [[site, why]]))),
-    isKeeping: "keeping" in status,
     // In a rollback, the site's previous version is assigned to it, so the assignment explains its
     // state.
     isRollback: run.phase.kind === "reverting" || run.phase.kind === "reverted",
@@ -52,9 +50,6 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const found = newestFirst.find(
       ({ run, excluded }) => run.target.bundle === bundle.bundle && (run.sites.has(site.id) || excluded.has(site.id)),
     );
-    if (found?.isKeeping && found.run.sites.get(site.id)?.outcome === "succeeded") {
-      return reasonByAssignment(bundle, site) ?? staysOnReverted(found.run.target.version, found.run.rollout);
-    }
     if (found === undefined || found.isRollback) return reasonByAssignment(bundle, site);
     const { run, openWave, status, excluded } = found;
     if (wasSentBack(run.sites.get(site.id)))
@@ -95,11 +90,16 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
  */
 export function revertedReasons(snapshot: Snapshot): (member: FleetMember, bundle: BundleView) => string | null {
   const history = historyOf(allRuns(snapshot).filter(({ revert, lifts }) => (revert ?? lifts) !== undefined));
-  return ({ assigned, retired }, { bundle, digest, values }) => {
+  const keeping = snapshot.runs.filter(({ status }) => "keeping" in status).map(({ run }) => run);
+  return ({ id, assigned, retired }, { bundle, digest, values }) => {
     if (history.stops.size === 0 || retired === true || digest === null || values === null) return null;
     const rollout = rolloutOf(ownValue(assigned, bundle)?.run ?? "");
     const stop = stopsOf(history, versionKey({ digest, values }), rollout).find(({ run }) => run.revert);
-    return stop === undefined ? null : keepsReverted(stop.run.target.version, stop.run.id);
+    if (stop === undefined) return null;
+    const revertible = keeping.findLast(
+      ({ target, sites }) => target.bundle === bundle && sites.get(id)?.outcome === "succeeded",
+    );
+    return staysOnReverted(stop.run.target.version, stop.run.id, revertible?.rollout);
   };
 }
 

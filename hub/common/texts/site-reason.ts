@@ -175,12 +175,10 @@ export function sentBack(version: string, { id }: SiteView): string {
   return `was sent back from ${version} by a person; \`skerry site retry ${id}\` gives it that version again`;
 }
 
-export function staysOnReverted(version: string, rollout: string): string {
-  return `stays on ${version}, which was reverted at other sites; \`skerry rollout revert ${rollout}\` takes it back here`;
-}
-
-export function keepsReverted(version: string, run: string): string {
-  return `stays on ${version}, which was reverted in run ${run}; release a fix`;
+/** `rollout` is given if a revert of that rollout would take the version back at this site. */
+export function staysOnReverted(version: string, run: string, rollout: string | undefined): string {
+  const fix = rollout === undefined ? "release a fix" : `\`skerry rollout revert ${rollout}\` takes it back here`;
+  return `stays on ${version}, which was reverted in run ${run}; ${fix}`;
 }
 
 /**

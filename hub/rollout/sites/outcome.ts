@@ -6,11 +6,10 @@ import type { Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
-import { exclusion, type TakeSlot, type Wait } from "../admission.ts";
-import type { BundleFacts } from "../bundle-facts.ts";
+import { exclusion, type Wait } from "../admission.ts";
 import type { Desired } from "../desired-version.ts";
 import type { Revision } from "../revision.ts";
-import { isFinal, isUnderWay, openWave, type Run } from "../run.ts";
+import { isFinal, isUnderWay, lastOpenedWave, openWave, type Run } from "../run.ts";
 import {
   assignmentOfRun,
   failureOf,
@@ -24,20 +23,11 @@ import {
   type SiteState,
 } from "./evidence.ts";
 import { preparesFirst, readiness } from "./readiness.ts";
+import type { SiteContext } from "./site-context.ts";
 import type { SiteVerdict } from "./site-progress.ts";
 import { pendingProgress, type SiteProgress, UPDATING } from "./site-progress.ts";
 
 /** The outcome of a site in a run follows from its desired version and its reports. */
-
-export interface SiteContext {
-  run: Run;
-  facts: BundleFacts;
-  isBlocked: boolean;
-  /** These are the `site` settings of the rollout file, in milliseconds. */
-  timeouts: { deadline: number; offlineAfter: number; reportEvery: number };
-  now: number;
-  takeSlot: TakeSlot;
-}
 
 /** Returns `before` itself if nothing has changed. */
 export function nextProgress(
@@ -134,11 +124,6 @@ function finishesUpdateOf({ id }: Run, { item, sent }: SiteState): boolean {
 
 function takenBy({ owner }: Desired): Wait {
   return { reason: owner !== undefined && isUnderWay(owner.run) ? "blocked" : "ahead" };
-}
-
-/** Returns -1 before the first wave has opened. */
-export function lastOpenedWave({ stage, plan }: Run): number {
-  return stage.kind === "rolling" ? stage.wave : stage.kind === "completed" ? plan.waves.length - 1 : -1;
 }
 
 function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {

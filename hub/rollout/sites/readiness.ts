@@ -1,8 +1,9 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import type { Run } from "../run.ts";
+import { isStopped, type Run } from "../run.ts";
 import { holdOfBundle, isDownloading, refusalCode, type SiteState } from "./evidence.ts";
+import type { SiteContext } from "./site-context.ts";
 import type { SiteProgress, SiteVerdict } from "./site-progress.ts";
 
 /** Returns to an older version and emergency runs skip the preparation. */
@@ -23,17 +24,7 @@ export function isReady(run: Run, progress: SiteProgress, site: SiteState): bool
  * by the deadline is not ready. An offline site does not count as a failure, because nothing was
  * changed there.
  */
-export function readiness(
-  before: SiteProgress,
-  site: SiteState,
-  context: {
-    run: Run;
-    now: number;
-    isBlocked: boolean;
-    timeouts: { deadline: number; offlineAfter: number };
-    takeSlot: ((run: Run) => boolean) | null;
-  },
-): SiteVerdict {
+export function readiness(before: SiteProgress, site: SiteState, context: SiteContext): SiteVerdict {
   const { run, timeouts, now, takeSlot } = context;
   const { member } = site;
   const { heardAt, presence } = member.site;
@@ -108,7 +99,7 @@ const LEFT_OUT: ReadonlySet<SiteOutcome> = new Set(["ahead", "skipped", "ineligi
  */
 export function preparation(run: Run, progress: SiteProgress, isBlocked: boolean): "ask" | "keep" | null {
   const { outcome, assignedAt, notReady: isNotReady = false } = progress;
-  const isOver = run.revert !== undefined || run.abort !== undefined || run.stage.kind === "planned";
+  const isOver = isStopped(run) || run.stage.kind === "planned";
   if (!preparesFirst(run) || isOver || assignedAt !== null || (LEFT_OUT.has(outcome) && !isNotReady)) return null;
   const isAsked = isNotReady || outcome === "preparing" || outcome === "ready" || outcome === "offline";
   return isAsked && !isBlocked ? "ask" : "keep";

@@ -2,7 +2,8 @@ import { DOWNLOADING } from "../../../shared/documents/rollout.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Desired } from "../desired-version.ts";
 import { freshUntil } from "./evidence.ts";
-import { needsFreshReport, type SiteContext } from "./outcome.ts";
+import { needsFreshReport } from "./outcome.ts";
+import type { SiteContext } from "./site-context.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
 /**

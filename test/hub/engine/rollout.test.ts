@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { siteRows } from "../../../hub/views/site-list.ts";
 import { HubLab, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
@@ -258,6 +259,28 @@ test("the revert of a run that has not begun stops its version in the rollout th
   lab.site("s-3").dark = false;
   await lab.pass(30);
   expect(lab.site("s-3").set?.items ?? []).toEqual([]);
+});
+
+test("a site that stays on a version that another rollout has reverted is told the way back", async () => {
+  for (const [index, version] of ["1.0.0", "1.1.0"].entries()) {
+    if (index > 0) lab.publish(index + 1);
+    const file = (ring: string): string =>
+      JSON.stringify({ kind: "Rollout/v1", bundle: "pos", version, sites: { ring }, waves: [{ name: "all" }] });
+    lab.repository.add("main", { "rollouts/lab.yaml": file("lab"), "rollouts/shop.yaml": file("shop") }, version);
+    await lab.pass(20);
+  }
+  const reasonsAfterRevert = async (run: string): Promise<unknown[]> => {
+    await lab.hub.act({ run, verb: "revert", who: "kim", reason: "no" });
+    await lab.pass(20);
+    const snapshot = lab.hub.read();
+    const rows = snapshot.members.map(siteRows(snapshot, new Map()));
+    return ["s-1", "s-2"].map((site) => rows.find(({ id }) => id === site)?.bundles[0]?.why);
+  };
+  expect(await reasonsAfterRevert("lab-2")).toEqual([
+    null,
+    "stays on 1.1.0, which was reverted in run lab-2; `skerry rollout revert shop` takes it back here",
+  ]);
+  expect(await reasonsAfterRevert("shop-2")).toEqual([null, null]);
 });
 
 test("a start that is refused returns the reason, not the last run", async () => {
