@@ -5,7 +5,7 @@ import type { Fleet } from "../fleet/site.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { completedAt, type History, stopsOf } from "./history.ts";
 import { withRevert } from "./revert.ts";
-import { isAutomatic, type Run } from "./run.ts";
+import { isAutomatic, isStopped, type Run } from "./run.ts";
 import { describeStop } from "./run-status.ts";
 
 /**
@@ -37,7 +37,7 @@ export function goesUp(last: Run | undefined, target: Target, history: History):
 
 /** Content that was stopped and has never completed stays stopped, even with other values. */
 function repeatsStopped(last: Run, target: Target, history: History): boolean {
-  if (last.target.digest !== target.digest || (last.revert ?? last.abort) === undefined) return false;
+  if (last.target.digest !== target.digest || !isStopped(last)) return false;
   return last.target.values === target.values || completedAt(history, last.rollout, target) === undefined;
 }
 
@@ -57,10 +57,9 @@ export function revertedByFile(last: Run, target: Target, facts: BundleFacts, fl
 export function whyNoRun(last: Run, target: Target, history: History): string | null {
   const { rollout } = last;
   const fix = `name another version, or start it again: \`skerry rollout start ${rollout}\``;
-  if (!goesBack(last, target, history)) {
-    const isStopped = repeatsStopped(last, target, history);
-    return isStopped ? `${describeStop(last)}; an edit of another line does not start it again; ${fix}` : null;
-  }
+  if (repeatsStopped(last, target, history))
+    return `${describeStop(last)}; an edit of another line does not start it again; ${fix}`;
+  if (!goesBack(last, target, history)) return null;
   const isSuspect = target.digest !== last.target.digest && completedAt(history, rollout, target) === undefined;
   const versions = isSuspect ? [...history.stops.keys()] : [versionKey(target)];
   const stop = versions

@@ -65,6 +65,23 @@ test("a revert restores the earlier values, also by a restarted hub", async () =
   expect([valuesAt("s-1"), valuesAt("s-2")]).toEqual([{ REPLICAS: 2 }, { REPLICAS: 2 }]);
 });
 
+test.each(["revert", "abort"] as const)(
+  "after %s, earlier values do not start content that has never completed; `start` does",
+  async (verb) => {
+    const deploy = async (replicas: number): Promise<void> => {
+      lab.deploy(rollout("1.0.0", `values: { REPLICAS: ${replicas} }\n`).replace("soak: 8s", "soak: 1h"));
+      await lab.pass(12);
+    };
+    await deploy(2);
+    await deploy(3);
+    await lab.hub.act({ run: "pos-2", verb, who: "kim", reason: "tills fail" });
+    await deploy(2);
+    expect(lab.hub.read().runs.at(-1)?.run.id).toBe("pos-2");
+    const run = await lab.hub.act({ run: "pos-2", verb: "start", who: "kim", reason: "only the values were wrong" });
+    expect(run.target.given).toEqual({ REPLICAS: 2 });
+  },
+);
+
 test("the fleet export includes the variables that a rollout may set", async () => {
   await lab.pass(3);
   const [version] = exportFleet(lab.hub.read()).versions;
