@@ -179,7 +179,8 @@ function hasAwaitedJobFailed({ up, passed, jobs = [], running, committed }: Bund
   if (up !== true || passed !== undefined) return false;
   if (committed !== null && (isSameRevision(committed, running) || forbiddenReturn(running, committed) !== null))
     return false;
-  return jobs.every(({ result }) => result !== null) && jobs.some(({ result }) => result === "failed");
+  const own = jobs.filter(({ digest }) => digest === running.digest);
+  return own.every(({ result }) => result !== null) && own.some(({ result }) => result === "failed");
 }
 
 function checkFailures({ unknownJob, permanentFailure }: UpdateProgress): Decision | null {

@@ -1,5 +1,6 @@
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import { isSettled } from "../../shared/messages/report.ts";
 import type { BundleState, JobRecord, JobUpdate, Revision, VersionMarks } from "../store/store.ts";
 
 /**
@@ -16,25 +17,28 @@ export function isUpgrade(
   return compareVersionOrder(pair, state.committed.pair) > 0;
 }
 
-/**
- * An upgrade starts without Job records. A version that is tried again keeps its completed Jobs.
- */
+/** An upgrade runs all its Jobs. A version that is tried again keeps its completed Jobs. */
 export function jobRecordsAtStart(
   state: BundleState | null,
   { digest }: Pick<Revision, "digest">,
   up: boolean,
 ): Required<Pick<BundleState, "up" | "jobs">> {
   const before = state?.jobs ?? [];
+  // If this update interrupts another one and then fails, the rollback must know which secret
+  // values the Jobs of the other update have left on their servers.
+  const interrupted = (state === null || isSettled(state) ? [] : before)
+    .filter((job) => job.digest !== digest && job.secretValues !== undefined)
+    .map(rerunIfUnfinished);
   if (state?.running.digest === digest && state.committed?.digest !== digest) {
-    return {
-      up: state.up === true || up,
-      jobs: before.filter((job) => job.digest === digest && job.result === "complete"),
-    };
+    const completed = before.filter((job) => job.digest === digest && job.result === "complete");
+    return { up: state.up === true || up, jobs: [...interrupted, ...completed] };
   }
-  // A Job that has not completed with its secret values runs again, whatever the values are.
-  const isUnfinished = (job: JobRecord): boolean =>
-    job.digest === digest && job.secretValues !== undefined && job.result !== "complete";
-  return { up, jobs: up ? [] : before.map((job) => (isUnfinished(job) ? { ...job, secretValues: "" } : job)) };
+  return { up, jobs: up ? interrupted : before.map((job) => (job.digest === digest ? rerunIfUnfinished(job) : job)) };
+}
+
+/** A Job that has not completed with its secret values runs again, whatever the values are. */
+function rerunIfUnfinished(job: JobRecord): JobRecord {
+  return job.secretValues === undefined || job.result === "complete" ? job : { ...job, secretValues: "" };
 }
 
 export function withJobUpdates(state: BundleState, updates: readonly JobUpdate[]): BundleState {

@@ -183,6 +183,19 @@ describe("a Job that reads a secret variable", () => {
     expect([runs("make-user"), runs("migrate")]).toEqual([count, 2]);
   });
 
+  it("runs in a rollback if an interrupted update had run it with another value", async () => {
+    const { site, give, reach, runs } = await secretSite(JOBS);
+    give(3, "second");
+    site.assign(2, [SECRET, ...JOBS, deployment("till", "stuck")], DECLARED, { record: 3 });
+    await reach("verifying", "second");
+    expect(runs("make-user")).toBe(2);
+    site.assign(3, [SECRET, deployment("till", "stuck")], DECLARED, { record: 3 });
+    await site.until("the next version", () => site.state().endsWith("1.2.0"));
+    site.skip(61_000);
+    await reach("reverted", "first ${HOME}");
+    expect([runs("make-user"), runs("migrate")]).toEqual([3, 2]);
+  });
+
   it("fails the rotation if it fails, and then runs with the old value", async () => {
     const { site, give, reach, runs } = await secretSite();
     const fated = job("make-user", true, "url", "${FATE}");
