@@ -36,9 +36,10 @@ const SYNONYMS: Readonly<Record<string, string>> = {
 const ADVICE: Readonly<Record<string, string>> = {
   apply: "sites apply only signed bundles: change the files in bundles/NAME, and run `skerry release NAME`",
   delete: "use `skerry bundle remove NAME` for an application, or `skerry site retire SITE` for a site",
-  restart: "use `skerry site restart SITE WORKLOAD`",
+  restart: "use `skerry site restart SITE WORKLOAD --reason TEXT`",
   "rollout restart":
-    "use `skerry site restart --selector LABELS WORKLOAD` for Pods, or `skerry rollout start NAME` for a new run",
+    "use `skerry site restart --selector LABELS WORKLOAD --reason TEXT` for Pods, " +
+    "or `skerry rollout start NAME --reason TEXT` for a new run",
   diff: "use `skerry release NAME --dry-run`, or `skerry bundle diff` for two versions",
 };
 

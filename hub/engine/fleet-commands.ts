@@ -124,7 +124,8 @@ function afterResume({ freeze: time }: FleetCommand, state: State, now: number):
     return { meta: endRestore(state).meta ?? meta, runs };
   }
   if (time === undefined && paused === undefined) {
-    const ofRuns = "see `skerry rollout ls` for paused rollouts, and resume each with `skerry rollout resume NAME`";
+    const ofRuns =
+      "see `skerry rollout ls` for paused rollouts, and resume each with `skerry rollout resume NAME --reason TEXT`";
     const ofFreezes = freezes.some(({ from }) => from > now) ? "; `--freeze TIME` cancels a planned freeze" : "";
     throw new AppError("usage", "the fleet is not paused", { fix: ofRuns + ofFreezes });
   }

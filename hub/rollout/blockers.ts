@@ -131,7 +131,7 @@ function precedingRollouts({ spec, back, stage, target }: Run, { history, now }:
 function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
   const stopped = isStopped(run) ? run : stopsOf(history, versionKey(run.target), run.rollout)[0]?.run;
   if (stopped === undefined) return [];
-  const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout}\``;
+  const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
   const because = { kind: "person", who: `rollout ${stopped.rollout}`, reason } as const;
   return [{ kind: "stopped", id: `stopped ${stopped.id}`, because }];
 }

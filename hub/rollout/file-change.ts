@@ -56,7 +56,7 @@ export function revertedByFile(last: Run, target: Target, facts: BundleFacts, fl
  */
 export function whyNoRun(last: Run, target: Target, history: History): string | null {
   const { rollout } = last;
-  const fix = `name another version, or start it again: \`skerry rollout start ${rollout}\``;
+  const fix = `name another version, or start it again: \`skerry rollout start ${rollout} --reason TEXT\``;
   if (repeatsStopped(last, target, history))
     return `${describeStop(last)}; an edit of another line does not start it again; ${fix}`;
   if (!goesBack(last, target, history)) return null;
@@ -65,5 +65,9 @@ export function whyNoRun(last: Run, target: Target, history: History): string | 
   const stop = versions
     .flatMap((version) => stopsOf(history, version, rollout))
     .find(({ run }) => run.target.digest === target.digest);
-  return stop === undefined ? null : `${describeStop(stop.run)}; a file that goes back to it starts no run; ${fix}`;
+  if (stop === undefined) return null;
+  // Everybody who may see this rollout reads the reason, and the other one may be another team's.
+  const how = stop.run.revert ? "reverted" : "aborted";
+  const elsewhere = `${target.bundle} ${target.version} was ${how} in another rollout`;
+  return `${stop.run.rollout === rollout ? describeStop(stop.run) : elsewhere}; a file that goes back to it starts no run; ${fix}`;
 }

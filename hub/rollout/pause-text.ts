@@ -19,7 +19,7 @@ type FailedWave = Extract<PauseReason, { kind: "failures" | "cannotPass" }>;
 const FAILED_WAVE = {
   briefly: ({ wave }) => `because too many sites failed in wave "${wave}"`,
   sites: ({ failed }) => byCode(failed),
-  next: (_, rollout) => `Release a fix, or run \`skerry rollout revert ${rollout}\``,
+  next: (_, rollout) => `Release a fix, or run \`skerry rollout revert ${rollout} --reason TEXT\``,
 } satisfies Partial<PauseText<FailedWave>>;
 
 /** This table turns the reason for a pause or a revert into sentences. */
@@ -39,24 +39,25 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
       `because ${sitesOf(failed.length, counted)} ${wasOrWere(failed)} not ready, and the first wave needs ${needed} ready`,
     briefly: () => "because too many sites were not ready",
     sites: ({ failed }) => byCode(failed),
-    next: (_, rollout) => `Release a fix, or repair these sites and run \`skerry rollout retry ${rollout}\``,
+    next: (_, rollout) =>
+      `Release a fix, or repair these sites and run \`skerry rollout retry ${rollout} --reason TEXT\``,
   },
   nobody: {
     cause: ({ wave }) =>
       `because no site can show that the version works: all sites ${wave === null ? "of the run" : `in wave "${wave}"`} are ahead, skipped or ineligible`,
     next: ({ wave }, rollout) =>
-      `Correct rollouts/${rollout}.yaml, or go on with \`skerry rollout promote ${rollout}${wave === null ? "" : ` --wave ${wave}`}\``,
+      `Correct rollouts/${rollout}.yaml, or go on with \`skerry rollout promote ${rollout}${wave === null ? "" : ` --wave ${wave}`} --reason TEXT\``,
   },
   silent: {
     cause: ({ sites, of, atMost }) =>
       `because ${sitesOf(sites.length, of)} ${wasOrWere(sites)} offline, which is more than ${atMost}`,
     briefly: ({ atMost }) => `because more than ${atMost} of the sites were offline`,
     sites: ({ sites }) => (sites.length === 0 ? [] : [`The hub did not hear from ${listFirst(sites, 3)}`]),
-    next: (_, rollout) => `When the sites are back, run \`skerry rollout resume ${rollout}\``,
+    next: (_, rollout) => `When the sites are back, run \`skerry rollout resume ${rollout} --reason TEXT\``,
   },
   person: {
     cause: ({ who, reason }) => `by ${who}: ${reason}`,
-    next: (_, rollout) => `To continue, run \`skerry rollout resume ${rollout}\``,
+    next: (_, rollout) => `To continue, run \`skerry rollout resume ${rollout} --reason TEXT\``,
   },
   file: {
     cause: ({ words }) => `because its file cannot be used: ${words}`,

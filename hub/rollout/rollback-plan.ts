@@ -46,7 +46,7 @@ export function rollbackPlan(site: SiteState, facts: BundleFacts): RollbackPlan 
   const { rollout, revert } = found.run;
   const last = lastRunOf(facts, rollout);
   if (revert?.isAborted === true || isHaltedByReturn(found.run, last, facts)) {
-    const why = `the rollback was aborted; to go on with it, run \`skerry rollout revert ${rollout}\``;
+    const why = `the rollback was aborted; to go on with it, run \`skerry rollout revert ${rollout} --reason TEXT\``;
     return reverted === undefined ? null : { run: found.run, kind: "stays", code: "record", why };
   }
   const term = Math.max(revert?.term ?? 0, last?.confirmedIn ?? 0);

@@ -94,7 +94,7 @@ function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {
  */
 function afterRestore(run: Run, { restored }: HubFacts): Run {
   if (restored === null || isFinal(run) || hasPause(run, "restore")) return run;
-  const reason = `${restored}; to continue, run \`skerry rollout resume ${run.rollout}\``;
+  const reason = `${restored}; to continue, run \`skerry rollout resume ${run.rollout} --reason TEXT\``;
   return withPause(run, { kind: "restore", because: { kind: "person", who: "hub", reason } });
 }
 

@@ -71,7 +71,7 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
     return `${id} was ${revert === undefined ? "completed" : "reverted"} when this hub was restored: resume it first`;
   }
   const stop = blockers.find((blocker) => blocker.kind === "stopped");
-  const start = `to give it to further sites, run \`skerry rollout start ${run.rollout}\``;
+  const start = `to give it to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
   const stopped = stop === undefined ? null : `${run.target.version} was reverted or aborted; ${start}`;
   switch (verb) {
     case "start":

@@ -64,7 +64,9 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const next = joinSentences([
     nextStep(seen),
     status.kind === "paused" && logsOfFailure(status.why),
-    lacksValues && status.kind === "completed" && `To bring them, run \`skerry rollout start ${run.rollout}\``,
+    lacksValues &&
+      status.kind === "completed" &&
+      `To bring them, run \`skerry rollout start ${run.rollout} --reason TEXT\``,
   ]);
   return { health: runHealth(run, fleet), words, ...(next !== "" && { next }) };
 }
@@ -88,13 +90,13 @@ export function describeSuperseded({ revert, milestones, pauses, superseded }: A
 export function nextStep({ run: { rollout }, status, blockers = [] }: RunSnapshot): string | null {
   switch (status.kind) {
     case "approval":
-      return `An approver must run \`skerry rollout approve ${rollout}${status.wave === null ? "" : ` --wave ${status.wave}`}\``;
+      return `An approver must run \`skerry rollout approve ${rollout}${status.wave === null ? "" : ` --wave ${status.wave}`} --reason TEXT\``;
     case "reverted":
     case "aborted":
-      return `Release a fix, or try this version again with \`skerry rollout start ${rollout}\``;
+      return `Release a fix, or try this version again with \`skerry rollout start ${rollout} --reason TEXT\``;
     case "paused": {
       const kind = blockers.find((blocker) => "because" in blocker)?.kind;
-      if (kind === "fleet") return "To continue, run `skerry fleet resume`";
+      if (kind === "fleet") return "To continue, run `skerry fleet resume --reason TEXT`";
       const isOnlyFrozen = blockers.every((blocker) => blocker.kind === "freeze");
       if (kind === "freeze") return isOnlyFrozen ? "The run continues by itself when the freeze ends" : null;
       // The reasons of these two pauses already end with the command that lifts them.

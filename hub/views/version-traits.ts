@@ -67,6 +67,9 @@ export function outdatedReason(
 ): string | null {
   const since = readsLabels.has(digest ?? "") ? member.record : valuesMayDifferBefore(member, bundle);
   if (member.retired === true || record === null || record >= since) return null;
-  const cure = wanted?.record === member.record ? "it is assigned again" : `run \`skerry site redeploy ${member.id}\``;
+  const cure =
+    wanted?.record === member.record
+      ? "it is assigned again"
+      : `run \`skerry site redeploy ${member.id} --reason TEXT\``;
   return `may be out of date: rendered with site record ${record}, not ${member.record}; ${cure}`;
 }

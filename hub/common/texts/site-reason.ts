@@ -172,12 +172,13 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
 };
 
 export function sentBack(version: string, { id }: SiteView): string {
-  return `was sent back from ${version} by a person; \`skerry site retry ${id}\` gives it that version again`;
+  return `was sent back from ${version} by a person; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
 }
 
 /** `rollout` is given if a revert of that rollout would take the version back at this site. */
 export function staysOnReverted(version: string, run: string, rollout: string | undefined): string {
-  const fix = rollout === undefined ? "release a fix" : `\`skerry rollout revert ${rollout}\` takes it back here`;
+  const fix =
+    rollout === undefined ? "release a fix" : `\`skerry rollout revert ${rollout} --reason TEXT\` takes it back here`;
   return `stays on ${version}, which was reverted in run ${run}; ${fix}`;
 }
 

@@ -107,5 +107,5 @@ function whyNotAgain({ owner, waits }: Desired, { member, bundle }: SiteState, s
   const { id, rollout } = owner.run;
   if (isOfFleet(blocker)) return "the fleet is paused: see `skerry fleet status`";
   if (blocker.kind === "stopped") return `${id} is stopped ${describePause(blocker.because)}`;
-  return `${id} is paused: \`skerry rollout retry ${rollout}\` tries its failed sites again, and ends the pause`;
+  return `${id} is paused: \`skerry rollout retry ${rollout} --reason TEXT\` tries its failed sites again, and ends the pause`;
 }

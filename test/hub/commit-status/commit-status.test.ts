@@ -36,7 +36,7 @@ test.each<[Phase, string]>([
   ],
   [
     { kind: "paused", because: person, since: 1 },
-    `pending ${WELL} Paused by ada: stock-taking. To continue, run \`skerry rollout resume pos\`.`,
+    `pending ${WELL} Paused by ada: stock-taking. To continue, run \`skerry rollout resume pos --reason TEXT\`.`,
   ],
   [{ kind: "completed", at: 1 }, `success ${WELL} pos-2 has completed with pos 1.2.0.`],
   [{ kind: "reverted", at: 1, because: person }, `failure ${WELL} pos-2 is reverted by ada: stock-taking.`],

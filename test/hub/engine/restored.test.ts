@@ -152,7 +152,7 @@ test("a hub that lost its database waits for a person, too", async () => {
   expect(phases()).toEqual([["pos-1", "paused"]]);
   expect(lab.run("pos-1").status).toHaveProperty(
     "why.reason",
-    expect.stringMatching(/^this hub was restored .* to continue, run `skerry rollout resume pos`$/),
+    expect.stringMatching(/^this hub was restored .* to continue, run `skerry rollout resume pos --reason TEXT`$/),
   );
   expect(versions()).not.toContain("1.1.0");
 });

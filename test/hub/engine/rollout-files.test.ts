@@ -129,7 +129,7 @@ test.each([
     lab.deploy(rollout("1.0.0").replace("soak: 8s", "soak: 2s"));
     await lab.pass(10);
     expect(lab.hub.read().runs).toHaveLength(1);
-    const fix = "name another version, or start it again: `skerry rollout start pos`";
+    const fix = "name another version, or start it again: `skerry rollout start pos --reason TEXT`";
     expect(refused()).toBe(`${why}; an edit of another line does not start it again; ${fix}`);
     expect((await lab.notices()).filter((words) => words.startsWith("rollout pos: pos 1.0.0 was"))).toHaveLength(1);
 
@@ -153,6 +153,22 @@ test("after an abort, a file with another version starts it, and then the first 
   lab.deploy(rollout("1.1.0"));
   await lab.pass(6);
   expect(allRuns(lab.hub.read()).map(({ target }) => target.version)).toEqual(["1.1.0", "1.0.0", "1.1.0"]);
+});
+
+test("a file that goes back to a stopped version does not name the other rollout, its people or its reasons", async () => {
+  const fileFor = (version: string, sites: string) =>
+    `kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: ${sites}\nwaves: [{ name: all, soak: 1h }]\n`;
+  const south = { "rollouts/south.yaml": fileFor("1.0.0", "{ ring: lab }") };
+  const deploy = async (version: string) => {
+    lab.repository.commit("main", { ...south, "rollouts/pos.yaml": fileFor(version, "{}") }, "deploy");
+    await lab.pass(6);
+  };
+  lab.publish(2);
+  await deploy("1.1.0");
+  await lab.hub.act({ run: "south-1", verb: "abort", who: "kim", reason: "tills fail" });
+  await deploy("1.0.0");
+  expect(refused()).toMatch(/^pos 1.0.0 was aborted in another rollout; a file that goes back to it starts no run/);
+  expect(refused()).not.toMatch(/south|kim|tills/);
 });
 
 test("a rollout waits until the files of its version can be read", async () => {

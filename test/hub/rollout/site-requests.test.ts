@@ -94,7 +94,8 @@ describe("a person's request for one site", () => {
     expect(ask(verb, played(COMPLETED))).toBeNull();
   });
 
-  const IS_PAUSED = "pos-1 is paused: `skerry rollout retry pos` tries its failed sites again, and ends the pause";
+  const IS_PAUSED =
+    "pos-1 is paused: `skerry rollout retry pos --reason TEXT` tries its failed sites again, and ends the pause";
 
   it.each<["retry" | "redeploy", string, string]>([
     ["retry", `${ROLLING}; report s-1 reverted v1 failed=unhealthy; step`, IS_PAUSED],

@@ -45,7 +45,9 @@ test("a failed rollout says that its sites work, what happened, and what to do",
   expect(run.health).toBe("No site is unhealthy, and none is silent.");
   expect(run.words).toMatch(/^Paused because 1\.1\.0 failed at 2 of 2 sites in wave "lab"/);
   expect(run.words).toMatch(/ Both have rolled back to 1\.0\.0 and are healthy\.$/);
-  expect(run.next).toMatch(/^Release a fix, or run `skerry rollout revert pos`\. .*`skerry site logs s-[12] --failed`/);
+  expect(run.next).toMatch(
+    /^Release a fix, or run `skerry rollout revert pos --reason TEXT`\. .*`skerry site logs s-[12] --failed`/,
+  );
   expect(phaseLabel(run).tone).toBe("bad");
   expect(fleet().sites.map((site) => CONDITION[shownCondition(site)].text)).toEqual([
     "rolled back",
@@ -77,7 +79,7 @@ test("a pause by a person does not look like a failure", async () => {
   lab.deploy(rollout("1.1.0"));
   await lab.pass(8);
   await lab.hub.act({ run: "pos-2", verb: "pause", who: "ada", reason: "stock-taking" });
-  expect(lastRun().next).toBe("To continue, run `skerry rollout resume pos`.");
+  expect(lastRun().next).toBe("To continue, run `skerry rollout resume pos --reason TEXT`.");
   expect(
     [phaseLabel(lastRun()), ...attentionItems(fleet(), []).map(({ sign }) => sign)].map(({ tone }) => tone),
   ).toEqual(["away", "away"]);

@@ -64,7 +64,9 @@ test("a relabelled site is marked until it is redeployed, if its version reads l
   lab.publish(2, undefined, { variables: { REGION: { label: "region" } } });
   await deploy("1.1.0");
   await relabel("east", 3);
-  expect(why()).toEqual(["may be out of date: rendered with site record 2, not 3; run `skerry site redeploy s-1`"]);
+  expect(why()).toEqual([
+    "may be out of date: rendered with site record 2, not 3; run `skerry site redeploy s-1 --reason TEXT`",
+  ]);
   await lab.hub.actOnSite({ site: "s-1", verb: "redeploy", who: "ada", reason: "relabelled" });
   await lab.pass(10);
   expect(why()).toEqual([]);
