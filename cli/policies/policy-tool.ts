@@ -42,7 +42,7 @@ export interface ToolOutput {
 /** The exit code is left out, because it does not tell a violation from a broken policy. */
 export type PolicyTool = (args: readonly string[], files: readonly PolicyFile[]) => Promise<ToolOutput>;
 
-/** The tool gets none of the user's settings or clusters, so that every signer has the same result. */
+/** The tool gets none of the user's settings or clusters, so all signers get the same result. */
 export async function policyTool(name: ToolName, env: CliContext["env"]): Promise<PolicyTool> {
   const program = await findTool([name], env["PATH"] ?? "");
   if (program === null) {

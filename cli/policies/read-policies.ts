@@ -52,10 +52,17 @@ export async function readPolicies(repository: Repository, from: PolicySource, e
         policies.kyverno.push({ where, object });
       } else if (testFolders.has(dirname(path))) continue;
       else if (apiVersion === undefined && rego.length > 0) policies.data.push(file);
-      else policies.warnings.push(`${where}: this is not a Kyverno policy, so it has no effect`);
+      else if (mayBeMeantToRun(object))
+        policies.warnings.push(`${where}: this is not a Kyverno policy, so it has no effect`);
     }
   }
   return policies;
+}
+
+/** Collections of policies also have descriptions and lists of files, which need no warning. */
+function mayBeMeantToRun(object: JsonObject): boolean {
+  const { kind = "Kustomization" } = object;
+  return kind !== "Kustomization" || Object.keys(object).some((key) => /^(?:spec|patches)/.test(key));
 }
 
 /** Hidden folders and `_test.rego` hold the tests of policies. */

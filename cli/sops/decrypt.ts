@@ -36,7 +36,7 @@ export function sopsFormat(path: string, text: string): SopsFormat | null {
   return /^\{\s*"data":\s*"[^"]*",\s*"sops":/.test(text) && !path.endsWith(".json") ? "binary" : "json";
 }
 
-/** Throws `config` without `sops`, `key` without access to a key, and `signature` for a wrong MAC. */
+/** Throws `config` without `sops`, `key` without a key, and `signature` for a wrong MAC. */
 export async function decrypt({ path, format }: SopsFile, output: SopsFormat, env: CliContext["env"]): Promise<string> {
   const program = await findTool(["sops"], env["PATH"] ?? "");
   if (program === null) {

@@ -1,0 +1,252 @@
+import { readFileSync, rmSync, symlinkSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { findTool } from "../../../cli/build/content/run-tool.ts";
+import { prebuiltFolder } from "../../k8s/prebuilt.ts";
+import { blockOf } from "../../support/page-blocks.ts";
+import { BUNDLE_YAML, ROOT_YAML, TILL_YAML } from "../fleet-fixture.ts";
+import { operator, SET, secretFleet } from "../secrets/secret-fleet.ts";
+import { ADA, addSites, BOB, ONE_SIGNER, type ReleaseFleet, releaseFleet } from "./release-fleet.ts";
+
+const PATH = [
+  prebuiltFolder("conftest", process.env),
+  prebuiltFolder("kyverno-cli", process.env),
+  process.env["PATH"],
+].join(delimiter);
+const CHECK = ["bundle", "check", "bundles/pos"];
+const example = (start: string) => blockOf("bundles/policies.md", start);
+const REGO = example("# policies/replicas.rego");
+const NORTH = {
+  "bundles/pos/bundle.yaml": `${BUNDLE_YAML}overlays: [{ sites: { region: north }, patch: north.yaml }]\n`,
+  "bundles/pos/north.yaml":
+    "apiVersion: apps/v1\nkind: Deployment\nmetadata: { name: till, namespace: shop }\nspec: { replicas: 5 }\n",
+};
+
+beforeEach(async ({ skip }) => {
+  for (const tool of ["conftest", "kyverno"])
+    if ((await findTool([tool], PATH)) === null) skip(`${tool} is not on the PATH`);
+});
+
+/** Writes the files, and returns a person who has the tools. */
+async function withFiles(fleet: ReleaseFleet, files: Record<string, string | object>) {
+  for (const [file, content] of Object.entries(files))
+    await fleet.write(file, typeof content === "string" ? content : JSON.stringify(content));
+  return operator(fleet, "ada", { PATH });
+}
+
+/** Returns the names of the rules that failed, as errors or as warnings. */
+function failed(output: string, kind: "policy" | "warning"): string[] {
+  return [...output.matchAll(new RegExp(`^${kind}: .*?the rule (\\S+) of`, "gm"))]
+    .map(([, rule = ""]) => rule)
+    .toSorted();
+}
+
+test("no command signs a version that violates a policy, or that it cannot check", async () => {
+  const fleet = await releaseFleet(ROOT_YAML);
+  const ada = await withFiles(fleet, { "policies/replicas.rego": REGO });
+  expect(await ada.refused(["release", "pos", ...ADA])).toContain("the policies have uncommitted changes");
+  fleet.commit("a policy");
+  expect(await operator(fleet, "ada").refused(["release", "pos", ...ADA])).toContain("conftest is not on the PATH");
+  expect((await ada.run(["release", "pos", ...ADA])).out).toContain("Sign pos 1.4.2");
+
+  await fleet.write("policies/replicas.rego", REGO.replace("> 3", "> 1"));
+  fleet.commit("a stricter policy");
+  const head = fleet.git("rev-parse", "HEAD");
+  for (const command of [
+    CHECK,
+    ["release", "pos", ...BOB],
+    ["bundle", "build", "bundles/pos"],
+    ["bundle", "sign", "pos@1.4.2", ...BOB],
+  ]) {
+    expect(await ada.refused(command)).toContain(
+      "policy: the rule shops.deny_replicas of policies/replicas.rego fails",
+    );
+  }
+  expect([fleet.git("status", "--porcelain"), fleet.git("rev-parse", "HEAD")]).toEqual(["", head]);
+  rmSync(join(fleet.folder, "policies"), { recursive: true });
+  expect(await ada.refused(["release", "pos", ...BOB])).toContain("the policies have uncommitted changes");
+
+  await fleet.write("policies/replicas.rego", REGO);
+  fleet.commit("the first policy again");
+  expect(await ada.ok(["release", "pos", ...BOB])).toContain("published pos@1.4.2");
+  await fleet.write("policies/replicas.rego", REGO.replace("> 3", "> 1"));
+  fleet.commit("a pull request with the stricter policy");
+  expect(await ada.refused(["release", "--all", "--dry-run"])).toContain("shops.deny_replicas");
+  await operator(fleet, "ada").ok(["bundle", "remove", "pos", "--dry-run"]);
+});
+
+test("an overlay counts without sites, warns while no site has it, and names the site that has it", async () => {
+  const fleet = await releaseFleet();
+  const ada = await withFiles(fleet, { ...NORTH, "policies/replicas.rego": REGO });
+  expect(await ada.refused(CHECK)).toContain("fails for a new site with region=north");
+  await addSites(fleet, { "s-1": "ring: lab", "s-2": "ring: out-of-scope, region: north" });
+  expect(failed(await ada.ok(CHECK), "warning")).toEqual(["shops.deny_replicas"]);
+  await addSites(fleet, { "s-3": "ring: lab, region: north" });
+  rmSync(join(fleet.folder, "policies/replicas.rego"));
+  await fleet.write("policies/replicas.yaml", example("# policies/replicas.yaml"));
+  expect(await ada.refused(CHECK)).toBe(example("policy:").trimEnd());
+  expect(await operator(fleet, "ada").refused(CHECK)).toContain("kyverno is not on the PATH");
+});
+
+test("rules see the values of records, labels and rollouts, and no secret", async () => {
+  const { fleet } = await secretFleet();
+  const variables =
+    "variables: { WORD: { default: unused, enum: [unused, hub, own], settable: hub }, REGION: { label: region } }";
+  const ada = await withFiles(fleet, {
+    "bundles/pos/bundle.yaml": `${fleet.read("bundles/pos/bundle.yaml")}${variables}\nsecrets: [other.sops.yaml]\n`,
+    "bundles/pos/other.sops.yaml": readFileSync(
+      join(import.meta.dirname, "../../golden/sops/one-group.sops.yaml"),
+      "utf8",
+    ),
+    "bundles/pos/manifests/db.yaml": fleet.read("bundles/pos/manifests/db.yaml").replace("name: db", "name: variable"),
+    "bundles/pos/manifests/till.yaml": TILL_YAML.replace("yes", "${WORD} ${REGION}"),
+    "rollouts/pos.yaml": "kind: Rollout/v1\nbundle: pos\nversion: 1.4.2\nsites: {}\nvalues: { WORD: hub }\n",
+    "sites/s-1.yaml": `${fleet.read("sites/s-1.yaml")}values: { pos: { WORD: own } }\n`,
+    "policies/show.rego":
+      'package main\nwarn contains input.data.greeting\nwarn_secret contains input.data[_] if input.kind == "Secret"\n',
+  });
+  await fleet.ok("site", "sign", "sites/s-1.yaml", ...ADA);
+  await addSites(fleet, { "s-4": "ring: lab" });
+  await ada.ok([...SET, ...ADA], "hunter2");
+  const output = await ada.ok(CHECK);
+  expect(output.match(/(?<=main\.warn of .* fails for ).*/g)).toEqual([
+    "s-1: own south",
+    "s-2: hub south",
+    "s-3: hub north",
+  ]);
+  expect(new Set(output.match(/(?<=warn_secret .* s-3: ).{7}/g))).toEqual(new Set(["sealed:"]));
+  expect(output).toMatch(/cannot check pos for s-4.*no label region/);
+});
+
+test("Rego: data and the old syntax work, and a rule that cannot run is no pass", async () => {
+  const fleet = await releaseFleet();
+  const ada = await withFiles(fleet, {
+    "policies/limits.yaml": "limits: { replicas: 1 }",
+    "policies/a_test.rego": "not Rego",
+    "policies/b.rego": "package idle\nlimit := 1",
+  });
+  for (const [rule, words] of [
+    [
+      'violation[{"msg": "old"}] { input.spec.replicas > data.limits.replicas }',
+      /b.rego: the package has no rule.*a.b.violation of policies\/a.rego.*till.yaml:1 /s,
+    ],
+    ["deny contains", /rego_parse_error.*policies\/a.rego:2/s],
+    ['deny if input.kind == "Deployment"', /always passes the rule deny.*a.rego:2/s],
+    ['denny contains "typo"', /config: the policy has no rule named deny/],
+  ] as const) {
+    await fleet.write("policies/a.rego", `package a.b\n${rule}`);
+    expect(await ada.refused(CHECK)).toMatch(words);
+  }
+  symlinkSync("../..", join(fleet.folder, "policies/company"));
+  expect(await ada.refused(CHECK)).toContain("symbolic link");
+  await fleet.write(".gitignore", "policies\n");
+  expect(await ada.refused(CHECK)).toContain("Git ignores this policy");
+});
+
+const matching = (kind: string, more = {}) => ({ any: [{ resources: { kinds: [kind], ...more } }] });
+/** The bundle has two replicas, so this rule fails. */
+const rule = (name: string, validate = {}, more = {}) => ({
+  name,
+  match: matching("Deployment"),
+  validate: { pattern: { spec: { replicas: 1 } }, ...validate },
+  ...more,
+});
+const policy = (name: string, ...rules: object[]) => ({
+  apiVersion: "kyverno.io/v1",
+  kind: "ClusterPolicy",
+  metadata: { name },
+  spec: { rules },
+});
+const celPolicy = (name: string, action: string, group: string, resource: string, expression = "false") => ({
+  apiVersion: "policies.kyverno.io/v1",
+  kind: "ValidatingPolicy",
+  metadata: { name },
+  spec: {
+    validationActions: [action],
+    matchConstraints: {
+      resourceRules: [{ apiGroups: [group], apiVersions: ["v1"], operations: ["CREATE"], resources: [resource] }],
+    },
+    validations: [{ expression }],
+  },
+});
+const OF_PAYMENT = { match: matching("Deployment", { namespaceSelector: { matchLabels: { tier: "payment" } } }) };
+const FROM_CLUSTER = rule(
+  "context",
+  { pattern: { spec: { replicas: "<={{ limits.data.replicas }}" } } },
+  { context: [{ name: "limits", configMap: { name: "limits", namespace: "shop" } }] },
+);
+
+test("Kyverno: each rule warns or refuses as it says, with exceptions, values and custom kinds", async () => {
+  const fleet = await releaseFleet(ONE_SIGNER.replace('"*.apps"', '"*.apps", "*.example.com"'));
+  const audit = { failureAction: "Audit" };
+  const ada = await withFiles(fleet, {
+    "bundles/pos/manifests/scale.yaml":
+      "apiVersion: example.com/v1\nkind: Printer\nmetadata: { name: a, namespace: shop }\nspec: {}\n",
+    "policies/values.yaml": example("# policies/values.yaml"),
+    "policies/a.yaml": policy(
+      "a",
+      { name: "repair", match: matching("Deployment"), mutate: { patchStrategicMerge: { spec: { replicas: 1 } } } },
+      rule("enforce", { failureAction: "Enforce" }),
+      rule("audit", audit),
+      rule("excepted"),
+      rule("labels", {}, OF_PAYMENT),
+      rule("override", { ...audit, failureActionOverrides: [{ action: "Enforce", namespaces: ["sh*"] }] }),
+      rule("custom", {}, { match: matching("Printer") }),
+      FROM_CLUSTER,
+    ),
+    "policies/pods/b.yaml": {
+      ...policy("b", rule("pod", { ...audit, pattern: { spec: { hostname: "x" } } }, { match: matching("Pod") })),
+      kind: "Policy",
+      metadata: { name: "b", namespace: "shop" },
+    },
+    "policies/deny.yaml": celPolicy("deny", "Deny", "apps", "deployments"),
+    "policies/warn.yaml": celPolicy("warn", "Warn", "", "pods"),
+    "policies/printers.yaml": celPolicy("printers", "Deny", "example.com", "printers"),
+    "policies/exception.yaml": {
+      apiVersion: "kyverno.io/v2",
+      kind: "PolicyException",
+      metadata: { name: "till", namespace: "shop" },
+      spec: { exceptions: [{ policyName: "a", ruleNames: ["excepted"] }], match: matching("Deployment") },
+    },
+  });
+  const output = await ada.refused(CHECK);
+  expect(failed(output, "policy"), output).toEqual(["a/custom", "a/enforce", "a/labels", "a/override", "deny"]);
+  expect(failed(output, "warning"), output).toEqual(["a/audit", "shop/b/autogen-pod", "warn"]);
+  expect(output).toMatch(/the rule repair is not run.*unsupported: .* on the kind Printer/s);
+});
+
+test("Kyverno: each policy that it would skip is named, all at once", async () => {
+  const fleet = await releaseFleet();
+  const ada = await withFiles(fleet, {
+    "policies/api.yaml": { ...policy("api", rule("a")), apiVersion: "kyverno.oi/v1" },
+    "policies/cel.yaml": celPolicy("cel", "Deny", "apps", "deployments", "1 >>"),
+    "policies/cluster.yaml": policy("cluster", FROM_CLUSTER, rule("labels", {}, OF_PAYMENT)),
+    "policies/field.yaml": policy("field", rule("a", { patern: {} })),
+    "policies/gatekeeper.yaml": { apiVersion: "templates.gatekeeper.sh/v1", kind: "ConstraintTemplate" },
+    "policies/syntax.yaml": "a: [",
+    "policies/variable.yaml": policy("variable", rule("a", { pattern: { spec: { replicas: "{{ unknown }}" } } })),
+  });
+  const output = await ada.refused(CHECK);
+  for (const file of ["api", "cel", "field", "syntax", "variable"])
+    expect(output).toMatch(new RegExp(`^(?!warning).*policies/${file}.yaml:`, "m"));
+  expect(failed(output, "policy")).toEqual(["cluster/context"]);
+  for (const words of [
+    "validate.patern",
+    "variable unknown",
+    "labels of the namespace shop",
+    "gatekeeper.yaml:1: this is not",
+  ])
+    expect(output).toContain(words);
+});
+
+test("Kyverno: a release passes policies that match none of its objects", async () => {
+  const fleet = await releaseFleet();
+  const ada = await withFiles(fleet, {
+    "policies/a.yaml": policy("a", rule("a", {}, { match: matching("Ingress") })),
+    "policies/b.yaml": celPolicy("b", "Deny", "", "services"),
+  });
+  fleet.commit("policies");
+  expect(await ada.ok(["release", "pos", ...ADA])).toContain(
+    "pos passes the policies: kyverno checked 2 distinct objects",
+  );
+});
