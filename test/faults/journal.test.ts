@@ -76,6 +76,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/build/content/files-above.ts": "temporary files",
   "cli/repositories/remote-repositories.ts": "temporary files",
   "cli/release/pull-chart.ts": "temporary files",
+  "cli/policies/policy-tool.ts": "temporary files",
   "cli/build/content/workspace.ts": "temporary files",
   "cli/hub-client.ts": "a request to the hub, which stores it before it answers",
   "cli/images/hub-images.ts": "an upload, which goes on where the hub's copy ends",
