@@ -43,11 +43,12 @@ interface SiteOption {
 export function addSecretInspectCommands(command: Command, context: CliContext): void {
   command
     .command("ls")
+    .argument("[NAME]", "only the variables with this name, or those of this bundle")
     .description("list the secret variables and their readers, without the values")
     .option("--site <id>", "all secrets that this site has ever had, and which of them are still in use")
     .addOption(outputOption())
-    .action(({ site, output }: SiteOption & OutputOption) =>
-      site === undefined ? listEntries(context, output) : listOfSite(context, site, output),
+    .action((only: string | undefined, { site, output }: SiteOption & OutputOption) =>
+      site === undefined ? listEntries(context, only, output) : listOfSite(context, site, only, output),
     );
   const get = command
     .command("get <bundle> <NAME>")
@@ -74,9 +75,23 @@ async function readFleet(context: CliContext, only?: string): Promise<Fleet> {
   return { folder, roots, file: await readValuesFile(folder, roots, ["HEAD"]), records, active };
 }
 
-async function listEntries(context: CliContext, output: OutputOption["output"]): Promise<void> {
+function named<T extends Variable>(variables: readonly T[], only: string | undefined): readonly T[] {
+  if (only === undefined) return variables;
+  const found = variables.filter((each) => [each.name, each.bundle, variableOf(each)].includes(only));
+  if (found.length > 0) return found;
+  throw new AppError("not-found", `no secret variable matches ${only}`, { fix: "leave the name out to list all" });
+}
+
+async function listEntries(
+  context: CliContext,
+  only: string | undefined,
+  output: OutputOption["output"],
+): Promise<void> {
   const { file, active } = await readFleet(context);
-  const entries = [...sitesByEntry(file, active)].toSorted(([a], [b]) => variableOf(a).localeCompare(variableOf(b)));
+  const wanted = new Set(named(file.entries, only));
+  const entries = [...sitesByEntry(file, active)]
+    .filter(([entry]) => wanted.has(entry))
+    .toSorted(([a], [b]) => variableOf(a).localeCompare(variableOf(b)));
   if (wantsData(output)) {
     const values = entries.map(([{ bundle, name, kind, setAt, knownTo = [] }, sites]) => ({
       bundle,
@@ -100,7 +115,12 @@ async function listEntries(context: CliContext, output: OutputOption["output"]):
   if (file.number > 0) context.print(`readers: ${Object.keys(file.readers).join(", ")}`);
 }
 
-async function listOfSite(context: CliContext, site: string, output: OutputOption["output"]): Promise<void> {
+async function listOfSite(
+  context: CliContext,
+  site: string,
+  only: string | undefined,
+  output: OutputOption["output"],
+): Promise<void> {
   const fleet = await readFleet(context);
   const { folder, file, records } = fleet;
   const history = [...records.filter(({ id }) => id === site), ...(await earlierRecords(folder, site))];
@@ -108,7 +128,7 @@ async function listOfSite(context: CliContext, site: string, output: OutputOptio
   const had = entriesInRecords(history);
   const known = await valuesOfSite(context, fleet, site, had);
   const opened = had.length === 0 ? [] : await sealerOf(context, file).openReadable(file.entries);
-  const values = exposureOf(site, { had, values: known }, file, opened, records);
+  const values = named(exposureOf(site, { had, values: known }, file, opened, records), only);
   const groups = [...new Set(history.flatMap((record) => Object.keys(record.groups)))].toSorted();
   if (wantsData(output)) return context.printData({ site, values, groups });
   const rows = values.map(({ bundle, name, stillAt }) => {

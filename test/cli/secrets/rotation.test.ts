@@ -83,6 +83,10 @@ test("a database and its client get the same random value, also at a later site"
   expect(["s-1", "s-2", "s-3"].map(ofDatabase)).toEqual([values()[0], values()[1], null]);
   expect(new Set(values()).size).toBe(3);
   expect(await ada.ok([...SET, "--random", "--dry-run"])).toContain("run this with --also db/PASSWORD");
+  for (const only of [["PASSWORD"], ["db"], ["db/PASSWORD", "--site", "s-1"]]) {
+    expect((await ada.ok(["get", "secret", ...only])).match(/\w*PASSWORD(?= {2})/g)).toEqual(["PASSWORD"]);
+  }
+  expect(await ada.refused(["get", "secret", "PIN"])).toContain("no secret variable matches PIN");
 });
 
 test("after a reverted rotation, the values that the sites run can be read, and signed again", async () => {
