@@ -48,10 +48,14 @@ function commandParts(path: string, command: Command): string[] {
   return [
     ...(name === undefined ? [] : [`### ${group} ${name}`]),
     `\`${usage}\``,
-    escaped(`${description.slice(0, 1).toUpperCase()}${description.slice(1)}.`),
+    wrapped(escaped(`${description.slice(0, 1).toUpperCase()}${description.slice(1)}.`)),
     `\`\`\`sh\n${(EXAMPLES[path] ?? []).join("\n")}\n\`\`\``,
     ...(options.length === 0 ? [] : [table(["Option", "Meaning"], options)]),
   ];
+}
+
+function wrapped(text: string): string {
+  return text.replaceAll(/(.{1,100})(?: |$)/g, "$1\n");
 }
 
 /** Markdown would take `<name>` for a tag. */

@@ -83,7 +83,7 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
     )
     .option(
       "--also <bundle[/NAME]>",
-      "give this variable the same value at each site, as for a database and its client; repeat it for several",
+      "give this variable the same value at each site, as for a database and its client (repeatable)",
       (variable: string, before: readonly string[] = []) => [...before, variable],
     )
     .option("--no-return", "after a leak: a site that has started with the new value refuses the older ones");
