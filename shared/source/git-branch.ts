@@ -200,9 +200,12 @@ export class GitBranch {
    */
   async #readFiles(commit: string, only?: readonly string[]): Promise<Files> {
     const files = new Map<string, string>();
+    // A small pack can name the same tree many thousand times, and each read inflates it again.
+    const trees = new Map<string, git.TreeEntry[]>();
     let entries = 0;
     const readFolder = async (oid: string, folder: readonly string[]): Promise<void> => {
-      const { tree } = await git.readTree({ fs: this.#asFiles, gitdir: ".", oid });
+      const tree = trees.get(oid) ?? (await git.readTree({ fs: this.#asFiles, gitdir: ".", oid })).tree;
+      trees.set(oid, tree);
       entries += tree.length;
       if (entries > MAX_ENTRIES) throw new AppError("too-large", `more than ${MAX_ENTRIES} files and folders`);
       if (folder.length > MAX_DEPTH) throw new AppError("too-large", `folders nest deeper than ${MAX_DEPTH} levels`);
