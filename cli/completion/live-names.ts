@@ -1,11 +1,8 @@
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import type { CliContext } from "../context.ts";
-import { listBundles } from "../git/bundle-history.ts";
-import { openRepository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
-import { listVersions } from "../inspect/versions.ts";
 import type { Candidate, NameKind } from "./complete-words.ts";
 
 /** The timeout is short, because a person has pressed the Tab key and is waiting. */
@@ -59,18 +56,8 @@ const SOURCES: Readonly<Record<NameKind, NameSource>> = {
   },
   batch: async (hub) =>
     (await hub.joins()).batches.map(({ name, until }) => ({ text: name, description: `until ${until}` })),
-  bundle: async (_hub, context) => {
-    const repository = await openRepository(context.repo());
-    return (await listBundles(repository)).map((text) => ({ text }));
-  },
-  version: async (_hub, context, { typed }) => {
-    const repository = await openRepository(context.repo());
-    const [name = "", version] = typed.split("@");
-    const bundles = (await listBundles(repository)).filter((each) => each.startsWith(name));
-    if (version === undefined && bundles.length > 1) return bundles.map((each) => ({ text: `${each}@` }));
-    const versions = await Promise.all(bundles.map((each) => listVersions(repository, each)));
-    return versions.flat().map((each) => ({ text: `${each.name}@${each.version}`, description: each.state }));
-  },
+  bundle: async (_hub, { repo }) => (await import("./repository-names.ts")).bundleNames(repo()),
+  version: async (_hub, { repo }, { typed }) => (await import("./repository-names.ts")).versionNames(repo(), typed),
 };
 
 /**
