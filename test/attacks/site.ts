@@ -30,6 +30,7 @@ import {
   signedRoot,
   signedSite,
 } from "../support/fleet.ts";
+import { GIT_CHILD } from "../support/git-child.ts";
 import { box } from "../support/secrets.ts";
 import { waitFor, waitUntil } from "../support/wait.ts";
 
@@ -276,7 +277,7 @@ export async function attackedSite(
           after: (ms, run) => clock.after(ms, run),
         },
         random: Math.random,
-        gitChild: join(import.meta.dirname, "../../shared/source/git-child.ts"),
+        gitChild: GIT_CHILD,
         kernelSaysSynced: async () => false,
       });
     },

@@ -78,27 +78,34 @@ export interface FleetFixture {
 }
 
 /** Has a signed root and a committed bundle. Nothing is built or published. */
-export async function fleetFixture(rootYaml = ROOT_YAML): Promise<FleetFixture> {
-  const base = await mkdtemp(join(tmpdir(), "skerry-fleet-"));
+export function fleetFixture(rootYaml = ROOT_YAML): Promise<FleetFixture> {
+  return copyOfFleet(rootYaml, () => makeFleet(rootYaml));
+}
+
+/**
+ * Hundreds of tests need a fleet, and making one starts dozens of processes. So all tests that ask
+ * for the same `name` get a copy of one fleet.
+ */
+export async function copyOfFleet(name: string, make: () => Promise<FleetFixture>): Promise<FleetFixture> {
   const templates = process.env["SKERRY_TEST_TEMPLATES"];
-  if (templates === undefined) return await makeFleet(base, rootYaml);
-  // Hundreds of tests need a fleet, and creating one starts thirty processes.
-  const template = join(templates, sha256Hex(Buffer.from(rootYaml)));
+  if (templates === undefined) return await make();
+  const template = join(templates, sha256Hex(Buffer.from(name)));
   if (!existsSync(template)) {
-    const made = await mkdtemp(join(templates, "making-"));
-    await makeFleet(made, rootYaml);
-    await rename(made, template).catch(async (error: unknown) => {
+    const made = await make();
+    await rename(made.base, template).catch(async (error: unknown) => {
       if (!existsSync(template)) throw error;
-      await rm(made, { recursive: true });
+      await made.remove();
     });
   }
+  const base = await mkdtemp(join(tmpdir(), "skerry-fleet-"));
   await cp(template, base, { recursive: true, preserveTimestamps: true });
   const fleet = fleetIn(base);
   fleet.git("remote", "set-url", "origin", fleet.origin);
   return fleet;
 }
 
-async function makeFleet(base: string, rootYaml: string): Promise<FleetFixture> {
+async function makeFleet(rootYaml: string): Promise<FleetFixture> {
+  const base = await mkdtemp(join(tmpdir(), "skerry-fleet-"));
   const origin = createRepository(base, "origin.git");
   const fleet = fleetIn(base);
   const { folder, git, skerry, write, commit } = fleet;

@@ -12,6 +12,7 @@ import { type Clock, noJournal } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { OPENED_AT, openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
+import { GIT_CHILD } from "../support/git-child.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { waitUntil } from "../support/wait.ts";
 
@@ -34,7 +35,7 @@ const world = {
   log: quiet,
   clock,
   random: Math.random,
-  gitChild: join(import.meta.dirname, "../../shared/source/git-child.ts"),
+  gitChild: GIT_CHILD,
   kernelSaysSynced: async () => false,
 };
 

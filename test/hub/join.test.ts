@@ -22,6 +22,7 @@ import { verifyOwnSiteRecord } from "../../shared/verify/site-record.ts";
 import { commitFiles, createRepository } from "../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../lab/git/server.ts";
 import { keys, line, signedFiles, signedRoot, signedSite } from "../support/fleet.ts";
+import { GIT_CHILD } from "../support/git-child.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { PATIENCE_MS, waitUntil } from "../support/wait.ts";
 
@@ -83,7 +84,7 @@ async function start(): Promise<void> {
     log: quiet,
     clock: systemClock,
     random: Math.random,
-    gitChild: join(import.meta.dirname, "../../shared/source/git-child.ts"),
+    gitChild: GIT_CHILD,
     assets: join(dir, "ui"),
   };
   const started = await runHub(config, environment, new AbortController().signal);

@@ -40,6 +40,7 @@ import {
   trustedRoot,
 } from "../support/fleet.ts";
 import { freePort } from "../support/free-port.ts";
+import { GIT_CHILD } from "../support/git-child.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { PATIENCE_MS, waitFor, waitUntil } from "../support/wait.ts";
 import { recordingServer } from "./alerts/recording-server.ts";
@@ -100,7 +101,7 @@ async function start(clock: Clock = systemClock): Promise<RunningHub> {
     log: quiet,
     clock,
     random: Math.random,
-    gitChild: join(import.meta.dirname, "../../shared/source/git-child.ts"),
+    gitChild: GIT_CHILD,
     assets: join(dir, "ui"),
   };
   const hub = await runHub(config, world, new AbortController().signal);

@@ -27,6 +27,7 @@ import { commitFiles, createRepository } from "../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../lab/git/server.ts";
 import { keys, signedFiles, signedRoot } from "../support/fleet.ts";
 import { freePort } from "../support/free-port.ts";
+import { GIT_CHILD } from "../support/git-child.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { waitFor } from "../support/wait.ts";
 import { Browser } from "./people/browser.ts";
@@ -85,9 +86,8 @@ afterEach(async () => {
 });
 
 async function start(): Promise<RunningHub | null> {
-  const gitChild = join(import.meta.dirname, "../../shared/source/git-child.ts");
   const parts = { journal: noJournal, log: quiet, clock: systemClock, random: Math.random };
-  return runHub(config, { ...parts, gitChild, assets: join(dir, "ui") }, new AbortController().signal);
+  return runHub(config, { ...parts, gitChild: GIT_CHILD, assets: join(dir, "ui") }, new AbortController().signal);
 }
 
 async function skerry(args: string[], env: Record<string, string>, readLine?: CliEnvironment["readLine"]) {

@@ -84,7 +84,9 @@ export async function exists(file: string): Promise<boolean> {
 async function build(recipe: Recipe, folder: string): Promise<void> {
   const cwd = path.join(GO_FOLDER, recipe.module);
   const unfinished = path.join(folder, `.${recipe.name}.${process.pid}`);
-  const flags = ["-trimpath", "-buildvcs=false", "-ldflags", `-s -w ${recipe.stamp}`];
+  // Inlining takes a third of the compiler's time. Only Kubernetes is busy enough to need it.
+  const compiler = recipe.module.startsWith("kubernetes-") ? "all=-dwarf=false" : "all=-dwarf=false -l";
+  const flags = ["-trimpath", "-buildvcs=false", "-gcflags", compiler, "-ldflags", `-s -w ${recipe.stamp}`];
   await mkdir(folder, { recursive: true });
   progress(`building ${recipe.name} of ${recipe.module}, once`);
   const begin = performance.now();
@@ -134,9 +136,12 @@ export function progress(line: string): void {
   process.stderr.write(`k8s: ${line}\n`);
 }
 
-/** A `go.work` file or vendor setting of the user must not change the sources. */
+/**
+ * A `go.work` file or vendor setting of the user must not change the sources. The compiler is
+ * faster when it collects garbage less often.
+ */
 function goEnvironment(): NodeJS.ProcessEnv {
-  return { ...process.env, CGO_ENABLED: "0", GOWORK: "off" };
+  return { ...process.env, CGO_ENABLED: "0", GOWORK: "off", GOGC: "400" };
 }
 
 async function go(args: string[], cwd: string): Promise<void> {

@@ -1,4 +1,4 @@
-import { startVitest, type Vitest } from "vitest/node";
+import type { Vitest } from "vitest/node";
 
 export interface Counts {
   passed: number;
@@ -10,6 +10,8 @@ const NO_NOTE = "something that it needs is missing or not enabled here, see doc
 
 /** Runs the tests of a configuration. Filters are parts of paths. No projects means all. */
 export async function runVitest(config: string, filters: readonly string[], projects: string[] = []): Promise<Counts> {
+  // Runners that need only `closeWith` should not load vitest.
+  const { startVitest } = await import("vitest/node");
   const vitest = await startVitest([...filters], { config, watch: false, project: projects });
   const counts = countsOf(vitest);
   await vitest.close();

@@ -139,7 +139,7 @@ describe("skerry-agent rbac", () => {
   it("prints deploy/agent-rbac.yaml", () => {
     const file = temporaryFile("1.json");
     writeFileSync(file, root.body);
-    const program = join(import.meta.dirname, "../../../agent/start.ts");
+    const program = join(import.meta.dirname, "../../../dist/skerry-agent.js");
     const out = execFileSync(process.execPath, [program, "rbac", "--root", file, "--bundles", "pos"]).toString();
     if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(DEPLOY, out);
     expect(out).toBe(readFileSync(DEPLOY, "utf8"));

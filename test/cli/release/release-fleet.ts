@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { type FleetFixture, fleetFixture, fleetIn, ROOT_YAML } from "../fleet-fixture.ts";
+import { copyOfFleet, type FleetFixture, fleetFixture, fleetIn, ROOT_YAML } from "../fleet-fixture.ts";
 
 /** Ada can sign everything alone. */
 export const ONE_SIGNER = ROOT_YAML.replaceAll("threshold: 2", "threshold: 1");
@@ -24,9 +24,29 @@ export interface ReleaseFleet extends FleetFixture {
 }
 
 /** With `main` at origin, and root.yaml in the repository. */
-export async function releaseFleet(rootYaml = ONE_SIGNER): Promise<ReleaseFleet> {
-  const fleet = await fleetFixture(rootYaml);
+export function releaseFleet(rootYaml = ONE_SIGNER): Promise<ReleaseFleet> {
+  return preparedFleet(rootYaml, "unchanged", async () => {});
+}
+
+/** The same fleet after more steps. Tests with the same root and `name` get copies of one result. */
+export async function preparedFleet(
+  rootYaml: string,
+  name: string,
+  prepare: (fleet: ReleaseFleet) => Promise<void>,
+): Promise<ReleaseFleet> {
+  const fleet = await copyOfFleet(`${name}\n${rootYaml}`, async () => {
+    const made = await makeReleaseFleet(rootYaml);
+    await prepare(made);
+    return made;
+  });
   onTestFinished(() => fleet.remove());
+  // The index still has the inodes of the original files.
+  fleet.git("update-index", "--refresh");
+  return extend(fleet, fleet.origin);
+}
+
+async function makeReleaseFleet(rootYaml: string): Promise<ReleaseFleet> {
+  const fleet = await fleetFixture(rootYaml);
   await fleet.write("root.yaml", `# Ask Ada before you change this.\n${rootYaml.replaceAll(/\w+\.pub/g, "../$&")}`);
   fleet.commit("the draft of the root");
   fleet.git("push", "--quiet", "--set-upstream", "origin", "main");

@@ -14,7 +14,7 @@ import { rollingHub } from "../../hub/http/hub.ts";
 import { siteJoins } from "../../hub/http/joins.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { BUNDLE_YAML } from "../fleet-fixture.ts";
-import { ADA, ONE_SIGNER, type ReleaseFleet, releaseFleet } from "../release/release-fleet.ts";
+import { ADA, ONE_SIGNER, preparedFleet, type ReleaseFleet } from "../release/release-fleet.ts";
 
 const REGIONS = { "s-1": "south", "s-2": "south", "s-3": "north" };
 export const SET = ["secret", "set", "pos", "DB_PASSWORD"];
@@ -63,9 +63,7 @@ export function operator(fleet: ReleaseFleet, name: string, env: Record<string, 
   };
 }
 
-/** Three published sites with box keys, and a bundle that declares DB_PASSWORD. */
-export async function secretFleet(rootYaml = ONE_SIGNER, keys = [ADA]) {
-  const fleet = await releaseFleet(rootYaml);
+async function addSitesWithBoxes(fleet: ReleaseFleet, keys: readonly string[][]): Promise<void> {
   const [reportKeys] = readFileSync(join(fleet.base, "site.yaml"), "utf8").match(/^reportKeys.*/m) ?? [];
   for (const [id, region] of Object.entries(REGIONS)) {
     const box = boxOf(id).recipient;
@@ -79,6 +77,11 @@ export async function secretFleet(rootYaml = ONE_SIGNER, keys = [ADA]) {
   fleet.commit("sites");
   fleet.git("push", "--quiet");
   await fleet.ok("publish");
+}
+
+/** Three published sites with box keys, and a bundle that declares DB_PASSWORD. */
+export async function secretFleet(rootYaml = ONE_SIGNER, keys = [ADA]) {
+  const fleet = await preparedFleet(rootYaml, `secrets ${keys.join()}`, (made) => addSitesWithBoxes(made, keys));
   const recordOf = (site: string) =>
     JSON.parse(fleet.pushed(recordBranch(sha256Hex(site)), `sites/${site}.json`)) as SiteRecord;
   /** What a box key finds in the published record of a site. */

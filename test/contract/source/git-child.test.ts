@@ -16,6 +16,8 @@ import { formatError } from "../../../shared/errors.ts";
 import { type GitSourceOptions, gitSource } from "../../../shared/source/git.ts";
 import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../../lab/git/server.ts";
+import { GIT_CHILD } from "../../support/git-child.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 
 let root: string;
 let repository: string;
@@ -41,7 +43,7 @@ const open = (options: Partial<GitSourceOptions> = {}) => {
   const source = gitSource({
     url: `${server.url}/fleet.git`,
     dir: join(root, "objects"),
-    child: join(import.meta.dirname, "../../../shared/source/git-child.ts"),
+    child: GIT_CHILD,
     ...options,
   });
   sources.push(source);
@@ -80,7 +82,7 @@ test("an oversized object stops the child process only, and the next call works"
     tree=$(printf '100644 blob %s\\tbundle.json\\n' "$blob" | git mktree)
     git update-ref refs/heads/bundles/pos "$(git -c user.name=a -c user.email=b commit-tree -m bomb "$tree")"`;
   execFileSync("sh", ["-ec", commit], { cwd: repository });
-  const source = open({ memoryMb: 128 });
+  const source = open({ memoryMb: 128, idleTimeoutMs: PATIENCE_MS });
   const heads = await source.heads();
   const before = process.memoryUsage.rss();
   await expect(source.versions(heads.get("bundles/pos") ?? "")).rejects.toMatchObject({ code: "too-large" });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { gitSource } from "../../../shared/source/git.ts";
 import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { startGitServer } from "../../lab/git/server.ts";
+import { GIT_CHILD } from "../../support/git-child.ts";
 import { sourceSuite } from "./suite.ts";
 
 sourceSuite("git over HTTP", async () => {
@@ -13,7 +14,7 @@ sourceSuite("git over HTTP", async () => {
   const source = gitSource({
     url: `${server.url}/fleet.git`,
     dir: join(root, "objects"),
-    child: join(import.meta.dirname, "../../../shared/source/git-child.ts"),
+    child: GIT_CHILD,
   });
   const { faults } = server;
   return {

@@ -20,10 +20,10 @@ import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../../lab/git/server.ts";
 import { keys, signedFiles, signedRoot, trustedRoot } from "../../support/fleet.ts";
 import { freePort } from "../../support/free-port.ts";
+import { GIT_CHILD } from "../../support/git-child.ts";
 import { PATIENCE_MS } from "../../support/wait.ts";
 
 const ROOT = signedRoot();
-const GIT_CHILD = join(import.meta.dirname, "../../../shared/source/git-child.ts");
 
 let dir: string;
 let git: GitServer;

@@ -12,7 +12,7 @@ import { FakeClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 
-const MAIN = join(import.meta.dirname, "../../../hub/main.ts");
+const MAIN = join(import.meta.dirname, "../../../dist/skerry-hub.js");
 
 function hubOf() {
   const config = temporaryFile("hub.yaml");

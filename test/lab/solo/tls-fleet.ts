@@ -25,6 +25,7 @@ import {
   signedSite,
 } from "../../support/fleet.ts";
 import { freePort } from "../../support/free-port.ts";
+import { GIT_CHILD } from "../../support/git-child.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { box } from "../../support/secrets.ts";
 import type { Undo } from "../demo/undo.ts";
@@ -55,8 +56,6 @@ export interface TlsFleet {
   /** What the site shows of the version that runs; null before the first one. */
   greeting(): Promise<string | null>;
 }
-
-const GIT_CHILD = join(import.meta.dirname, "../../../shared/source/git-child.ts");
 
 /** `clock`: of hub and site. `lease`: of the hub. */
 export async function tlsFleet(

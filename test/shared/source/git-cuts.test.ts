@@ -8,8 +8,9 @@ import { AppError } from "../../../shared/errors.ts";
 import type { gitSource } from "../../../shared/source/git.ts";
 import { openLine } from "../../lab/git/line.ts";
 import { commitFiles } from "../../lab/git/repository.ts";
+import { GIT_CHILD } from "../../support/git-child.ts";
 import { waitFor } from "../../support/wait.ts";
-import { CHILD, gitLab } from "./git-lab.ts";
+import { gitLab } from "./git-lab.ts";
 
 const lineLab = async () => {
   const lab = await gitLab();
@@ -59,7 +60,7 @@ const fetching = async () => {
   const lab = await lineLab();
   commitFiles(lab.repository, "bundles/pos", { "bundle.json": "whole", "files/a": randomBytes(300_000) }, "1");
   const child = join(lab.root, "child.ts");
-  writeFileSync(child, `import ${JSON.stringify(CHILD)};\n`);
+  writeFileSync(child, `import ${JSON.stringify(GIT_CHILD)};\n`);
   lab.line.pace(100_000);
   const incoming = join(lab.dir, "bundles+pos/incoming.pack");
   const begun = () => waitFor(() => expect(statSync(incoming).size).toBeGreaterThan(0));
@@ -80,7 +81,7 @@ test("the child is killed during a fetch", async () => {
 
 test("the parent is killed during a fetch: its child ends, and the next start works", async () => {
   const { child, begun, line, url, dir, source: open } = await fetching();
-  const script = `import { gitSource } from ${JSON.stringify(join(CHILD, "../git.ts"))};
+  const script = `import { gitSource } from ${JSON.stringify(join(import.meta.dirname, "../../../shared/source/git.ts"))};
     const source = gitSource(${JSON.stringify({ url, dir, child })});
     await source.versions((await source.heads()).get("bundles/pos"));`;
   const parent: ChildProcess = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: "ignore" });

@@ -6,8 +6,7 @@ import { onTestFinished } from "vitest";
 import { type GitSourceOptions, gitSource } from "../../../shared/source/git.ts";
 import { createRepository } from "../../lab/git/repository.ts";
 import { type GitServerOptions, startGitServer } from "../../lab/git/server.ts";
-
-export const CHILD = join(import.meta.dirname, "../../../shared/source/git-child.ts");
+import { GIT_CHILD } from "../../support/git-child.ts";
 
 export async function gitLab(options: Partial<GitServerOptions> = {}) {
   const root = await mkdtemp(join(tmpdir(), "skerry-git-"));
@@ -29,7 +28,7 @@ export async function gitLab(options: Partial<GitServerOptions> = {}) {
 }
 
 export function sourceOf(options: Omit<GitSourceOptions, "child">) {
-  const source = gitSource({ child: CHILD, ...options });
+  const source = gitSource({ child: GIT_CHILD, ...options });
   onTestFinished(() => source.close());
   return source;
 }
