@@ -138,7 +138,7 @@ export function faultsOf(story: StoryContext): Record<Fault, readonly [number, (
       8,
       () => {
         const { clock } = random.pick(sites);
-        clock.offset = random.between(-40, 40) * DAY;
+        clock.offset = random.integer(-40 * DAY, 40 * DAY);
         clock.synced = false;
         long(MINUTE, 20 * MINUTE, () => {
           clock.offset = 0;
@@ -204,6 +204,19 @@ export function faultsOf(story: StoryContext): Record<Fault, readonly [number, (
       },
     ],
   };
+}
+
+/**
+ * Sites lose their sources, and later the hub. The sources return first, after the last set has
+ * expired in a story of weeks. Independent faults hardly ever come in this order.
+ */
+export function strandSites({ context: { queue, random, stretch }, sites }: StoryContext): void {
+  for (const site of sites.filter(() => random.chance(0.5))) {
+    site.cutOff(true);
+    queue.after(10_000 * stretch, () => site.darken(true));
+    queue.after(8 * MINUTE * stretch, () => site.cutOff(false));
+    queue.after(9 * MINUTE * stretch, () => site.darken(false));
+  }
 }
 
 /** Ends all faults. Sites and hubs come back. */

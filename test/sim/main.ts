@@ -24,8 +24,6 @@ export async function main(args: string[]): Promise<void> {
   leaveOutSignatures();
   const within = Number(values.planted);
   const planted = values.plant === undefined || within > 0 ? undefined : plant(values.plant);
-  const often = planted?.often;
-  const weeks = values.weeks ?? planted?.weeks;
   const first = Number(values.seed ?? 1);
   const count = values.seed === undefined ? Number(values.seeds) : 1;
   const sites = values.sites === undefined ? undefined : Number(values.sites);
@@ -33,14 +31,15 @@ export async function main(args: string[]): Promise<void> {
   let events = 0;
   let seconds = 0;
   for (let seed = first; seed < first + count; seed += 1) {
+    const story = { seed, sites, ...(planted && conditionsFor(planted)), ...(values.weeks && { weeks: true }) };
     const began = process.cpuUsage();
-    const outcome = await simulate({ seed, sites, weeks, often });
+    const outcome = await simulate(story);
     seconds += secondsSince(began);
     events += outcome.events;
-    const isSame = !values.twice || (await simulate({ seed, sites, weeks, often })).digest === outcome.digest;
+    const isSame = !values.twice || (await simulate(story)).digest === outcome.digest;
     if (!isSame) process.stdout.write(`seed ${seed} does not replay\n`);
     counts[outcome.violation === null && isSame ? "passed" : "failed"] += 1;
-    if (outcome.violation !== null) await show({ seed, sites, weeks, often }, outcome, planted);
+    if (outcome.violation !== null) await show(story, outcome, planted);
   }
   const began = process.cpuUsage();
   await runEmptyEvents(events, BARE_WAITING);
@@ -56,6 +55,11 @@ export async function main(args: string[]): Promise<void> {
     counts[found.isFound ? "passed" : "failed"] += 1;
   }
   closeWith(counts);
+}
+
+/** A story of weeks is many times as slow, so only the bugs that need such stories get them. */
+function conditionsFor({ often, rollout, weeks = false }: PlantedBug): Omit<SimulationOptions, "seed"> {
+  return { often, rollout, weeks };
 }
 
 /** Plants the bug in all stories. */
@@ -80,7 +84,7 @@ async function hunt(
   try {
     while (found.length === 0 ? seed < within : seed < count) {
       seed += 1;
-      const { violation } = await simulate({ seed, often: planted.often, weeks: planted.weeks });
+      const { violation } = await simulate({ seed, ...conditionsFor(planted) });
       const words = violation?.message.slice(0, 200) ?? "";
       if (violation !== null && planted.breaks.includes(violation.invariant)) found.push({ seed, words });
       else if (violation !== null) others.add(words);

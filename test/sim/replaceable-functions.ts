@@ -7,7 +7,7 @@ import type { Functions } from "./replace-functions.ts";
 export const REPLACEABLE: Functions = {
   "agent/hold/maintenance-hold.ts": ["remainingMs"],
   "agent/hub-link/report.ts": ["withProblem"],
-  "agent/target/bundle-state.ts": ["startUpdate"],
+  "agent/target/bundle-state.ts": ["giveUp"],
   "agent/target/start-checks.ts": ["firstBlocker"],
   "agent/target/desired-state.ts": ["fromAssignment"],
   "hub/assignments/assignment-sets.ts": ["changedSets"],

@@ -34,8 +34,10 @@ export interface SimulationOptions {
   weeks?: boolean | undefined;
   /** Faults that do not happen. */
   without?: ReadonlySet<string>;
-  /** Faults that happen more often. */
+  /** Faults and requests that happen more often. */
   often?: readonly string[] | undefined;
+  /** Settings that all rollout files have. */
+  rollout?: Readonly<Record<string, unknown>> | undefined;
   traced?: boolean;
 }
 
@@ -63,12 +65,13 @@ const siteKeys: PrivateKey[] = [];
 
 /** Plays one story to its end, or to the first violation. */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
-  const { seed, traced = false, without = new Set(), often = [] } = options;
+  const { seed, traced = false, without = new Set(), often = [], rollout = {} } = options;
   const random = new Random(seed);
   const queue = new EventQueue(NOW);
   const trace = new Trace(() => queue.now - NOW, traced);
   const now = () => queue.now;
-  const stretch = (options.weeks ?? random.chance(0.1)) ? WEEKS : 1;
+  const isLongByChance = random.chance(0.1);
+  const stretch = (options.weeks ?? isLongByChance) ? WEEKS : 1;
   const gone = new Set<string>();
   const machine = {
     boot: "boot-1",
@@ -92,7 +95,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   };
   const count = options.sites ?? random.integer(3, stretch === 1 ? 24 : 8);
   for (let index = 0; index < count; index += 1) addSite();
-  const settings = { without, often, requestCount: 0 };
+  const settings = { without, often, rollout, requestCount: 0 };
   const story = new Story({ context, hosts, backups, repository, versions, sites, addSite, ...settings });
   let faults: unknown = null;
   const onFault = (error: unknown) => {

@@ -16,6 +16,8 @@ export interface StoryContext {
   addSite(): SimSite;
   without: ReadonlySet<string>;
   often: readonly string[];
+  /** All rollout files have these settings. */
+  rollout: Readonly<Record<string, unknown>>;
   /** Number of requests so far, which makes their reasons unique. */
   requestCount: number;
 }

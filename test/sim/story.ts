@@ -1,6 +1,7 @@
-import { endFaults, faultsOf } from "./faults.ts";
+import { VERBS, type Verb } from "../../shared/run-verbs.ts";
+import { endFaults, faultsOf, strandSites } from "./faults.ts";
 import { Authors } from "./people/authors.ts";
-import { actAsOperators, resumeAfterRestore } from "./people/operators.ts";
+import { actAsOperators, askFor, resumeAfterRestore } from "./people/operators.ts";
 import { MINUTE, type StoryContext } from "./story-context.ts";
 
 /** Faults in `often` happen this many times as often. */
@@ -25,8 +26,11 @@ export class Story {
   begin(): void {
     const { context, often, without } = this.story;
     this.authors.begin();
+    if (often.includes("sites-stranded")) strandSites(this.story);
     this.every(4 * MINUTE, () => this.authors.write());
     this.every(2 * MINUTE, () => actAsOperators(this.story));
+    for (const verb of Object.keys(VERBS) as Verb[])
+      if (often.includes(verb)) this.every(MINUTE / 2, () => askFor(this.story, verb));
     for (const [name, [minutes, fault]] of Object.entries(faultsOf(this.story))) {
       const isOften = often.includes(name);
       if (!without.has(name) && context.random.chance(isOften ? 1 : 0.7))

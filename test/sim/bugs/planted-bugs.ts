@@ -1,3 +1,4 @@
+import type { Verb } from "../../../shared/run-verbs.ts";
 import type { Invariant } from "../checks/invariants.ts";
 import type { Fault } from "../faults.ts";
 import { HUB_BUGS } from "./hub-bugs.ts";
@@ -10,8 +11,10 @@ export interface PlantedBug {
   name: string;
   /** One of these must fail. */
   breaks: readonly Invariant[];
-  /** Faults that happen more often in its stories, because the bug needs them. */
-  often?: readonly Fault[];
+  /** Faults, requests and kinds of versions that the bug needs. Its stories have more of them. */
+  often?: readonly (Fault | Verb | "sites-stranded" | "bad-version" | "floor")[];
+  /** Settings that all rollout files have in its stories, because the bug needs them. */
+  rollout?: Readonly<Record<string, unknown>>;
   /** Only stories that last for weeks show the bug. */
   weeks?: boolean;
   /** By `module function`. */

@@ -7,6 +7,7 @@ import type * as eligible from "../../../hub/common/waves/eligibility.ts";
 import type * as admissionOf from "../../../hub/rollout/admission.ts";
 import type * as desiredOf from "../../../hub/rollout/desired-version.ts";
 import type * as verifyAssignment from "../../../shared/verify/assignment.ts";
+import { AT_ONCE } from "../people/rollout-files.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 /** Bugs in what sites are assigned, and start. */
@@ -40,6 +41,8 @@ export const SITE_BUGS: readonly PlantedBug[] = [
   {
     name: "hub and sites ignore floors",
     breaks: ["floor"],
+    often: ["floor"],
+    rollout: AT_ONCE,
     functions: {
       "hub/common/waves/eligibility.ts ineligibleReason":
         (real: typeof eligible.ineligibleReason): typeof eligible.ineligibleReason =>
@@ -58,8 +61,9 @@ export const SITE_BUGS: readonly PlantedBug[] = [
   {
     name: "a site starts an expired assignment",
     breaks: ["lapsed"],
+    rollout: AT_ONCE,
     weeks: true,
-    often: ["site-dark", "sources-away"],
+    often: ["sites-stranded"],
     functions: {
       "agent/target/start-checks.ts firstBlocker":
         (real: typeof mayStart.firstBlocker): typeof mayStart.firstBlocker =>
@@ -79,7 +83,9 @@ export const SITE_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "the hub does not end assignments of a stopped run",
-    breaks: ["withdrawn"],
+    breaks: ["withdrawn", "stopped"],
+    often: ["abort", "sources-away"],
+    rollout: AT_ONCE,
     functions: {
       "hub/rollout/desired-version.ts desiredVersion":
         (real: typeof desiredOf.desiredVersion): typeof desiredOf.desiredVersion =>
@@ -92,9 +98,11 @@ export const SITE_BUGS: readonly PlantedBug[] = [
   {
     name: "a site forgets its retry",
     breaks: ["retryOnce"],
+    often: ["bad-version", "retry"],
+    rollout: AT_ONCE,
     functions: {
-      "agent/target/bundle-state.ts startUpdate":
-        (real: typeof holdOf.startUpdate): typeof holdOf.startUpdate =>
+      "agent/target/bundle-state.ts giveUp":
+        (real: typeof holdOf.giveUp): typeof holdOf.giveUp =>
         (...args) => {
           const hold: BundleState = real(...args);
           return { ...hold, failed: hold.failed.map((entry) => ({ ...entry, retried: "another run" })) };
@@ -127,6 +135,7 @@ export const SITE_BUGS: readonly PlantedBug[] = [
   {
     name: "a hold has no time limit",
     breaks: ["held"],
+    rollout: AT_ONCE,
     often: ["site-held"],
     functions: {
       "agent/hold/maintenance-hold.ts remainingMs": (): typeof heldOf.remainingMs => (held) =>

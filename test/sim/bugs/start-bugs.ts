@@ -10,7 +10,15 @@ import type * as verbOf from "../../../hub/rollout/verb-rules.ts";
 import type * as windowOf from "../../../hub/rollout/windows.ts";
 import type * as reportOf from "../../../shared/messages/report.ts";
 import type * as userRoles from "../../../shared/user-roles.ts";
+import { AT_ONCE, WITH_WINDOWS } from "../people/rollout-files.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
+
+const WITH_APPROVALS = {
+  waves: [
+    { name: "canary", take: 1, approve: 1 },
+    { name: "rest", approve: 1 },
+  ],
+};
 
 /** Bugs in what else a run waits for: files, people, other runs, windows. */
 export const START_BUGS: readonly PlantedBug[] = [
@@ -24,6 +32,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "a wave opens with one approval too few",
     breaks: ["approved"],
+    rollout: WITH_APPROVALS,
     functions: {
       "hub/rollout/approvals.ts missingApproval":
         (real: typeof approvalOf.missingApproval): typeof approvalOf.missingApproval =>
@@ -36,6 +45,8 @@ export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "the person who started a run may approve it",
     breaks: ["approved"],
+    often: ["approve"],
+    rollout: WITH_APPROVALS,
     functions: {
       "hub/rollout/verb-rules.ts refusalReason":
         (real: typeof verbOf.refusalReason): typeof verbOf.refusalReason =>
@@ -48,6 +59,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "every role may approve",
     breaks: ["approved"],
+    rollout: WITH_APPROVALS,
     functions: { "shared/user-roles.ts isPermitted": (): typeof userRoles.isPermitted => () => true },
   },
   {
@@ -63,6 +75,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "rollouts do not wait for the soak in `after`",
     breaks: ["after"],
+    rollout: AT_ONCE,
     functions: {
       "hub/rollout/blockers.ts blockers":
         (real: typeof blockerOf.blockers): typeof blockerOf.blockers =>
@@ -83,6 +96,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "windows are ignored",
     breaks: ["window"],
+    rollout: WITH_WINDOWS,
     functions: {
       "hub/rollout/windows.ts windowsAt":
         (real: typeof windowOf.windowsAt): typeof windowOf.windowsAt =>
@@ -93,6 +107,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "windows use the wrong time zone",
     breaks: ["window"],
+    rollout: WITH_WINDOWS,
     functions: {
       "hub/rollout/windows.ts windowsAt":
         (real: typeof windowOf.windowsAt): typeof windowOf.windowsAt =>
@@ -154,6 +169,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "the first wave does not wait for sites to be ready",
     breaks: ["ready"],
+    rollout: { prepare: { ready: "100%" } },
     functions: {
       "hub/rollout/gates/ready-gate.ts readyGate":
         (real: typeof prepareOf.readyGate): typeof prepareOf.readyGate =>
@@ -166,6 +182,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "sites count as ready without an answer",
     breaks: ["ready"],
+    rollout: { prepare: { ready: "100%" } },
     functions: {
       "hub/rollout/sites/readiness.ts isReady": (): typeof ready.isReady => () => true,
       "hub/rollout/sites/readiness.ts readiness": (): typeof ready.readiness => () => ({

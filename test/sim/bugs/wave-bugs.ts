@@ -5,6 +5,7 @@ import type * as gateOf from "../../../hub/rollout/gates/wave-gate.ts";
 import type * as pace from "../../../hub/rollout/pace.ts";
 import type * as evidence from "../../../hub/rollout/sites/evidence.ts";
 import type * as wake from "../../../hub/rollout/sites/site-next-check.ts";
+import { AT_ONCE, WITH_WINDOWS } from "../people/rollout-files.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 type Waiting = Extract<ReturnType<typeof gateOf.waveGate>, { kind: "wait" }>["because"];
@@ -32,10 +33,16 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     (because) => because.kind === "moving" && because.healthy === because.needed - 1,
   ),
   passesAtOnce("a wave passes without its soak", ({ kind }) => kind === "soaking"),
-  passesAtOnce("a wave passes without a quorum", ({ kind }) => kind === "quorum"),
+  {
+    ...passesAtOnce("a wave passes without a quorum", ({ kind }) => kind === "quorum"),
+    often: ["site-dark"],
+    rollout: { quorum: "100%" },
+  },
   {
     name: "failures in earlier waves are ignored",
     breaks: ["gate"],
+    often: ["bad-version"],
+    rollout: { ...AT_ONCE, waves: [{ name: "early", take: "50%", success: "34%" }, ...AT_ONCE.waves] },
     functions: {
       "hub/rollout/gates/wave-gate.ts tooManyFailures": (): typeof gateOf.tooManyFailures => () => null,
     },
@@ -43,6 +50,8 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
   {
     name: "reports from before the assignment count",
     breaks: ["gate", "withdrawn", "stopped", "evidence"],
+    often: ["start", "site-dark"],
+    rollout: AT_ONCE,
     functions: {
       "hub/rollout/sites/evidence.ts hasAcknowledged": (): typeof evidence.hasAcknowledged => () => true,
     },
@@ -50,6 +59,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
   {
     name: "one site more than the pace allows is updating",
     breaks: ["concurrent"],
+    rollout: { pace: { concurrent: 1 } },
     functions: {
       "hub/rollout/pace.ts freeSlots":
         (real: typeof pace.freeSlots): typeof pace.freeSlots =>
@@ -60,13 +70,16 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
   {
     name: "assignments of the last minute are not counted",
     breaks: ["perMinute"],
+    rollout: { pace: { perMinute: 1 } },
     functions: {
       "hub/rollout/pace.ts recordAssignments": (): typeof pace.recordAssignments => (run) => run,
     },
   },
   {
     name: "a paused run assigns versions",
-    breaks: ["stopped"],
+    breaks: ["stopped", "withdrawn"],
+    often: ["pause"],
+    rollout: { ...AT_ONCE, ...WITH_WINDOWS },
     functions: {
       "hub/rollout/admission.ts admission":
         (real: typeof admissionOf.admission): typeof admissionOf.admission =>
@@ -77,6 +90,8 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
   {
     name: "assignments are not withdrawn",
     breaks: ["withdrawn"],
+    often: ["pause", "site-dark"],
+    rollout: AT_ONCE,
     functions: {
       "hub/rollout/desired-version.ts desiredVersion":
         (real: typeof desiredOf.desiredVersion): typeof desiredOf.desiredVersion =>

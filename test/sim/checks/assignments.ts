@@ -62,7 +62,9 @@ export function checkAssigned(
   // A site that still runs a reverted version goes back whenever no run admits it.
   const item = checker.heard.get(site)?.report?.body.items.find((reported) => reported.bundle === bundle);
   const runsIt = item?.digest === shortenDigest(run.target.digest) && item.values === run.target.values;
-  const isWithdrawn = checker.runs.get(was?.run ?? "")?.phase.kind === "paused";
+  const holder = checker.runs.get(was?.run ?? "");
+  const isWithdrawn =
+    holder?.phase.kind === "paused" || holder?.revert !== undefined || holder?.sites.get(site)?.outcome === "deferred";
   if (!(isBack && runsIt && isWithdrawn)) checkTakenOver(checker, site, was, run);
   if (checker.heard.get(site)?.report?.body.held !== undefined)
     checker.fail("held", `${site} is assigned ${what} by ${id} while it is held`, about);
@@ -83,6 +85,8 @@ export function checkWithdrawn(checker: Facts): void {
       if (run === undefined || assignsVersions(run)) continue;
       const report = checker.heard.get(site)?.report?.body;
       const item = report?.items.find((reported) => reported.bundle === bundle);
+      // An empty machine gets what its site had committed, whatever has become of the run.
+      if (item === undefined && checker.committedBy.has(`${site} ${shortenDigest(digest)}`)) continue;
       const isOver = run.phase.kind === "aborted" || run.phase.kind === "superseded";
       const isElse = item !== undefined && item.digest !== shortenDigest(digest);
       // The site ran this by its last report. It may have moved on since, which the hub learns when

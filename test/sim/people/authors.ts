@@ -64,6 +64,8 @@ export class Authors {
   private publish(bundle: string): void {
     const { context, versions, repository } = this.story;
     const version = randomVersion(context.random, bundle, this.versionsOf(bundle).length + 1, context.queue.now);
+    if (this.story.often.includes("bad-version")) Object.assign(version, { badAt: 30, bad: ["broken"] });
+    if (this.story.often.includes("floor")) version.floor = version.pair;
     versions.set(version.digest, version);
     repository.publish(version);
   }
@@ -72,7 +74,7 @@ export class Authors {
     const versions = this.versionsOf(ROLLOUTS[name].bundle);
     const version = versions[(seq ?? versions.length) - 1]?.version ?? "1.1.0";
     const { random, stretch } = this.story.context;
-    const file = randomRollout(random, name, version, { behind, stretch });
+    const file = { ...randomRollout(random, name, version, { behind, stretch }), ...this.story.rollout };
     this.files.set(name, file);
     this.commit(name, JSON.stringify(file));
   }

@@ -15,6 +15,21 @@ export function actAsOperators(story: StoryContext): void {
   for (let left = random.chance(0.25) ? random.integer(2, 3) : 1; left > 0; left -= 1) look(story);
 }
 
+/** Sends this request for one of the last runs that allow it. */
+export function askFor(story: StoryContext, verb: Verb): void {
+  const { hosts, context } = story;
+  const runs =
+    hosts.leading?.hub
+      ?.read()
+      .runs.slice(-4)
+      .filter(({ run }) => allows(run, verb)) ?? [];
+  if (runs.length > 0) ask(story, context.random.pick(PEOPLE), requestOf(story, context.random.pick(runs), verb));
+}
+
+function allows({ phase }: RunSnapshot["run"], verb: Verb): boolean {
+  return (VERBS[verb] as readonly string[]).includes(phase.kind);
+}
+
 /** People decide by what they see. The run may have changed when the request arrives. */
 function look(story: StoryContext): void {
   const { hosts, context } = story;
@@ -53,9 +68,7 @@ export function pauseAndRevert(story: StoryContext): void {
 function drawVerb({ context }: StoryContext, { run, status }: RunSnapshot): Verb | null {
   const { random } = context;
   if (status.kind === "approval" && random.chance(0.8)) return "approve";
-  const legal = (Object.keys(VERBS) as Verb[]).filter((verb) =>
-    (VERBS[verb] as readonly string[]).includes(run.phase.kind),
-  );
+  const legal = (Object.keys(VERBS) as Verb[]).filter((verb) => allows(run, verb));
   return legal.length === 0 ? null : random.pick([...legal, ...legal.filter((verb) => !HARD.has(verb))]);
 }
 

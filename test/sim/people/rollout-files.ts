@@ -9,6 +9,16 @@ export const ROLLOUTS = {
 } as const;
 export type RolloutName = keyof typeof ROLLOUTS;
 
+/** With these settings, all sites get a version at once, and the run completes easily. */
+export const AT_ONCE = {
+  waves: [{ name: "rest", success: "34%" }],
+  quorum: "10%",
+  pace: undefined,
+  prepare: undefined,
+  windows: undefined,
+};
+export const WITH_WINDOWS = { windows: [{ cron: "*/20 * * * *", for: "10m", zone: "site" }] };
+
 /** A valid rollout file as JSON, which is YAML too. `behind`: it waits for another rollout. */
 export function randomRollout(
   random: Random,

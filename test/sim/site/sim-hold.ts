@@ -51,12 +51,10 @@ export class SimHold {
     const { now } = this.context.queue;
     this.takeBack(by);
     // The agent may have seen the end of a request with a time limit, and then starts a new hold.
-    // An agent that is down sees no break.
+    if (this.requests.every((ask) => ask.forMs !== null)) this.resetShortest();
+    // Only an agent that runs is certain to see the break.
     const { startedAt } = this;
-    if (startedAt !== null) {
-      if (this.requests.every((ask) => ask.forMs !== null)) this.resetShortest();
-      if (this.requests.every((ask) => this.isSurelyOver(ask, startedAt))) this.resetLongest();
-    }
+    if (startedAt !== null && this.requests.every((ask) => this.isSurelyOver(ask, startedAt))) this.resetLongest();
     this.requestCount += 1;
     this.requests.push({
       by,
@@ -73,6 +71,9 @@ export class SimHold {
     this.requests = this.requests.filter((ask) => by !== null && ask.by !== by);
     if (this.requests.length === before) return;
     if (this.startedAt !== null && this.requests.length === 0) this.reset();
+    // An agent that starts reads its files before it sees a new Lease, so it may see a break.
+    const isLeaseUnseen = this.startedAt === null || !this.leaseSeen;
+    if (isLeaseUnseen && this.requests.every((ask) => ask.by === "lease")) this.resetShortest();
     this.look();
   }
 

@@ -231,7 +231,11 @@ export class SimSite {
         store: context.checker.atSites.watchStore(this.id, cache),
         clock,
         journal: noJournal,
-        log: quiet,
+        // The agent logs unexpected errors and continues. Here they fail the story.
+        log: {
+          ...quiet,
+          error: (fields, words) => context.checker.fail("noFault", `${words}: ${JSON.stringify(fields)}`, [this.id]),
+        },
         sender: { fleet: FLEET, site: this.id, key: options.key, format: "plain" },
         boot,
         agent: options.agent,
@@ -304,6 +308,8 @@ export class SimSite {
     const time = this.time();
     const { marksKnown: versionMarksKnown } = process;
     const maintenanceHold = process.holding.update();
+    if (process.holding.message() !== null && this.hold.isOver(holdAtMost(cache, this.options.versions)))
+      context.checker.fail("held", `${this.id} reports a hold for longer than its versions allow`, [this.id]);
     const names = [...(set?.items ?? []), ...cache.bundleStates()].map(({ bundle }) => bundle);
     const situations: BundleReportInput[] = [];
     for (const name of new Set(names)) {
