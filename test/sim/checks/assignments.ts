@@ -57,7 +57,9 @@ export function checkAssigned(
     checker.fail("stopped", `${site} is assigned ${what} by ${id}, which is ${run.phase.kind}`, about);
   const isBack = sendsBack(run);
   const isTarget = !isBack && digest === run.target.digest && values === run.target.values;
-  if (known === undefined || (!isTarget && !isBack))
+  // A restore can lose the run of a version that the site has committed, and now returns to.
+  const isKnown = known !== undefined || checker.committedBy.has(`${site} ${shortenDigest(digest)}`);
+  if (!isTarget && !(isBack && isKnown))
     checker.fail("authorised", `${site} is assigned ${what} by ${id}, whose version is ${run.target.version}`, about);
   // A site that still runs a reverted version goes back whenever no run admits it.
   const item = checker.heard.get(site)?.report?.body.items.find((reported) => reported.bundle === bundle);
