@@ -5,11 +5,11 @@ import { longestFirst } from "./support/longest-first.ts";
 const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet}.test.ts"];
 /** Long stories with whole programs, Git or servers, and exhaustive runs. `npm run test:stories` runs them. */
 const STORIES = [
-  "test/{applications,attacks,deploy,e2e,faults,sim}/**/*.test.ts",
+  "test/{applications,attacks,deploy,e2e,faults,promises,sim}/**/*.test.ts",
   "test/hub/*.test.ts",
   "test/{hub/admin,cli/build,cli/publish,cli/release,cli/secrets}/**/*.test.ts",
   "test/{contract/bus,contract/source,shared/source}/**/*.test.ts",
-  "test/{cli/sign/history,promises/scenes,agent/reconcile/recovery.property}.test.ts",
+  "test/{cli/sign/history,hub/rollout/step.property,agent/reconcile/recovery.property}.test.ts",
   "test/agent/promises/*sequences.test.ts",
   "test/agent/{adopt/adopt,cli/once,cli/plan,drift/killed,hold/site,status/site}.test.ts",
 ];
@@ -29,10 +29,12 @@ export default defineConfig({
     reporters: ["minimal"],
     // Most tests wait for processes and sockets, not for the processor.
     maxWorkers: 5,
-    sequence: { sequencer: longestFirst(/e2e\/(?:versions|released-interface)|publish-to-|hub\/main\./) },
+    // Otherwise vitest starts small files last, and `scenes` would end alone on one core.
+    sequence: {
+      sequencer: longestFirst(/promises\/scenes|e2e\/(?:versions|released-interface)|publish-to-|hub\/main\./),
+    },
     testTimeout: 300_000,
     hookTimeout: 300_000,
-    // The default is one second.
     projects: [
       project("stories", STORIES, [], true),
       project("starting", STARTING, STORIES, true),

@@ -12,11 +12,10 @@ import { openLine } from "../../lab/git/line.ts";
 import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { GIT_SHELL, LACKS_SSHD, newSshKey, startSshd } from "../../lab/git/sshd.ts";
 import { headOf } from "../../shared/source/git-lab.ts";
+import { GIT_CHILD } from "../../support/git-child.ts";
 import { PATIENCE_MS, waitUntil } from "../../support/wait.ts";
 import { sourceSuite } from "./suite.ts";
 
-/** The built child starts much faster than its source. It takes no part in SSH. */
-const CHILD = join(import.meta.dirname, "../../../dist/skerry-git.js");
 const VERSION_2 = "AcceptEnv GIT_PROTOCOL";
 
 async function sshLab(...settings: string[]) {
@@ -33,7 +32,7 @@ async function sshLab(...settings: string[]) {
   const open = (given: Partial<HubConfig["repository"]> = {}, options: Partial<GitSourceOptions> = {}) => {
     const source = openRepository(
       { git: `ssh://${server}${repository}`, sshKeyFile, hostKeys: [sshd.hostKey], ...given },
-      { dir: join(sshd.folder, "objects"), child: CHILD, idleTimeoutMs: PATIENCE_MS, ...options },
+      { dir: join(sshd.folder, "objects"), child: GIT_CHILD, idleTimeoutMs: PATIENCE_MS, ...options },
     );
     undo.add(() => source.close());
     return source;
