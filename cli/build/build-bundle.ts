@@ -172,7 +172,12 @@ export async function tryBuild(
     ...(await versionWarnings(folder, source, readHistory)),
   ];
   const warnings = [...new Set(found)];
-  const unsigned = { manifest: policy, delegation: delegation ?? NO_DELEGATION, files };
+  const unsigned = {
+    manifest: policy,
+    delegation: delegation ?? NO_DELEGATION,
+    files,
+    clusterScoped: source.clusterScoped,
+  };
   const rendered = await errors.attempt(() => checkRenderedObjects(unsigned, validator, source.where), NOT_RENDERED);
   errors.add(rendered.faults.filter(({ code }) => delegation !== null || code !== "privilege"));
   if (delegation === null) return { built: null, faults: errors.sorted(), warnings };

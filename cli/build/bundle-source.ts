@@ -129,6 +129,15 @@ export const bundleSource = z.strictObject({
   plainSecrets: z.optional(
     z.array(textPattern("must be the name of a Secret as in shop/db or db", /^(?:[a-z0-9-]+\/)?[a-z0-9.-]+$/)),
   ),
+  /** Names the custom kinds without namespaces whose CRDs are not in the bundle. */
+  clusterScoped: z.optional(
+    z.array(
+      textPattern(
+        "must be a kind with its group, as in ClusterIssuer.cert-manager.io",
+        /^[A-Z]\w*(?:\.[a-z0-9-]+){2,}$/,
+      ),
+    ),
+  ),
   checks,
 });
 
@@ -169,6 +178,7 @@ export interface BundleSource {
   /** The paths are relative to bundle.yaml, and `*` matches any part of a name. */
   secrets: readonly string[];
   plainSecrets: readonly string[];
+  clusterScoped: readonly string[];
   restartOnChange: boolean;
   /** The keys are the names of Jobs. */
   rerunOnSecretChange: Readonly<Record<string, boolean>>;
@@ -235,6 +245,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     overlays: overlayFiles(value, "patch", where),
     secrets: value.secrets ?? [],
     plainSecrets: value.plainSecrets ?? [],
+    clusterScoped: value.clusterScoped ?? [],
     rerunOnSecretChange: value.rerunOnSecretChange ?? {},
     restartOnChange: value.restartOnChange ?? value.secretVariables !== undefined,
     floor: value.floor ?? "previous",

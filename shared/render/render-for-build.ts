@@ -60,7 +60,10 @@ export function renderForBuild(
   for (const [index, selected] of overlayCombinations(overlays).entries()) {
     for (const { values, valueDescription } of valueCombinations(manifest)) {
       const isFirst = index === 0 && valueDescription === "";
-      const description = [valueDescription, ...selected.map(({ patch }) => `overlay ${patch}`)]
+      const description = [
+        valueDescription,
+        ...selected.filter((each) => !isForAllSites(each)).map(({ patch }) => `overlay ${patch}`),
+      ]
         .filter((part) => part !== "")
         .join(", ");
       // The same error often repeats with other values. The first is kept, because it has the
@@ -99,6 +102,10 @@ function applyOverlaysOrRefuse(
   }
 }
 
+function isForAllSites({ sites }: Overlay): boolean {
+  return Object.keys(sites).length === 0;
+}
+
 function hasSampledValue({ type, default: defaultValue, enum: enumValues }: VariableDeclaration): boolean {
   return type !== "boolean" && defaultValue === undefined && enumValues === undefined;
 }
@@ -118,7 +125,7 @@ export function overlayCombinations(overlays: readonly Overlay[]): (readonly Ove
   // Overlays with the same selector always apply together, such as the documents of one patch file.
   const alone = overlays.map((overlay) => overlays.filter(({ sites }) => equalJson(sites, overlay.sites)));
   const all = [[], ...alone, ...overlapping].map((some: readonly Overlay[]) =>
-    overlays.filter((overlay) => some.includes(overlay) || equalJson(overlay.sites, {})),
+    overlays.filter((overlay) => some.includes(overlay) || isForAllSites(overlay)),
   );
   return [
     ...new Map(all.map((selected) => [selected.map((overlay) => overlays.indexOf(overlay)).join(), selected])).values(),

@@ -52,6 +52,7 @@ examples:
       minAgent: 0.2.0
       secretVariables: [DB_PASSWORD]
       plainSecrets: [shop/demo]
+      clusterScoped: [ClusterIssuer.cert-manager.io]
       checks: [{ cel: "object.kind != 'Pod'", message: no bare pods }]
   - title: A chart of a repository, with manifests
     text: |
@@ -178,6 +179,7 @@ keys:
   remove: If `true`, sites delete the bundle. Such a version has no `content`.
   minAgent: The oldest agent that may run this version. The build raises it if the bundle needs a newer one.
   plainSecrets: Secrets that may be in the bundle unencrypted, by name, or by namespace and name.
+  clusterScoped: Custom kinds without namespaces whose CRDs are not in the bundle. Their objects from a chart get no namespace, and `release --delegate` adds the kinds to the root.
   checks[].cel: A CEL expression that must be true for each object (`object`), in the build and at the site.
   checks[].message: The message if the expression is not true.
   content.manifests: A folder with YAML or JSON manifests.

@@ -24,6 +24,7 @@ export function neededRights(
   bundle: string,
   present: Delegation,
   objects: readonly { path: string; object: KubeObject }[],
+  clusterScoped: readonly string[] = [],
 ): NeededRights | null {
   const needed = { ...present, pattern: bundle, namespaces: [...present.namespaces], kinds: [...present.kinds] };
   const reasons = new Map<string, AppError[]>();
@@ -33,6 +34,7 @@ export function neededRights(
   };
   const clusterWide = new Set([
     ...CLUSTER_SCOPED_KINDS,
+    ...clusterScoped,
     ...objects.flatMap(({ object }) => definedClusterWide(object)),
   ]);
   for (const { path, object } of objects) {

@@ -13,7 +13,11 @@ import { checkedServiceErrors } from "./health-checks.ts";
 import { type NeededRights, neededRights } from "./needed-rights.ts";
 import { pullPolicyWarnings } from "./pull-policy.ts";
 
-type Draft = BundleDraft & { manifest: Pick<BundleManifest, "health">; files: readonly ObjectFile[] };
+type Draft = BundleDraft & {
+  manifest: Pick<BundleManifest, "health">;
+  files: readonly ObjectFile[];
+  clusterScoped?: readonly string[];
+};
 
 interface Checked {
   images: BundleManifest["images"];
@@ -33,7 +37,9 @@ export function checkRenderedObjects(
   const objects: RenderedFile[] = [];
   const checked = checkUnderDelegation(bundle, validator, where, objects);
   const isRefused = checked.faults.some(({ code }) => code === "privilege");
-  const needed = isRefused ? neededRights(bundle.manifest.name, bundle.delegation, objects) : null;
+  const needed = isRefused
+    ? neededRights(bundle.manifest.name, bundle.delegation, objects, bundle.clusterScoped)
+    : null;
   if (needed === null) return { ...checked, needed };
   const { delegation } = needed;
   const atSource = (error: AppError) => atSourceLine(error, bundle.files, where);

@@ -7,12 +7,14 @@ import type { ObjectFile } from "./manifests.ts";
 /**
  * Adds the namespace to namespaced objects without one, as `helm install --namespace` does. If the
  * bundle has the definition of a custom kind, that says whether the kind is namespaced. Otherwise
- * `delegatedKinds` says so, because the root must name cluster-scoped kinds without a wildcard.
+ * `clusterScoped` from bundle.yaml says so, or `delegatedKinds`, because the root must name
+ * cluster-scoped kinds without a wildcard.
  */
 export function setDefaultNamespace(
   files: readonly ObjectFile[],
   namespace: string,
   delegatedKinds: readonly string[] = [],
+  clusterScoped: readonly string[] = [],
 ): ObjectFile[] {
   const scopes = new Map(files.flatMap(({ object }) => definedScope(object)));
   const isNamespaced = (object: KubeObject): boolean => {
@@ -20,7 +22,8 @@ export function setDefaultNamespace(
     const group = kind.slice(object.kind.length + 1);
     if (isBuiltInGroup(group)) return !CLUSTER_SCOPED_KINDS.has(kind);
     const scope = scopes.get(kind);
-    return scope === undefined ? !isDelegatedClusterWide(kind, delegatedKinds) : scope === "Namespaced";
+    if (scope !== undefined) return scope === "Namespaced";
+    return !clusterScoped.includes(kind) && !isDelegatedClusterWide(kind, delegatedKinds);
   };
   return files.map((file) => {
     const { object } = file;

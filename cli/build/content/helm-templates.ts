@@ -40,6 +40,18 @@ export function usesTime(files: ChartFiles): boolean {
   return templateWarnings(files).some((warning) => warning.endsWith(TIME_WARNING));
 }
 
+/**
+ * Helm's function `keys` returns a random order, in which a chart may then render its objects. For
+ * such a chart, the objects of the same template and kind are sorted, so that a build can be
+ * repeated. Other charts keep their order, which the file names of released bundles have.
+ */
+export function inFixedOrder(documents: string[], files: ChartFiles): string[] {
+  const isRandom = [...files.values()].some((text) => /\{\{[^}\n]*(?<![\w.$])keys\b(?![^}\n]*sortAlpha)/.test(text));
+  if (!isRandom) return documents;
+  const groups = Map.groupBy(documents, (text) => text.match(/^(?:# Source|kind): .*/gm)?.join());
+  return [...groups.values()].flatMap((group) => group.toSorted());
+}
+
 /** Changes each `{{ ... }}` of a template, and leaves the text between them. */
 export function mapActions(template: string, change: (action: string) => string): string {
   return template.replaceAll(ACTION, change);

@@ -7,6 +7,7 @@ import { listFirst } from "../../../shared/list-first.ts";
 import { allVariables } from "../../../shared/render/secret-variables.ts";
 import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
+import type { BundleSource } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
 import { checkChartSecrets, withGuards } from "../secrets/chart-secrets.ts";
 import { type ChartFiles, readChartFiles, sourceOf, withChangedTemplates } from "./chart-files.ts";
@@ -19,7 +20,7 @@ import { doubleDollarWarnings, keepDoubleDollars } from "./helm-dollars.ts";
 import { withEncodings } from "./helm-encodings.ts";
 import { findGenerated, type GeneratedObjects } from "./helm-generated.ts";
 import { type ConvertedHooks, convertHooks, hookOrderErrors, unusedSkipHookWarnings } from "./helm-hooks.ts";
-import { mapActions, queriedApis, templateWarnings, usesTime } from "./helm-templates.ts";
+import { inFixedOrder, mapActions, queriedApis, templateWarnings, usesTime } from "./helm-templates.ts";
 import { hasVariable, refuseEncryptedValues, type Values, valuesFileWith } from "./helm-values.ts";
 import { checkChartVariables } from "./helm-variables.ts";
 import { findLockedChart } from "./locked-chart.ts";
@@ -54,10 +55,8 @@ interface Chart {
 export async function renderHelm(
   bundle: BundleFolder,
   content: HelmContent,
-  variables: Readonly<Record<string, VariableDeclaration>>,
-  where: (pointer: string) => string,
+  { policy: { variables = {}, secretVariables = [] }, clusterScoped, where }: BundleSource,
   delegatedKinds: readonly string[],
-  secretVariables: readonly string[] = [],
 ): Promise<{
   files: ObjectFile[];
   variants: Variant[];
@@ -114,13 +113,13 @@ export async function renderHelm(
         .map((file) => guarded.files[trial.files.indexOf(file)] ?? file);
       // A committed chart only gets a warning, because its text can be corrected and released
       // bundles depend on its result.
-      const isCommitted = typeof content.chart === "string";
+      const isCommitted = typeof content.chart === "string" && content.git === undefined;
       if (isCommitted) warnings.push(...kept.flatMap((file) => doubleDollarWarnings(file, names)));
       const files = isCommitted ? kept : kept.map((file) => keepDoubleDollars(file, names));
       renderings.push({
         folder,
         selectors,
-        files: withoutCopies(setDefaultNamespace(files, content.namespace, delegatedKinds)),
+        files: withoutCopies(setDefaultNamespace(files, content.namespace, delegatedKinds, clusterScoped)),
       });
     }
     const checked = await checkChartVariables(trials, variables, where);
@@ -244,7 +243,10 @@ async function template(
     throw suggestFix(toolError(error, workspace.content, bundle.path, where), hasVariables);
   });
   const folder = posix.join(bundle.path, path);
-  const documents = splitDocuments(stdout).map((text) => ({ path: templatePath(text, folder, templates), text }));
+  const documents = inFixedOrder(splitDocuments(stdout), templates).map((text) => ({
+    path: templatePath(text, folder, templates),
+    text,
+  }));
   const warnings = stderrLines(stderr, workspace.content, bundle.path).map((line) => `${location}: helm: ${line}`);
   const output = parseToolOutput({ documents, warnings }, location);
   const files = output.files.map((file) => ({ ...file, release: content.releaseName }));

@@ -90,15 +90,7 @@ async function readCharts(
     if (part !== null) parts.push({ ...part, folder });
   };
   for (const chart of charts) {
-    const render = () =>
-      renderHelm(
-        bundle,
-        chart,
-        source.policy.variables ?? {},
-        source.where,
-        delegatedKinds,
-        source.policy.secretVariables,
-      );
+    const render = () => renderHelm(bundle, chart, source, delegatedKinds);
     await add(chart.at === "/content" ? "" : `charts/${chart.releaseName}`, render);
   }
   if (others !== undefined) await add(others.by, () => readFolder(bundle, others, source));
