@@ -7,7 +7,7 @@ const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet}.tes
 const STORIES = [
   "test/{applications,attacks,deploy,e2e,faults,promises,sim}/**/*.test.ts",
   "test/hub/*.test.ts",
-  "test/{hub/admin,cli/build,cli/publish,cli/release,cli/secrets}/**/*.test.ts",
+  "test/{hub/admin,cli/build,cli/import,cli/publish,cli/release,cli/secrets}/**/*.test.ts",
   "test/{contract/bus,contract/source,shared/source}/**/*.test.ts",
   "test/{cli/sign/history,hub/rollout/step.property,agent/reconcile/recovery.property}.test.ts",
   "test/agent/promises/*sequences.test.ts",

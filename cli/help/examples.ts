@@ -60,6 +60,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   release: [
     "skerry release pos --watch",
     "skerry release pos --image registry.example.com/till:1.5.0 --dry-run",
+    "skerry release pos --ref v1.5.0",
     "skerry release --all --branch release",
   ],
   "rollout abort": ['skerry rollout abort pos --reason "1.4.3 replaces it"'],
@@ -94,6 +95,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry secret set db DB_PASSWORD --random --also pos",
     "skerry secret set pos API_TOKEN --selector region=north",
     "skerry secret set pos TERMINAL_PIN --from ~/pins.csv",
+    "skerry secret set --from-sops secrets.sops.yaml",
   ],
   "secret sign": ["skerry secret sign"],
   "secret unset": ["skerry secret unset pos API_TOKEN"],

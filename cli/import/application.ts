@@ -2,12 +2,22 @@
 import type { AppError } from "../../shared/errors.ts";
 import type { JsonObject, KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { RepositoryChart } from "../build/content/chart-source.ts";
-import type { Variable } from "./old/variables.ts";
+import type { SecretSource } from "../sops/secret-sources.ts";
 
 /** Names the start of a YAML document. The file is relative to the top of the old repository. */
 export interface Place {
   file: string;
   line: number;
+}
+
+export interface Variable extends Place {
+  name: string;
+  standIn: string;
+  isSecret: boolean;
+  /** A secret has no value here, and neither has a variable that only the clusters know. */
+  value?: string | undefined;
+  /** Says where the encrypted value is. Its file is relative to the top of the old repository. */
+  source?: SecretSource | undefined;
 }
 
 /** A problem prevents the import of an application. A note only says what the user should know. */

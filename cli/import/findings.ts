@@ -3,8 +3,7 @@ import { schemaError, validationIssues } from "../../shared/documents/validate.t
 import { AppError } from "../../shared/errors.ts";
 import { isJsonObject, type Json } from "../../shared/kubernetes/kube-object.ts";
 import { ErrorList } from "../build/error-list.ts";
-import { type Findings, formatPlace, type OldObject, type Place } from "./application.ts";
-import type { Variable } from "./old/variables.ts";
+import { type Findings, formatPlace, type OldObject, type Place, type Variable } from "./application.ts";
 
 export function finding(place: Place, message: string, fix: string): AppError {
   return new AppError("unsupported", message, { where: formatPlace(place), fix });
@@ -52,19 +51,15 @@ function droppedPaths(given: Json, parsed: unknown): string[] {
   });
 }
 
-/** Reports a variable at a place where a site cannot insert it, with the user's choices. */
-export class NeedsValue extends AppError {
-  constructor(
-    { name, isSecret, source }: Variable,
-    place: Place,
-    use: string,
-    otherChoice = "change this place in the checkout",
-  ) {
-    const flag = `\`--public ${name}${source === undefined ? "=VALUE" : ""}\``;
-    const what = isSecret ? "is secret" : "has no value in the checkout";
-    super("variable", `${name} ${what}, and is used ${use}`, {
-      where: formatPlace(place),
-      fix: `if everyone who has the bundle may read it, add ${flag}; otherwise ${otherChoice}`,
-    });
+/** Reports a variable at a place where a site cannot insert it, so that the user must decide. */
+export class NeedsDecision extends AppError {
+  readonly variable: Variable;
+  /** Is true if a container could read the value from a Secret instead. */
+  readonly isMovable: boolean;
+
+  constructor(variable: Variable, place: Place, use: string, isMovable = false) {
+    super("variable", use, { where: formatPlace(place) });
+    this.variable = variable;
+    this.isMovable = isMovable;
   }
 }

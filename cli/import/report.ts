@@ -3,6 +3,7 @@ import type { AppError } from "../../shared/errors.ts";
 import type { Application } from "./application.ts";
 import type { Comparison } from "./convert/compare.ts";
 import type { Converted } from "./convert/convert.ts";
+import { NeedsDecision } from "./findings.ts";
 import { DRAFTS_FOLDER, SECRETS_FILE } from "./write-files.ts";
 
 /** About this many passwords fit into a site record. */
@@ -15,8 +16,7 @@ export function report(
 ): string[] {
   const done = converted.filter(({ application }) => application.problems.length === 0);
   const failed = applications.filter(({ problems }) => problems.length > 0);
-  const notes = [...general, ...applications.flatMap((each) => each.notes)];
-  const problems = failed.flatMap(({ name, problems }) => [name, ...listed(problems).map((line) => `  ${line}`)]);
+  const notes = [...general, ...done.flatMap(({ application }) => application.notes)];
   const hasDrafts = converted.some(({ application, draft }) => application.problems.length > 0 && draft.files.size > 0);
   return [
     ...section(
@@ -24,7 +24,8 @@ export function report(
       done.flatMap(({ application, comparison }) => (comparison === null ? [] : proofOf(application, comparison))),
     ),
     ...section("Left out or changed:", listed(notes)),
-    ...section("Not imported:", problems),
+    ...section("Values that need your decision:", decisions(failed.flatMap(({ problems }) => problems))),
+    ...section("Not imported:", failed.flatMap(problemsOf)),
     `Imported ${done.length} of ${count(applications.length, "application")}. Nothing was signed, committed or pushed.`,
     ...(failed.length === 0
       ? []
@@ -50,6 +51,34 @@ function proofOf({ name, tool }: Application, { objects, differences, restarts, 
   const pods = restarts.length === 0 ? "No Pod restarts." : `The Pods of ${restarts.join(", ")} restart.`;
   const details = [...differences.flat(), ...jobs.map((job) => `${job} runs again at the takeover.`)];
   return [`${name}: ${count(objects, "object")}, ${content}. ${pods}`, ...details.map((line) => `  ${line}`)];
+}
+
+function problemsOf({ name, problems }: Application): string[] {
+  const names = new Set(problems.filter((each) => each instanceof NeedsDecision).map(({ variable }) => variable.name));
+  const others = listed(problems.filter((each) => !(each instanceof NeedsDecision)));
+  const title = names.size === 0 ? `${name}:` : `${name}: it needs your decision about ${[...names].join(", ")}.`;
+  return [title, ...others.map((line) => `  ${line}`)];
+}
+
+/** Lists each variable once, with its places and the user's choices. */
+function decisions(problems: readonly AppError[]): string[] {
+  const all = problems.filter((each) => each instanceof NeedsDecision);
+  return [...Map.groupBy(all, ({ variable }) => variable)].flatMap(([{ name, isSecret, source }, uses]) => [
+    `${name} ${isSecret ? "is secret" : "has no value in the checkout"}, and a site cannot insert it here:`,
+    ...new Set(uses.map(({ where, message }) => `    ${where}, ${message}`)),
+    `  -> if everyone who has the bundles may read it, add \`--public ${name}${source === undefined ? "=VALUE" : ""}\``,
+    ...(uses.some(({ isMovable }) => isMovable)
+      ? [`  -> to keep it secret in a container, add \`--into-secret ${name}\`, which restarts the Pods once`]
+      : []),
+    ...(uses.every(({ isMovable }) => isMovable)
+      ? []
+      : ["  -> or change these places in the checkout, for example to read a Secret"]),
+  ]);
+}
+
+/** Returns the text that goes with the draft of an application. */
+export function draftNotes(application: Application): string {
+  return [...decisions(application.problems), ...problemsOf(application), ...listed(application.notes), ""].join("\n");
 }
 
 /** Findings with the same advice are listed together, each with all of its places. */

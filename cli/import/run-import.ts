@@ -8,13 +8,14 @@ import { definedScope } from "../build/content/default-namespace.ts";
 import { combineErrors } from "../build/error-list.ts";
 import type { CliContext } from "../context.ts";
 import { gitTextOrNull, runGit } from "../git/run-git.ts";
-import { readSiteRecord } from "../sign/write-site-records.ts";
+import { readSiteRecords } from "../sign/write-site-records.ts";
 import { type SecretSource, sopsReader } from "../sops/secret-sources.ts";
 import { type Application, dnsName, newApplication } from "./application.ts";
 import { argoApplications } from "./argo/applications.ts";
 import { type Conversion, type Converted, convert } from "./convert/convert.ts";
-import { type Files, filesOf, rolloutYaml } from "./convert/draft.ts";
+import { type Files, filesOf } from "./convert/draft.ts";
 import { nameOf } from "./convert/installed.ts";
+import { rolloutYaml } from "./convert/rollout.ts";
 import type { Trial } from "./convert/trial-build.ts";
 import { attempt } from "./findings.ts";
 import { fluxApplications } from "./flux/applications.ts";
@@ -25,7 +26,7 @@ import { GitSources } from "./old/git-sources.ts";
 import { mergeAll } from "./old/helm-values.ts";
 import type { OldRepository } from "./old/repository.ts";
 import { Variables } from "./old/variables.ts";
-import { report } from "./report.ts";
+import { draftNotes, report } from "./report.ts";
 import { requirementsOf, select, withBundleNames } from "./select.ts";
 import { Output } from "./write-files.ts";
 
@@ -55,9 +56,9 @@ export async function runImport(context: CliContext, fleet: Trial, request: Impo
     const applications = [...new Set([...chosen, ...converted.map(({ application }) => application)])];
     await write(context, fleet.repository.folder, old, [...new Set([...all, ...applications])], converted);
     const lines = report(applications, converted, request.names.length === 0 ? old.notes : []);
-    context.print(old.variables.resolve(lines, ({ name }) => `\${${name}}`));
-    const used = converted.flatMap(({ draft }) => [...draft.variables.values()].map(({ name }) => name));
-    const unused = [...old.variables.unusedNames, ...request.intoSecret.filter((name) => !used.includes(name))];
+    context.print(old.variables.named(lines));
+    const used = new Set(converted.flatMap(({ draft }) => [...draft.variables.values()].map(({ name }) => name)));
+    const unused = [...old.variables.unusedNames, ...request.intoSecret.filter((name) => !used.has(name))];
     context.printNotes(
       "warning",
       unused.map((name) => `the option for ${name} has no effect, because no application asks for this value`),
@@ -169,18 +170,17 @@ async function write(
 ): Promise<void> {
   const proved = converted.flatMap(({ draft, comparison }) => (comparison === null ? [] : [draft.name]));
   const requirements = requirementsOf(all, new Set([...proved, ...(await listFolder(join(fleet, "bundles")))]));
-  const records = (await listFolder(join(fleet, "sites"))).filter((file) => file.endsWith(".json"));
-  const sites = await Promise.all(records.map((file) => readSiteRecord(join(fleet, "sites", file))));
-  const hasLabSites = sites.some((site) => site?.labels["ring"] === "lab" && site.retired !== true);
+  const sites = (await readSiteRecords(fleet)).filter(({ retired }) => retired !== true);
   const output = new Output(fleet, journal);
   const secrets: Record<string, Record<string, SecretSource>> = {};
   for (const { application, draft, comparison } of converted) {
     const { name, problems } = application;
     const own = filesOf(draft, { requires: requirements.get(name) ?? [], takeover: comparison?.takeover ?? [] });
     const files: Files = new Map([...own].map(([path, content]) => [`bundles/${name}/${path}`, content]));
-    files.set(`rollouts/${name}.yaml`, rolloutYaml(name, hasLabSites));
+    files.set(`rollouts/${name}.yaml`, rolloutYaml(name, sites));
     if (problems.length === 0) await attempt(application, () => output.addBundle(name, files));
-    output.setDraft(name, problems.length > 0 && draft.files.size > 0 ? files : new Map());
+    const notes = old.variables.named(draftNotes(application));
+    output.setDraft(name, problems.length > 0 && draft.files.size > 0 ? files.set("NOTES.txt", notes) : new Map());
     for (const [variable, { source }] of problems.length === 0 ? draft.variables : []) {
       if (source !== undefined)
         secrets[name] = { ...secrets[name], [variable]: { ...source, file: old.files.original(source.file) } };

@@ -2,6 +2,7 @@
 import { posix } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import { combineErrors } from "../build/error-list.ts";
 import { AGENT_BUNDLE } from "../release/extend-root.ts";
 import { type Application, dnsName, takeName } from "./application.ts";
 import { finding } from "./findings.ts";
@@ -29,7 +30,10 @@ export function select(applications: readonly Application[], names: readonly str
   const unknown = names.filter((name) => matching(name).length === 0);
   if (unknown.length > 0) {
     const fix = `choose from ${listFirst(applications.map(({ name }) => name).toSorted(), 200)}`;
-    throw new AppError("not-found", `the repository has no application ${unknown.join(", ")}`, { fix });
+    const error = new AppError("not-found", `the repository has no application ${unknown.join(", ")}`, { fix });
+    // The application may be part of something that could not be rendered.
+    const unread = applications.filter(({ objects, releases }) => objects.length + releases.length === 0);
+    throw combineErrors([...unread.flatMap(({ problems }) => problems), error]);
   }
   const chosen = names.length === 0 ? applications : [...new Set(names.flatMap(matching))];
   return chosen.toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -3,6 +3,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { textPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { Journal } from "../../shared/ports.ts";
@@ -19,7 +20,10 @@ export const SECRETS_FILE = `${FOLDER}/secrets.yaml`;
 export const DRAFTS_FOLDER = `${FOLDER}/drafts`;
 
 /** Maps each file to the hash of what the last import has made for it. */
-const hashesFile = z.record(z.string().check(z.regex(/^(?:bundles|rollouts)\/(?!(?:.*\/)?\.\.\/)/)), z.string());
+const hashesFile = z.record(
+  textPattern("must be a file in bundles/ or rollouts/", /^(?:bundles|rollouts)\/(?!(?:.*\/)?\.\.\/)/),
+  z.string(),
+);
 
 export class Output {
   readonly #fleet: string;

@@ -16,7 +16,9 @@ export const ignoreDifferences = z.partial(
   }),
 );
 
-/** Matches one step of a jq path: a key, an index, all items, or a comparison that selects items. */
+/**
+ * Matches one step of a jq path: a key, an index, all items, or a comparison that selects items.
+ */
 const STEP =
   /[\s|]*(?:\.(?<key>\w+)|\.?\[?"(?<quoted>[^"]+)"\]?|\.?\[(?<index>\d*)\]|select\(\s*\.(?<field>\w+)\s*==\s*"(?<equals>[^"]*)"\s*\))\??/gy;
 

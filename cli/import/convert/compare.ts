@@ -4,7 +4,9 @@ import { type Difference, differences, formatValue } from "../../../shared/kuber
 import {
   formatRef,
   groupKindOf,
+  isJsonObject,
   isSecret,
+  type Json,
   type KubeObject,
   objectAt,
   refOf,
@@ -12,6 +14,7 @@ import {
 import { ALL_KEYS, configReadsOf, isRestartable } from "../../../shared/render/config-readers.ts";
 import { podTemplatesOf } from "../../../shared/render/pod-template.ts";
 import { withoutJobTtl } from "../../../shared/render/render.ts";
+import { differentMeaning } from "../../build/content/embedded-text.ts";
 import { isChecksum } from "../../build/content/helm-variables.ts";
 import { PLACEHOLDER_DIGEST } from "../../build/images/lock-file.ts";
 import { withoutWaves } from "../argo/sync-waves.ts";
@@ -21,7 +24,7 @@ import { type IgnoreRule, ignoreRule } from "./draft.ts";
 import { type Installed, nameOf } from "./installed.ts";
 import { isUnset } from "./patches.ts";
 
-const VALUE_MAX_LENGTH = 80;
+const VALUE_MAX_LENGTH = 160;
 
 export interface Comparison {
   objects: number;
@@ -30,7 +33,9 @@ export interface Comparison {
   /** Names the workloads whose Pods restart at the takeover, and the Jobs that run then. */
   restarts: string[];
   jobs: string[];
-  /** These fields would differ only in a digest or a checksum, so the first version ignores them. */
+  /**
+   * These fields would differ only in a digest or a checksum, so the first version ignores them.
+   */
   takeover: IgnoreRule[];
 }
 
@@ -46,7 +51,8 @@ export function compare(old: readonly Installed[], bundle: readonly KubeObject[]
       result.differences.push([`+ ${name}`]);
       continue;
     }
-    const all = differences(comparable(before.object), comparable(object)).filter(
+    const after = comparable(object);
+    const all = differences(aligned(comparable(before.object), after), after).filter(
       (each) => !isUnset(each.before, each.path.at(-1)) || !isUnset(each.after, each.path.at(-1)),
     );
     const real = all.filter((each) => !isPinning(each) && !isChecksum(each));
@@ -84,6 +90,20 @@ function comparable(given: KubeObject): KubeObject {
   } as KubeObject;
 }
 
+/** Leaves a gap for each named item that a list has gained, so that the others keep their place. */
+function aligned(before: Json, after: Json | undefined): Json {
+  if (isJsonObject(before) && isJsonObject(after)) {
+    return Object.fromEntries(Object.entries(before).map(([key, item]) => [key, aligned(item, after[key])]));
+  }
+  if (!Array.isArray(before) || !Array.isArray(after)) return before;
+  const titleOf = (item: Json): Json | undefined => (isJsonObject(item) ? item["name"] : undefined);
+  const [known, items] = [new Set(before.map(titleOf)), [...before]];
+  for (const [index, item] of after.entries()) {
+    if (items.length < after.length && !known.has(titleOf(item))) items.splice(index, 0, null);
+  }
+  return items.map((item, index) => aligned(item, after[index]));
+}
+
 function isPinning({ before, after }: Difference): boolean {
   return typeof before === "string" && after === `${before}@${PLACEHOLDER_DIGEST}`;
 }
@@ -108,8 +128,9 @@ function restarts(object: KubeObject, changes: ReadonlyMap<string, readonly Diff
 }
 
 function describe({ path, before, after }: Difference, object: KubeObject): string {
+  if (differentMeaning([before, after]) === null) return `${jsonPointer(path)}: only quotes or line breaks differ`;
   if (isSecret(object) && path[0] === "data") return `${jsonPointer(path)}: the text differs`;
-  return `${jsonPointer(path)}: ${formatValue(before, VALUE_MAX_LENGTH)} -> ${formatValue(after, VALUE_MAX_LENGTH)}`;
+  return `${jsonPointer(path)}: ${formatValue(before ?? undefined, VALUE_MAX_LENGTH)} -> ${formatValue(after, VALUE_MAX_LENGTH)}`;
 }
 
 function shortName(object: KubeObject): string {

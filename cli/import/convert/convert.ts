@@ -1,5 +1,9 @@
 /** This file turns one application into a bundle, and proves that the two have the same objects. */
+
+import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { podTemplatesOf } from "../../../shared/render/pod-template.ts";
 import { withDetails } from "../../error-details.ts";
 import { problemOf } from "../../secrets/read-input.ts";
 import { type Application, formatPlace } from "../application.ts";
@@ -9,7 +13,7 @@ import type { RenderedRelease } from "../old/charts.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { type Comparison, compare } from "./compare.ts";
 import { type Draft, draftOf } from "./draft.ts";
-import { installedBy, nameOf } from "./installed.ts";
+import { type Installed, installedBy, nameOf } from "./installed.ts";
 import type { Scopes } from "./scope.ts";
 import { misplacedSecrets, movedIntoSecrets } from "./secret-uses.ts";
 import { buildDraft, type Rights, rightsFor, type Trial } from "./trial-build.ts";
@@ -20,7 +24,7 @@ export interface Conversion extends Trial {
   /** Lists the variables that `--into-secret` names. */
   intoSecret: readonly string[];
   /** Maps each object to the first application that has it, because sites refuse a second one. */
-  owners: Map<string, Application>;
+  owners: Map<string, { name: string; object: KubeObject }>;
 }
 
 export interface Converted {
@@ -40,17 +44,7 @@ export async function convert(
   const { variables } = old;
   const { name, problems, notes } = application;
   const { objects: all, charts } = await installedBy(old, application, rendered, conversion.scopes);
-  const installed = all.filter((each) => {
-    const owner = owners.get(nameOf(each.object)) ?? application;
-    owners.set(nameOf(each.object), owner);
-    if (owner === application) return true;
-    const message = `${owner.name} also has ${nameOf(each.object)}, and an object can be in only one bundle`;
-    if (/^(?:Namespace|CustomResourceDefinition)$/.test(each.object.kind))
-      notes.push(finding(each, message, `it stays in ${owner.name}`));
-    else
-      problems.push(finding(each, message, "remove it from one of them, or name only the applications of one cluster"));
-    return false;
-  });
+  const installed = all.filter((each) => takeObject(owners, application, each));
   const chosen = variables
     .usedIn(installed.map(({ object }) => object))
     .filter((each) => each.isSecret && conversion.intoSecret.includes(each.name));
@@ -72,7 +66,8 @@ export async function convert(
     return { draft, comparison: built && compare(before, built), errors };
   };
   let result = await prove(draftOf(old, application, { objects, charts, phases }, application.fixed));
-  // A chart may compute with a variable, which a site cannot do. Its value then goes into the files.
+  // A chart may compute with a variable, which a site cannot do. Its value then goes into the
+  // files.
   const plain = [...result.draft.variables.values()].filter(({ value }) => value !== undefined);
   const faultsOf = ({ comparison }: typeof result): number =>
     comparison?.differences.flat().length ?? Number.POSITIVE_INFINITY;
@@ -92,8 +87,25 @@ export async function convert(
     ),
   );
   await checkValues(old, application, draft);
-  notes.push(...notesOn(application, draft, rights, divided));
+  notes.push(...notesOn(application, draft, divided));
   return { application, draft, rights, comparison: problems.length > 0 ? null : comparison };
+}
+
+/** Applications may share a Namespace, a CRD or equal settings, which then stay with the first. */
+function takeObject(owners: Conversion["owners"], { name, problems, notes }: Application, each: Installed): boolean {
+  const { object } = each;
+  const owner = owners.get(nameOf(object)) ?? { name, object };
+  owners.set(nameOf(object), owner);
+  if (owner.name === name) return true;
+  const isEqual = podTemplatesOf(object).length === 0 && equalJson(object, owner.object, ["metadata"]);
+  if (isEqual || /^(?:Namespace|CustomResourceDefinition)$/.test(object.kind)) {
+    const message = `each ${object.kind} that ${owner.name} also has is left out, because an object can be in only one bundle`;
+    notes.push(finding(each, message, `give the sites of ${name} the bundle ${owner.name}, too`));
+  } else {
+    const message = `${owner.name} also has ${nameOf(object)}, and an object can be in only one bundle`;
+    problems.push(finding(each, message, "remove it from one of them, or name only the applications of one cluster"));
+  }
+  return false;
 }
 
 /** Finds now the values that `secret set` would refuse later. */
@@ -131,7 +143,7 @@ async function checkValues(
 function notesOn(
   application: Application,
   draft: Draft,
-  { unknownKinds }: Rights,
+
   divided: readonly string[],
 ): AppError[] {
   const fixed = new Set(application.fixed.filter(({ value }) => value !== undefined).map(({ name }) => name));
@@ -155,12 +167,6 @@ function notesOn(
         each,
         "objects of a chart get another name or namespace, so the bundle has copies that do not follow the chart",
         "update these manifests together with the chart",
-      ),
-    ),
-    ...unknownKinds.map((kind) =>
-      note(
-        `${kind} has no namespace, and \`release --delegate\` does not add such a kind`,
-        "add it to the bundle's kinds in root.yaml, and run `skerry root rotate`",
       ),
     ),
     ...divided.map((wave) =>

@@ -6,13 +6,14 @@ import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { isSecret, type Json, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { KUBE_VERSION } from "../../build/content/helm.ts";
 import { formatLock, type LockedChart } from "../../build/images/lock-file.ts";
-import { type Application, dnsName, takeName } from "../application.ts";
+import { type Application, dnsName, takeName, type Variable } from "../application.ts";
 import { mapTexts } from "../json-leaves.ts";
 import { mergedValues } from "../old/helm-values.ts";
 import type { OldRepository } from "../old/repository.ts";
-import { typed, type Variable } from "../old/variables.ts";
+import { typed } from "../old/variables.ts";
 import { type BundleChart, type Installed, nameOf } from "./installed.ts";
 import { patchFor } from "./patches.ts";
+import { clusterScopedKinds } from "./scope.ts";
 import { yamlText, yamlTextLike } from "./yaml-text.ts";
 
 export const FIRST_VERSION = "1.0.0";
@@ -127,6 +128,7 @@ export function draftOf(
         [...plain, ...patches.filter(isSecret)].map(refOf).map(({ namespace, name }) => `${namespace}/${name}`),
       ),
     ],
+    clusterScoped: clusterScopedKinds([...wanted.values(), ...ofCharts.values()]),
     overlays: patches.length === 0 ? [] : [{ sites: {}, patch: "patches.yaml" }],
     phases,
     restartOnChange: true,
@@ -206,18 +208,4 @@ export function filesOf(draft: Draft, { requires = [], takeover = [], images = {
     ...(hasLock ? [["lock.yaml", formatLock({ images, charts: draft.charts })] as const] : []),
     ...draft.files,
   ]);
-}
-
-/** The hub refuses a wave that matches no site, so a fleet without lab sites starts with one site. */
-export function rolloutYaml(bundle: string, hasLabSites: boolean): string {
-  return `kind: Rollout/v1
-bundle: ${yamlText(bundle).trim()}
-version: ${FIRST_VERSION}
-sites: {}
-prepare: { ready: 100% }
-windows: [{ cron: "0 2 * * *", for: 3h, zone: UTC }] # no takeover before the night
-waves:
-  - { name: lab, ${hasLabSites ? "sites: { ring: lab }" : "take: 1"}, approve: 1 }
-  - { name: rest }
-`;
 }

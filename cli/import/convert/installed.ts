@@ -1,10 +1,14 @@
 /** This file works out which objects the old tool has installed for an application. */
+
+import type { AppError } from "../../../shared/errors.ts";
 import { formatRef, isSecret, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { applyJsonPatch } from "../../../shared/render/json-patch.ts";
 import { setDefaultNamespace } from "../../build/content/default-namespace.ts";
 import { convertHooks } from "../../build/content/helm-hooks.ts";
 import { isOneVersion } from "../../build/content/locked-chart.ts";
 import type { ObjectFile } from "../../build/content/manifests.ts";
-import type { Application, OldObject } from "../application.ts";
+import { Validator } from "../../build/schema/validator.ts";
+import { type Application, formatPlace, type OldObject } from "../application.ts";
 import { isOfArgo } from "../argo/applications.ts";
 import { stageOf } from "../argo/sync-waves.ts";
 import { finding } from "../findings.ts";
@@ -12,7 +16,7 @@ import type { RenderedRelease } from "../old/charts.ts";
 import { entriesOf, withStringData } from "../old/encrypted.ts";
 import { MISSING_KIND } from "../old/kustomize.ts";
 import type { OldRepository } from "../old/repository.ts";
-import { asStored, type Scopes } from "./scope.ts";
+import { asStored, clusterScopedKinds, type Scopes } from "./scope.ts";
 
 export interface Installed extends OldObject {
   chart?: RenderedRelease;
@@ -72,11 +76,9 @@ export async function installedBy(
     const skipHooks = [...new Map(refused).keys()];
     const converted = (some: readonly KubeObject[]): ObjectFile[] =>
       convertHooks(some.map(decoded).map(asFile), skipHooks).files;
-    charts.push({
-      ...chart,
-      skipHooks,
-      built: setDefaultNamespace(converted(chart.rendered), namespace).map(({ object }) => object),
-    });
+    const clusterScoped = clusterScopedKinds(chart.rendered.map((object) => asStored(object, namespace, scopes)));
+    const built = setDefaultNamespace(converted(chart.rendered), namespace, [], clusterScoped);
+    charts.push({ ...chart, skipHooks, built: built.map(({ object }) => object) });
     for (const { object, hook } of converted((await release.postRender?.(chart.wanted)) ?? chart.wanted)) {
       objects.push({
         file,
@@ -105,8 +107,18 @@ export async function installedBy(
     return false;
   };
   // Of two objects with the same name, the cluster has the later one.
-  return {
-    objects: [...new Map(objects.filter(isApplied).map((each) => [nameOf(each.object), each])).values()],
-    charts,
-  };
+  const applied = [...new Map(objects.filter(isApplied).map((each) => [nameOf(each.object), each])).values()];
+  const validator = new Validator(applied.map(({ object }) => object));
+  return { objects: applied.map((each) => withoutUnknownFields(each, validator, notes)), charts };
+}
+
+/** With the old tools, the API server drops a field that it does not know. A build refuses it. */
+function withoutUnknownFields(each: Installed, validator: Validator, notes: AppError[]): Installed {
+  const unknown = validator.check(each.object).filter(({ what }) => what.startsWith("unknown field"));
+  for (const { path } of unknown) {
+    const message = `the field ${path} of the ${each.object.kind} is left out, because Kubernetes does not know it`;
+    notes.push(finding(each, message, "if it is misspelt or misplaced, correct it after the takeover"));
+  }
+  const patch = unknown.map(({ path }) => ({ op: "remove", path }));
+  return { ...each, object: applyJsonPatch(each.object, patch, formatPlace(each), "") as KubeObject };
 }

@@ -12,7 +12,7 @@ export type Scopes = ReadonlyMap<string, string>;
  */
 export function asStored(object: KubeObject, fallback: string | undefined, scopes: Scopes): KubeObject {
   const kind = groupKindOf(object);
-  const isClusterScoped = isBuiltInGroup(kind.slice(object.kind.length + 1))
+  const isClusterScoped = isBuiltIn(object)
     ? CLUSTER_SCOPED_KINDS.has(kind)
     : (scopes.get(kind) ?? (/^Cluster.|Class$/.test(object.kind) ? "Cluster" : "")) === "Cluster";
   const namespace = isClusterScoped ? undefined : refOf(object).namespace || fallback;
@@ -28,4 +28,13 @@ export function asStored(object: KubeObject, fallback: string | undefined, scope
       ...Object.fromEntries(kept),
     },
   };
+}
+
+/** Returns the custom kinds without a namespace, among objects as the API server stores them. */
+export function clusterScopedKinds(objects: readonly KubeObject[]): string[] {
+  return [...new Set(objects.filter((each) => refOf(each).namespace === "" && !isBuiltIn(each)).map(groupKindOf))];
+}
+
+function isBuiltIn(object: KubeObject): boolean {
+  return isBuiltInGroup(groupKindOf(object).slice(object.kind.length + 1));
 }

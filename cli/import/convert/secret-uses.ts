@@ -5,11 +5,11 @@ import { jsonPointer } from "../../../shared/documents/validate.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import { isSecret, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { containersOf, podTemplatesOf } from "../../../shared/render/pod-template.ts";
-import { NeedsValue } from "../findings.ts";
+import type { Variable } from "../application.ts";
+import { NeedsDecision } from "../findings.ts";
 import { leavesOf, mapTexts } from "../json-leaves.ts";
 import { withStringData } from "../old/encrypted.ts";
 import type { OldRepository } from "../old/repository.ts";
-import type { Variable } from "../old/variables.ts";
 import type { Installed } from "./installed.ts";
 
 /** Kubernetes replaces `$(NAME)` with an environment variable in these fields of a container. */
@@ -67,15 +67,9 @@ export function misplacedSecrets({ variables, files }: OldRepository, objects: r
       const isMovable = (pointer: string): boolean => /ontainers\/\d+$/.test(pointer.replace(EXPANDED, ""));
       const pointer = pointers.find((one) => !isMovable(one)) ?? pointers[0];
       if (pointer === undefined) return [];
-      const choice = isMovable(pointer)
-        ? `add \`--into-secret ${variable.name}\`, which restarts the Pods once`
-        : "change the checkout, so that the application reads it from a Secret";
       const from = chart?.release.values.findLast(({ values }) => variables.usedIn(values).includes(variable)) ?? each;
-      const use = variables.resolve(
-        `in the ${object.kind} ${object.metadata.name} at ${pointer}`,
-        ({ name }) => `\${${name}}`,
-      );
-      return [new NeedsValue(variable, files.lineWith(from, `\${${variable.name}`), use, choice)];
+      const use = `in the ${object.kind} ${object.metadata.name} at ${pointer}`;
+      return [new NeedsDecision(variable, files.lineWith(from, `\${${variable.name}`), use, isMovable(pointer))];
     });
   });
 }

@@ -1,7 +1,6 @@
 /** This file builds a draft as a release would, and renders it with the code of the sites. */
 import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
-import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
-import { groupKindOf, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { applyOverlays } from "../../../shared/render/overlays.ts";
 import { renderObject } from "../../../shared/render/render.ts";
 import { allVariables } from "../../../shared/render/secret-variables.ts";
@@ -15,6 +14,7 @@ import { writeBlobs, writeTree } from "../../git/write-commit.ts";
 import { namespacesOf } from "../../release/extend-root.ts";
 import { type Draft, filesOf } from "./draft.ts";
 import { asFile } from "./installed.ts";
+import { clusterScopedKinds } from "./scope.ts";
 
 /** `repository` is an empty one, so that the fleet's own repository gets no trace of a draft. */
 export interface Trial {
@@ -25,8 +25,6 @@ export interface Trial {
 export interface Rights {
   delegation: Delegation;
   needsDelegate: boolean;
-  /** `release --delegate` cannot tell that these kinds have no namespaces. */
-  unknownKinds: string[];
 }
 
 export function rightsFor(name: string, objects: readonly KubeObject[]): Rights {
@@ -38,18 +36,8 @@ export function rightsFor(name: string, objects: readonly KubeObject[]): Rights 
     namespaces: namespacesOf(objects.map(asFile)),
     kinds: ["*"],
   };
-  const needed = neededRights(name, first, objects.map(asFile))?.delegation ?? first;
-  const kinds = objects.filter(({ metadata }) => !("namespace" in metadata)).map(groupKindOf);
-  const unknownKinds = [...new Set(kinds)].filter((kind) => isCustomKind(kind) && !needed.kinds.includes(kind));
-  return {
-    delegation: { ...needed, kinds: [...needed.kinds, ...unknownKinds] },
-    needsDelegate: needed !== first,
-    unknownKinds,
-  };
-}
-
-function isCustomKind(kind: string): boolean {
-  return !isBuiltInGroup(kind.replace(/^[^.]*\.?/, ""));
+  const needed = neededRights(name, first, objects.map(asFile), clusterScopedKinds(objects));
+  return { delegation: needed?.delegation ?? first, needsDelegate: needed !== null };
 }
 
 /**

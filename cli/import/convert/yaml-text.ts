@@ -21,13 +21,13 @@ export function yamlTextLike(
 ): string {
   return yamlText(value, ({ contents }) => {
     for (const { file, line, pointer = "" } of models.filter((each) => files.has(each.file)).toReversed()) {
-      const [text = ""] = String(files.bytes(file))
+      const text = String(files.bytes(file))
         .split(/\r?\n/)
         .slice(line - 1)
         .join("\n")
         .split(/^---.*\n/m)
-        .filter((each) => /^[^#\s]/m.test(each));
-      if (text.length > MODEL_MAX_LENGTH || text.includes("ENC[")) continue;
+        .find((each) => /^[^#\s]/m.test(each));
+      if (text === undefined || text.length > MODEL_MAX_LENGTH || text.includes("ENC[")) continue;
       imitate(contents, parseDocument(text, { logLevel: "silent" }).getIn(parseJsonPointer(pointer), true));
     }
   });

@@ -84,7 +84,7 @@ async function entryPointsOf(old: OldRepository, written: readonly OldObject[]):
     folderOf(each) === "." && !bootstrap.includes(each) ? [] : [folderOf(each)];
   if (candidates.length > 0) return ofOneCluster(old, await uninstalled(old, candidates, foldersOf));
   // The only Kustomization may have been created in the cluster, with `flux create kustomization`.
-  const [first] = written.filter(({ file }) => isWithin(file, old.entry));
+  const first = written.find(({ file }) => isWithin(file, old.entry));
   const spec = { path: old.entry, sourceRef: { kind: "GitRepository", name: FLUX_NAMESPACE } };
   const object = {
     apiVersion: "kustomize.toolkit.fluxcd.io/v1",

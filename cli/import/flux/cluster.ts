@@ -78,7 +78,9 @@ export class Cluster {
     const { files, sources } = this.old;
     if (source.kind === "ExternalArtifact") return this.folderOf(from, ...this.#copiedFrom(from, source, path), notes);
     const isHere = files.below(pathOf(path)).length > 0;
-    const found = await (isHere ? this.find(from, source) : this.require(from, source));
+    const found = await (isHere || source.name === FLUX_NAMESPACE
+      ? this.find(from, source)
+      : this.require(from, source));
     const { url, ref, ignore = "" } = objectAt(found?.object ?? {}, "spec");
     const { commit, name, semver, tag, branch } = objectAt({ ref: ref ?? null }, "ref");
     const git = { url: String(url), revision: String(commit ?? name ?? semver ?? tag ?? branch ?? ""), path };

@@ -3,7 +3,14 @@ import * as z from "zod/mini";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { jsonPointer, validate } from "../../../shared/documents/validate.ts";
 import { type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { type Application, addFindings, formatPlace, type OldObject, type Release } from "../application.ts";
+import {
+  type Application,
+  addFindings,
+  formatPlace,
+  type OldObject,
+  type Release,
+  type Variable,
+} from "../application.ts";
 import { attempt, finding, readSpec } from "../findings.ts";
 import { chartAt } from "../old/charts.ts";
 import { entriesOf, withSecretLeaves } from "../old/encrypted.ts";
@@ -11,7 +18,6 @@ import { pathOf } from "../old/files.ts";
 import { literalParameter, parseValues, readValuesFile, type Values } from "../old/helm-values.ts";
 import { transform } from "../old/kustomize.ts";
 import type { OldRepository } from "../old/repository.ts";
-import type { Variable } from "../old/variables.ts";
 import { type Cluster, commonMetadata, dependsOn, FLUX_NAMESPACE, idOf, reference } from "./cluster.ts";
 import { patchSettings, suspendedNote, withMetadata, withPatches } from "./kustomization.ts";
 

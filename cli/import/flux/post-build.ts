@@ -3,13 +3,12 @@ import * as z from "zod/mini";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import { type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import { formatPlace, type OldObject } from "../application.ts";
-import { attempt, finding, NeedsValue } from "../findings.ts";
+import { formatPlace, type OldObject, type Variable } from "../application.ts";
+import { attempt, finding, NeedsDecision } from "../findings.ts";
 import { leavesOf } from "../json-leaves.ts";
 import { entriesOf, unsealObject } from "../old/encrypted.ts";
 import { parseObjects } from "../old/files.ts";
 import type { OldRepository } from "../old/repository.ts";
-import type { Variable } from "../old/variables.ts";
 import { type Cluster, idOf, reference } from "./cluster.ts";
 import { envsubst, type Use } from "./envsubst.ts";
 
@@ -97,7 +96,7 @@ export async function substituted(
       (!isSame && !variable.isSecret)
     ) {
       if (variable.value !== undefined) values.set(variable, variable.value);
-      else result.problems.push(new NeedsValue(variable, place, "in a name, an image or an expression"));
+      else result.problems.push(new NeedsDecision(variable, place, "in a name, an image or an expression"));
     } else if (!isSame) {
       const message = `Flux changes the value of ${name} when it inserts it into YAML, and a site would get it unchanged`;
       const fix = `remove its line breaks, quotes or comment in ${formatPlace(variable)}, or add \`--public ${variable.name}\``;

@@ -1,4 +1,6 @@
-/** This file renders a Helm release from the old tool's own inputs, as the reference of the proof. */
+/**
+ * This file renders a Helm release from the old tool's own inputs, as the reference of the proof.
+ */
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import satisfies from "semver/functions/satisfies.js";
@@ -26,6 +28,7 @@ import { withDetails } from "../../error-details.ts";
 import { pullChart } from "../../release/pull-chart.ts";
 import { formatPlace, type Place, type Release } from "../application.ts";
 import { finding } from "../findings.ts";
+import { mentionedApis, presentApis, usedApis } from "./cluster-apis.ts";
 import { type OldFiles, parseObjects, pathOf } from "./files.ts";
 import type { Variables } from "./variables.ts";
 
@@ -52,12 +55,13 @@ export class Charts {
   readonly #env: CliContext["env"];
   readonly #pulled = new Map<string, ReturnType<typeof pullChart>>();
   readonly #rendered = new Map<Release, Promise<RenderedRelease>>();
-  readonly #usedApis = new Map<string, boolean>();
+  readonly #usedApis: ReadonlySet<string>;
 
   constructor(files: OldFiles, variables: Variables, env: CliContext["env"]) {
     this.#files = files;
     this.#variables = variables;
     this.#env = env;
+    this.#usedApis = usedApis(files);
   }
 
   render(release: Release): Promise<RenderedRelease> {
@@ -72,19 +76,21 @@ export class Charts {
     const kubeVersion = lowestKubernetes(mappingIn(texts.get(`${chart.path}/Chart.yaml`)));
     const home = await mkdtemp(join(this.#files.home, "chart-"));
     const template = await this.#prepare(release, chart, kubeVersion, home);
-    const queried = queriedApis(texts);
-    const apiVersions = queried.filter((api) => this.#isUsed(api));
-    const rendered = await template(apiVersions, "--include-crds").catch((error: unknown) => {
+    const [queried, mentioned] = [queriedApis(texts), mentionedApis(texts)];
+    const assumed = presentApis(mentioned, this.#usedApis, []);
+    const first = await template(assumed, "--include-crds").catch((error: unknown) => {
       // A chart that refuses to render without an API proves that the clusters have that API.
-      const demanded = queried.filter((api) => !apiVersions.includes(api) && messageOf(error).includes(api));
+      const demanded = mentioned.filter((api) => !assumed.includes(api) && messageOf(error).includes(api));
       if (demanded.length === 0) throw error;
-      apiVersions.push(...demanded);
-      return template(apiVersions, "--include-crds");
+      assumed.push(...demanded);
+      return template(assumed, "--include-crds");
     });
+    const apiVersions = [...new Set([...assumed, ...presentApis(mentioned, this.#usedApis, first)])].toSorted();
+    const rendered = apiVersions.length === assumed.length ? first : await template(apiVersions, "--include-crds");
     const wanted = release.skipCrds ? await template(apiVersions) : rendered;
     const unknown = queried.filter((api) => !apiVersions.includes(api));
     const names = new Set(rendered.map((object) => formatRef(refOf(object))));
-    const withAll = unknown.length === 0 ? [] : await template(queried).catch(() => []);
+    const withAll = unknown.length === 0 ? [] : await template([...apiVersions, ...unknown]).catch(() => []);
     const extra = withAll.map((object) => formatRef(refOf(object))).filter((name) => !names.has(name));
     await rm(home, { recursive: true });
     const message = `the chart also renders ${listFirst(extra, 3)} in a cluster that has ${unknown.join(" or ")}`;
@@ -137,22 +143,11 @@ export class Charts {
           names && `; Helm got stand-ins for ${names}, so if the chart needs a real value, add --public NAME`;
         throw withDetails(error, { where, fix: `correct the values${hint}` });
       });
-      return splitDocuments(stdout).flatMap((text) =>
-        parseObjects(text, `${where} ${/^# Source: (.+)/m.exec(text)?.[1]}`),
-      );
+      // Some charts render their objects in a random order.
+      return splitDocuments(stdout)
+        .toSorted()
+        .flatMap((text) => parseObjects(text, `${where} ${/^# Source: (.+)/m.exec(text)?.[1]}`));
     };
-  }
-
-  /** The import asks no cluster, so it assumes the APIs that the repository's own objects use. */
-  #isUsed(api: string): boolean {
-    const apiVersion = api.split("/").slice(0, 2).join("/").replaceAll(/\W/g, String.raw`\$&`);
-    const isUsed =
-      this.#usedApis.get(api) ??
-      this.#files
-        .search(new RegExp(`^apiVersion: "?${apiVersion}\\b`, "m"))
-        .some((file) => !file.includes("/templates/"));
-    this.#usedApis.set(api, isUsed);
-    return isUsed;
   }
 
   async #read(release: Release): Promise<Chart> {

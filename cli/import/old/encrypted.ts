@@ -105,7 +105,9 @@ export async function unsealValues(
   });
 }
 
-/** Replaces each value for which `find` returns a source, unless the user has declared it public. */
+/**
+ * Replaces each value for which `find` returns a source, unless the user has declared it public.
+ */
 export async function withSecretLeaves(
   { variables }: OldRepository,
   values: JsonObject,

@@ -42,7 +42,9 @@ export async function uninstalled(
   return candidates.filter((each) => candidates.every((other) => !installs(other, each) || installs(each, other)));
 }
 
-/** Returns the entry points in the user's folder. Throws `usage` if they are of several clusters. */
+/**
+ * Returns the entry points in the user's folder. Throws `usage` if they are of several clusters.
+ */
 export function ofOneCluster({ entry }: OldRepository, entryPoints: readonly OldObject[]): OldObject[] {
   const chosen = entryPoints.filter(({ file }) => isWithin(file, entry));
   const twins = [...Map.groupBy(chosen, ({ object }) => formatRef(refOf(object))).values()]

@@ -28,7 +28,9 @@ export class OldFiles {
     this.top = join(home, "old");
   }
 
-  /** A symbolic link is followed only inside `folder`, so that no private file gets into a bundle. */
+  /**
+   * A symbolic link is followed only inside `folder`, so that no private file gets into a bundle.
+   */
   async copy(folder: string, to: string): Promise<void> {
     const listed = existsSync(join(folder, ".git"))
       ? (await runGit(folder, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"])).toString().split("\0")

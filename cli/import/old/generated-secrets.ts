@@ -32,7 +32,8 @@ export async function withPlaintextHashes(old: OldRepository, output: string, pl
           );
       }
     }
-    // This is the hash of kustomize's `api/hasher`, which replaces characters that could form words.
+    // This is the hash of kustomize's `api/hasher`, which replaces characters that could form
+    // words.
     const hash = sha256Hex(stringifySorted({ data, kind: "Secret", name: "", type: secret["type"] ?? "" }));
     const suffix = hash.slice(0, 10).replaceAll(/[013ae]/g, (digit) => "ghkmt".charAt("013ae".indexOf(digit)));
     corrected = corrected.replaceAll(name, name.replace(GENERATED_HASH, `-${suffix}`));

@@ -197,7 +197,9 @@ async function downloaded(
     return { text: await build(old, folder, place, { isTrusted: false }), meaning: { ...place, notes } };
   } catch (cause) {
     const details = { where: formatPlace(place), fix: "check your access to it, or save it in the checkout", cause };
-    const problems = [new AppError("unreachable", messageOf(cause), details)];
+    const problems = [
+      new AppError("unreachable", `a remote resource cannot be downloaded: ${messageOf(cause)}`, details),
+    ];
     const object = { apiVersion: "skerry.dev/v1", kind: MISSING_KIND, metadata: { name: `download-${number}` } };
     return { text: asDocuments([object]), meaning: { ...place, problems } };
   }

@@ -5,18 +5,8 @@
 import { AppError } from "../../../shared/errors.ts";
 import type { Json } from "../../../shared/kubernetes/kube-object.ts";
 import type { SecretSource } from "../../sops/secret-sources.ts";
-import type { Place } from "../application.ts";
+import type { Variable } from "../application.ts";
 import { mapTexts } from "../json-leaves.ts";
-
-export interface Variable extends Place {
-  name: string;
-  standIn: string;
-  isSecret: boolean;
-  /** A secret has no value here, and neither has a variable that only the clusters know. */
-  value?: string | undefined;
-  /** Says where the encrypted value is. Its file is relative to the top of the old repository. */
-  source?: SecretSource | undefined;
-}
 
 type NewVariable = Omit<Variable, "standIn">;
 
@@ -73,6 +63,11 @@ export class Variables {
   usedIn(value: unknown): Variable[] {
     const numbers = new Set(JSON.stringify(value ?? null).match(/(?<=zq)\d+(?=standin)/gi));
     return [...numbers].flatMap((number) => this.#all[Number(number)] ?? []);
+  }
+
+  /** Writes each stand-in as `${NAME}`, for people. */
+  named<T extends Json>(json: T): T {
+    return this.resolve(json, ({ name }) => `\${${name}}`);
   }
 
   /** Inserts the values that are known. As in Flux, a number that stands alone is not a string. */

@@ -15,6 +15,8 @@ import type { Undo } from "../demo/undo.ts";
 import { createRepository } from "./repository.ts";
 import { newSshKey, type Sshd, startSshd } from "./sshd.ts";
 
+export const SLOWLY = { everyMs: 2000 };
+
 export interface SshFleet {
   sshd: Sshd;
   clone: string;
@@ -93,21 +95,8 @@ export async function releaseOverSsh(undo: Undo, fleet: SshFleet): Promise<void>
   await hub.line(({ msg }) => msg === "ready", PATIENCE_MS);
   await expectSoundHub(fleet, config);
 
-  const slowly = { everyMs: 2000 };
-  await waitFor(() => run("skerry join create shop-1"), slowly);
   const [cluster] = (await labClusters(1, undo)) as [Cluster];
-  const agentConfig = join(fleet.sshd.folder, "agent.yaml");
-  writeFileSync(
-    agentConfig,
-    `join: ${clone}/joins/shop-1/shop-1.yaml
-dataDir: agent
-kube: { server: "${cluster.server}", tokenFile: ${cluster.agentTokenFile} }
-reconnect: { within: 0s, atMost: 1s }
-page: none
-`,
-  );
-  const agent = fleet.start("skerry-agent", agentConfig);
-  await waitFor(async () => expect(await run("skerry site accept --batch shop-1")).toContain("published"), slowly);
+  const agent = await joinSite(fleet, cluster);
 
   mkdirSync(join(clone, "bundles/pos"), { recursive: true });
   writeFileSync(
@@ -123,9 +112,28 @@ page: none
     const { body } = await ask(cluster, "GET", "/api/v1/namespaces/shop/configmaps/till");
     expect(body).toMatchObject({ data: { greeting: "hello" } });
     expect(forge.paths).toContainEqual(expect.stringContaining(`/repos/acme/shops/statuses/${commit}`));
-  }, slowly);
+  }, SLOWLY);
   await agent.stop();
   await hub.stop();
+}
+
+/** Starts an agent for the cluster, and accepts it as the site shop-1. */
+export async function joinSite(fleet: SshFleet, cluster: Cluster): Promise<Program> {
+  const { clone, run } = fleet;
+  await waitFor(() => run("skerry join create shop-1"), SLOWLY);
+  const agentConfig = join(fleet.sshd.folder, "agent.yaml");
+  writeFileSync(
+    agentConfig,
+    `join: ${clone}/joins/shop-1/shop-1.yaml
+dataDir: agent
+kube: { server: "${cluster.server}", tokenFile: ${cluster.agentTokenFile}${cluster.caFile === null ? "" : `, caFile: ${cluster.caFile}`} }
+reconnect: { within: 0s, atMost: 1s }
+page: none
+`,
+  );
+  const agent = fleet.start("skerry-agent", agentConfig);
+  await waitFor(async () => expect(await run("skerry site accept --batch shop-1")).toContain("published"), SLOWLY);
+  return agent;
 }
 
 /** The machine of the tests may have no synchronized clock, which `doctor` also reports. */

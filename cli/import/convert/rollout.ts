@@ -1,0 +1,22 @@
+import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { FIRST_VERSION } from "./draft.ts";
+import { yamlText } from "./yaml-text.ts";
+
+/**
+ * Returns the rollout file of the takeover. The hub refuses a wave that matches no site, so a fleet
+ * without lab sites starts with any one site. An approval is needed only if further sites follow.
+ */
+export function rolloutYaml(bundle: string, sites: readonly SiteRecord[]): string {
+  const labSites = sites.filter(({ labels }) => labels["ring"] === "lab").length;
+  const approval = sites.length === Math.max(labSites, 1) ? "" : ", approve: 1";
+  return `kind: Rollout/v1
+bundle: ${yamlText(bundle).trim()}
+version: ${FIRST_VERSION}
+sites: {}
+prepare: { ready: 100% }
+windows: [{ cron: "0 2 * * *", for: 3h, zone: UTC }] # no takeover before the night
+waves:
+  - { name: lab, ${labSites > 0 ? "sites: { ring: lab }" : "take: 1"}${approval} }
+  - { name: rest }
+`;
+}

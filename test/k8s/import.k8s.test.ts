@@ -1,0 +1,118 @@
+/** Follows docs/start/import.md with the built programs, from Flux's files to the takeover. */
+import { execFile } from "node:child_process";
+import { delimiter, dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { expect, onTestFinished, test } from "vitest";
+import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { chartYaml, DIGEST } from "../cli/build/chart-fleet.ts";
+import { startFakeRegistry } from "../cli/build/fake-registry.ts";
+import {
+  ENCRYPT_SECRET,
+  helmRelease,
+  kustomization,
+  OWN_SOURCE,
+  object,
+  SOPS_AGE_KEY,
+  useImportTools,
+  writeFiles,
+} from "../cli/import/old-fleet.ts";
+import type { Cluster } from "../lab/demo/cluster.ts";
+import { realClusters } from "../lab/demo/clusters.ts";
+import { Undo } from "../lab/demo/undo.ts";
+import { cloneOverSsh, joinSite, SLOWLY } from "../lab/git/ssh-fleet.ts";
+import { LACKS_SSHD } from "../lab/git/sshd.ts";
+import { freePort } from "../support/free-port.ts";
+import { blockOf } from "../support/page-blocks.ts";
+import { PATIENCE_MS, waitFor } from "../support/wait.ts";
+import { findBinaries } from "./binaries.ts";
+import { writeAccess } from "./sites.ts";
+
+useImportTools();
+
+const TEMPLATES =
+  object("Secret", "till", "data: { pin: {{ b64enc .Values.pin }} }", "") +
+  object(
+    "Deployment apps/v1",
+    "till",
+    `spec:
+  selector: { matchLabels: { app: till } }
+  template:
+    metadata: { labels: { app: till }, annotations: { checksum/pin: "{{ sha256sum .Values.pin }}" } }
+    spec:
+      containers:
+        - name: main
+          image: {{ .Values.image }}
+          env: [{ name: HOST, value: "{{ .Values.host }}" }]
+          envFrom: [{ secretRef: { name: till } }, { secretRef: { name: db } }]`,
+    "",
+  );
+
+test.skipIf(LACKS_SSHD)("an imported application is taken over without a restart or a new UID", async () => {
+  const undo = new Undo();
+  onTestFinished(() => undo.all());
+  const registry = await startFakeRegistry();
+  undo.add(() => registry.stop());
+  registry.tags.set("till:1", DIGEST);
+  // The agent keeps its identity in the cluster, so it cannot share one with other tests.
+  const [cluster] = (await realClusters(1, undo)) as [Cluster];
+  const fleet = await cloneOverSsh(undo, join(import.meta.dirname, "../../dist"));
+  const home = fleet.sshd.folder;
+  const { kubeconfig } = await writeAccess(
+    { ...cluster, caFile: cluster.caFile ?? "", name: "shop", agentToken: "", workloads: true },
+    home,
+  );
+  const env = {
+    PATH: dirname((await findBinaries()).kubectl) + delimiter + process.env["PATH"],
+    HOME: home,
+    KUBECONFIG: kubeconfig,
+  };
+  const sh = async (script: string) =>
+    (await promisify(execFile)("sh", ["-ec", script], { cwd: join(home, "gitops"), env })).stdout;
+  const values = `values:\n    image: ${registry.host}/till:1\n    host: till.\${DOMAIN}\n    pin: \${PIN}`;
+  writeFiles(home, {
+    ".config/sops/age/keys.txt": SOPS_AGE_KEY,
+    "gitops/cluster/all.yaml":
+      kustomization("flux-system", "cluster") +
+      kustomization("pos", "pos", "postBuild: { substituteFrom: [{ kind: Secret, name: secrets }] }"),
+    "gitops/cluster/secrets.yaml": object(
+      "Secret",
+      "secrets",
+      "stringData: { DOMAIN: shops.example, PIN: Winter26 }",
+      "namespace: flux-system",
+    ),
+    "gitops/pos/namespace.yaml": object("Namespace", "shop", "", ""),
+    "gitops/pos/secret.yaml": object("Secret", "db", 'stringData: { password: "Summer27 #1" }'),
+    "gitops/pos/release.yaml": helmRelease("till", `chart: { spec: { chart: chart, ${OWN_SOURCE} } }\n  ${values}`),
+    "gitops/chart/Chart.yaml": chartYaml("till", "1.0.0"),
+    "gitops/chart/templates/all.yaml": TEMPLATES,
+  });
+  await sh(`kubectl create namespace skerry-system
+    kubectl apply --server-side --field-manager kustomize-controller -f pos/namespace.yaml -f pos/secret.yaml
+    helm install till chart -n shop --set image=${registry.host}/till:1,host=till.shops.example,pin=Winter26
+    kubectl rollout status deployment/till -n shop
+    ${ENCRYPT_SECRET} cluster/secrets.yaml; ${ENCRYPT_SECRET} pos/secret.yaml`);
+  const running = async () => {
+    const items: KubeObject[] = JSON.parse(
+      await sh("kubectl get deployments,replicasets,pods,secrets -n shop -o json"),
+    ).items;
+    return items.map(({ kind, metadata, spec, data }) => ({ kind, uid: metadata["uid"], spec, data }));
+  };
+  const before = await running();
+
+  fleet.grant(await fleet.run(`skerry init --hub 127.0.0.1:${await freePort()}`));
+  await sh(`sed -i 's/poll: 10s/poll: 2s/' ${fleet.config}`);
+  await fleet.start("skerry-hub", fleet.config).line(({ msg }) => msg === "ready", PATIENCE_MS);
+  await joinSite(fleet, cluster);
+  await expect(fleet.run("skerry import ../gitops")).rejects.toThrow(blockOf("start/import.md", "Values that need"));
+  const output = await fleet.run("skerry import ../gitops --public DOMAIN");
+  expect(output).toBe(blockOf("start/import.md", "Imported:"));
+  // The test does not wait for the night.
+  await sh(`sed -i /^windows/d ${fleet.clone}/rollouts/pos.yaml`);
+  for (const line of output.match(/(?<=^ {2})skerry .*/gm) ?? []) await fleet.run(line);
+
+  await waitFor(() => fleet.run("skerry rollout status pos"), SLOWLY);
+  expect(await sh("kubectl get deployments,secrets -n shop -l skerry.dev/bundle=pos -o name")).toBe(
+    "deployment.apps/till\nsecret/db\nsecret/till\n",
+  );
+  expect(await running()).toEqual(before);
+});
