@@ -3,7 +3,7 @@ import * as z from "zod/mini";
 import { type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { type Application, newApplication, type OldObject } from "../application.ts";
 import { attempt, finding, readSpec } from "../findings.ts";
-import { noteUnreached, ofOneCluster, uninstalled, writtenObjects } from "../old/entry-points.ts";
+import { noteUnreached, ofOneCluster, pathsOf, uninstalled, writtenObjects } from "../old/entry-points.ts";
 import { isWithin, pathOf } from "../old/files.ts";
 import type { GitReference } from "../old/git-sources.ts";
 import { kustomize } from "../old/kustomize.ts";
@@ -47,10 +47,13 @@ export async function argoApplications(old: OldRepository, names: readonly strin
       ...newApplication(from.object.metadata.name, "Argo CD", from),
       ids: [...next.ids, idOf(from)],
       dependsOn,
+      notes: [...(from.notes ?? [])],
     };
     const read = () =>
       from.object.kind === "ApplicationSet" ? generateApplications(old, from) : render(old, from, application);
     const children = (await attempt(application, read)) ?? [];
+    if (application.problems.length > 0 && children.length === 0)
+      children.push(...(await writtenChildren(old, from, written)));
     applications.push(application);
     for (const child of children) {
       const earlier = children.filter(({ object }) => waveOf(object) < waveOf(child.object));
@@ -85,13 +88,6 @@ function installsOthers({ object }: OldObject): boolean {
 
 async function entryPointsOf(old: OldRepository, written: readonly OldObject[]): Promise<OldObject[]> {
   const { files, sources, entry } = old;
-  const referencesOf = ({ object }: OldObject): GitReference[] =>
-    [objectAt(objectAt(object, "spec"), "source"), ...objectsAt(objectAt(object, "spec"), "sources")].flatMap(
-      (each) => {
-        const source = sourceSchema.safeParse(each).data;
-        return source?.path === undefined || source.chart !== undefined ? [] : [gitReferenceOf(source)];
-      },
-    );
   sources.recognize(written.flatMap(referencesOf));
   // The user's folder may be a chart or a kustomization that a person installs to start Argo CD.
   const chart = pathOf(entry, "Chart.yaml");
@@ -113,16 +109,38 @@ async function entryPointsOf(old: OldRepository, written: readonly OldObject[]):
   const file = written.length === 0 ? undefined : files.kustomizationIn(entry);
   const built = file === undefined ? [] : (await kustomize(old, entry, (own) => own, { file, line: 1 })).objects;
   if (built.some(installsOthers)) return built.filter(installsOthers);
-  const foldersOf = (each: OldObject): string[] =>
-    (each.object.kind === "ApplicationSet" ? generateApplications(old, each) : [each])
-      .flatMap(referencesOf)
-      .flatMap(({ url, path }) => (sources.isOwn(url) ? [pathOf(path)] : []));
-  // A patch of an Application has no project.
-  const candidates = written.filter(
-    ({ file, object }) =>
-      isWithin(file, entry) && ["project", "destination", "generators"].some((key) => key in objectAt(object, "spec")),
-  );
-  return ofOneCluster(old, await uninstalled(old, candidates, foldersOf));
+  const isPatch = ({ object }: OldObject): boolean =>
+    ["project", "destination", "generators"].every((key) => !(key in objectAt(object, "spec")));
+  const candidates = written.filter((each) => isWithin(each.file, entry) && !isPatch(each));
+  return ofOneCluster(old, await uninstalled(old, candidates, (each) => foldersOf(old, each)));
+}
+
+/** Returns the folders of the checkout that an Application or ApplicationSet reads. */
+function foldersOf(old: OldRepository, from: OldObject): string[] {
+  return (from.object.kind === "ApplicationSet" ? generateApplications(old, from) : [from])
+    .flatMap(referencesOf)
+    .flatMap(({ url, path }) => (old.sources.isOwn(url) ? [pathOf(path)] : []));
+}
+
+function referencesOf({ object }: OldObject): GitReference[] {
+  const spec = objectAt(object, "spec");
+  return [objectAt(spec, "source"), ...objectsAt(spec, "sources")].flatMap((each) => {
+    const source = sourceSchema.safeParse(each).data;
+    return source?.path === undefined || source.chart !== undefined ? [] : [gitReferenceOf(source)];
+  });
+}
+
+/** Returns the Applications that a parent's kustomizations list, as their files have them. */
+async function writtenChildren(
+  old: OldRepository,
+  parent: OldObject,
+  written: readonly OldObject[],
+): Promise<OldObject[]> {
+  const paths = await pathsOf(old, () => foldersOf(old, parent));
+  const message = `${parent.object.metadata.name} cannot be rendered, so the import has not applied its patches to this Application`;
+  return written
+    .filter(({ file }) => paths.includes(file))
+    .map((each) => ({ ...each, notes: [finding(each, message, "read the dry run before the takeover")] }));
 }
 
 /** Fills `application`, and returns the Applications and ApplicationSets that it installs. */

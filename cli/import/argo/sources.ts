@@ -70,7 +70,12 @@ export async function addSource(
   application: Application,
 ): Promise<void> {
   const { files } = old;
-  if (given.plugin !== undefined) throw finding(application, "the import runs no plugin of Argo CD", SAVE_OUTPUT);
+  if (given.plugin !== undefined)
+    throw finding(
+      application,
+      "the import runs no plugin of Argo CD",
+      `if it only runs kustomize or Helm, remove \`plugin\` in the checkout; otherwise ${SAVE_OUTPUT}`,
+    );
   if (given.chart !== undefined || given.repoURL.startsWith("oci:")) {
     const url = given.repoURL.includes("://") ? given.repoURL : `oci://${given.repoURL}`;
     const name = given.repoURL.startsWith("oci:") ? "" : (given.chart ?? "");

@@ -21,6 +21,15 @@ export async function writtenObjects({ files, notes }: OldRepository, ...kinds: 
   return found;
 }
 
+/** Returns these folders and all that their kustomizations include. Rendering reports any error. */
+export async function pathsOf({ files }: OldRepository, folders: () => string[]): Promise<string[]> {
+  const withIncluded = (folder: string): string[] => [
+    folder,
+    ...[...kustomizationsFrom(files, folder)].flatMap((each) => includedPaths(...each)),
+  ];
+  return (await attempt({ problems: [], notes: [] }, () => folders().flatMap(withIncluded))) ?? [];
+}
+
 /** Returns the candidates that no other one installs. `foldersOf` says what a candidate reads. */
 export async function uninstalled(
   old: OldRepository,
@@ -28,15 +37,7 @@ export async function uninstalled(
   foldersOf: (candidate: OldObject) => string[],
 ): Promise<OldObject[]> {
   const paths = new Map<OldObject, string[]>();
-  for (const candidate of candidates) {
-    const read = (): string[] =>
-      foldersOf(candidate).flatMap((folder) => [
-        folder,
-        ...[...kustomizationsFrom(old.files, folder)].flatMap((each) => includedPaths(...each)),
-      ]);
-    // An error is reported later, when the candidate is rendered.
-    paths.set(candidate, (await attempt({ problems: [], notes: [] }, read)) ?? []);
-  }
+  for (const candidate of candidates) paths.set(candidate, await pathsOf(old, () => foldersOf(candidate)));
   const installs = (parent: OldObject, { file }: OldObject): boolean =>
     paths.get(parent)?.some((path) => isWithin(file, path)) === true;
   return candidates.filter((each) => candidates.every((other) => !installs(other, each) || installs(each, other)));

@@ -140,3 +140,16 @@ test("an ApplicationSet is expanded, helmCharts stay charts, and the rest is nam
   await follow(out);
   expect(await atSite("till")).toEqual(byName(sh("kustomize build --enable-helm apps/till")));
 });
+
+test("a parent whose remote resource is missing does not hold back its Applications", async () => {
+  const { ada } = await oldFleet({
+    "root.yaml": application("root", `source: { ${OWN}, path: apps }`),
+    "apps/kustomization.yaml": `resources:\n  - till.yaml\n  - file:///none.git\npatches: [{ path: patch.yaml }]\n`,
+    "apps/patch.yaml": object("ConfigMap", "remote"),
+    "apps/till.yaml": application("till", `source: { ${OWN}, path: till }`),
+    "till/all.yaml": object("ConfigMap", "till"),
+  });
+  expect((await ada.run(IMPORT)).out).toMatch(
+    /till: 1 object.*till\.yaml:2: root cannot be rendered.*kustomization\.yaml:3: a remote resource cannot be downloaded/s,
+  );
+});
