@@ -37,7 +37,7 @@ const imageRule = z.strictObject({
 
 export type ImageRule = z.infer<typeof imageRule>;
 
-function isRegExp(text: string): boolean {
+export function isRegExp(text: string): boolean {
   try {
     return new RegExp(text) instanceof RegExp;
   } catch {

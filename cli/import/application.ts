@@ -31,6 +31,8 @@ export interface OldObject extends Place, Partial<Findings> {
   object: KubeObject;
   /** These variables stand where a site could not insert them, so the object has their values. */
   fixed?: Variable[];
+  /** Flux reads values from this object, and no manifest names it. A chart may still do so. */
+  isOnlyForFlux?: boolean;
 }
 
 /** Holds an argument of Helm's `--set` or `--set-string`. */
@@ -49,6 +51,8 @@ export interface Release extends Place {
   values: (Place & { values: JsonObject; pointer: string })[];
   parameters: Parameter[];
   skipCrds: boolean;
+  /** Flux's `valuesFiles` take the place of the chart's own values.yaml. */
+  withoutDefaults?: boolean;
   /** Changes what Helm has rendered into what the old tool applies. */
   postRender?(objects: KubeObject[]): Promise<KubeObject[]>;
   /** Flux adds the digest of an OCIRepository to the chart's version, and so to its labels. */

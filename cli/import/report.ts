@@ -14,7 +14,9 @@ export function report(
   converted: readonly Converted[],
   general: readonly AppError[],
 ): string[] {
-  const done = converted.filter(({ application }) => application.problems.length === 0);
+  const done = converted
+    .filter(({ application }) => application.problems.length === 0)
+    .toSorted((a, b) => (a.draft.name < b.draft.name ? -1 : 1));
   const failed = applications.filter(({ problems }) => problems.length > 0);
   const notes = [...general, ...done.flatMap(({ application }) => application.notes)];
   const hasDrafts = converted.some(({ application, draft }) => application.problems.length > 0 && draft.files.size > 0);
@@ -90,7 +92,7 @@ function listed(findings: readonly AppError[]): string[] {
         ? [`${places[0]}: ${message}`]
         : [`In ${places.length} places, ${message}`, ...places.map((place) => `    ${place}`)];
     }),
-    ...(fix === undefined ? [] : [`  -> ${fix}`]),
+    `  -> ${fix ?? "correct this in the checkout"}`,
   ]);
 }
 

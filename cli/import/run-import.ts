@@ -3,32 +3,28 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
-import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import { definedScope } from "../build/content/default-namespace.ts";
 import { combineErrors } from "../build/error-list.ts";
 import type { CliContext } from "../context.ts";
 import { gitTextOrNull, runGit } from "../git/run-git.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { type SecretSource, sopsReader } from "../sops/secret-sources.ts";
-import { type Application, dnsName, newApplication } from "./application.ts";
+import type { Application } from "./application.ts";
 import { argoApplications } from "./argo/applications.ts";
-import { type Conversion, type Converted, convert } from "./convert/convert.ts";
+import type { Conversion, Converted } from "./convert/convert.ts";
+import { convertAll } from "./convert/convert-all.ts";
 import { type Files, filesOf } from "./convert/draft.ts";
-import { nameOf } from "./convert/installed.ts";
 import { rolloutYaml } from "./convert/rollout.ts";
 import type { Trial } from "./convert/trial-build.ts";
-import { attempt } from "./findings.ts";
+import { attempt, finding } from "./findings.ts";
 import { fluxApplications } from "./flux/applications.ts";
-import { Charts, type RenderedRelease } from "./old/charts.ts";
-import { writtenObjects } from "./old/entry-points.ts";
+import { Charts } from "./old/charts.ts";
 import { OldFiles, pathOf } from "./old/files.ts";
 import { GitSources } from "./old/git-sources.ts";
-import { mergeAll } from "./old/helm-values.ts";
 import type { OldRepository } from "./old/repository.ts";
 import { Variables } from "./old/variables.ts";
 import { draftNotes, report } from "./report.ts";
-import { requirementsOf, select, withBundleNames } from "./select.ts";
-import { Output } from "./write-files.ts";
+import { notesNear, notesOnGone, requirementsOf, select, withBundleNames } from "./select.ts";
+import { Output, readOwners } from "./write-files.ts";
 
 export interface ImportRequest {
   path: string;
@@ -47,26 +43,34 @@ export async function runImport(context: CliContext, fleet: Trial, request: Impo
     const chosen = select(all, request.names);
     const repository = { ...fleet.repository, folder: join(home, "drafts") };
     await runGit(home, ["init", "--quiet", repository.folder]);
+    const owners = await readOwners(fleet.repository.folder);
+    const earlier = new Set([...owners.values()].map(({ bundle }) => bundle));
     const converted = await convertAll(
       context,
-      { old, root: fleet.root, repository, intoSecret: request.intoSecret },
+      { old, root: fleet.root, repository, owners, intoSecret: request.intoSecret },
       all,
       chosen,
     );
     const applications = [...new Set([...chosen, ...converted.map(({ application }) => application)])];
-    await write(context, fleet.repository.folder, old, [...new Set([...all, ...applications])], converted);
-    const lines = report(applications, converted, request.names.length === 0 ? old.notes : []);
-    context.print(old.variables.named(lines));
-    const used = new Set(converted.flatMap(({ draft }) => [...draft.variables.values()].map(({ name }) => name)));
-    const unused = [...old.variables.unusedNames, ...request.intoSecret.filter((name) => !used.has(name))];
-    context.printNotes(
-      "warning",
-      unused.map((name) => `the option for ${name} has no effect, because no application asks for this value`),
-    );
+    await write(context, fleet.repository.folder, { old, owners }, [...new Set([...all, ...applications])], converted);
+    const notes =
+      request.names.length > 0 ? notesNear(chosen, old.notes) : [...old.notes, ...notesOnGone(earlier, applications)];
+    context.print(old.variables.named(report(applications, converted, notes)));
+    context.printNotes("warning", unusedOptions(old, request, converted));
     return applications.every(({ problems }) => problems.length === 0);
   } finally {
     await rm(home, { recursive: true, force: true });
   }
+}
+
+function unusedOptions(
+  { variables }: OldRepository,
+  { intoSecret }: ImportRequest,
+  converted: readonly Converted[],
+): string[] {
+  const used = new Set(converted.flatMap(({ draft }) => [...draft.variables.values()].map(({ name }) => name)));
+  const unused = [...variables.unusedNames, ...intoSecret.filter((name) => !used.has(name))];
+  return unused.map((name) => `the option for ${name} has no effect, because no application asks for this value`);
 }
 
 async function openOld(
@@ -99,8 +103,14 @@ async function openOld(
 
 async function findApplications(old: OldRepository, { path, names }: ImportRequest): Promise<Application[]> {
   const all = [...(await fluxApplications(old)), ...(await argoApplications(old, names))];
-  const found = all.filter(({ objects, releases, problems }) => objects.length + releases.length + problems.length > 0);
-  old.notes.push(...all.flatMap((each) => (found.includes(each) ? [] : each.notes)));
+  const found = all.filter(
+    ({ objects, releases, problems }) =>
+      objects.some((each) => !each.isOnlyForFlux) || releases.length + problems.length > 0,
+  );
+  for (const { notes, objects } of all.filter((each) => !found.includes(each))) {
+    const message = "an object is left out, because only Flux reads it";
+    old.notes.push(...notes, ...objects.map((each) => finding(each, message, "check that you can do without it")));
+  }
   if (found.length > 0) return withBundleNames(found);
   const fix =
     "name the top of the checkout, or the folder or chart that has a cluster's first Kustomization or Application";
@@ -108,63 +118,10 @@ async function findApplications(old: OldRepository, { path, names }: ImportReque
   throw combineErrors([...old.notes.filter(({ code }) => code === "malformed"), error]);
 }
 
-async function convertAll(
-  { progress }: CliContext,
-  settings: Omit<Conversion, "scopes" | "owners">,
-  all: readonly Application[],
-  chosen: readonly Application[],
-): Promise<Converted[]> {
-  const { old } = settings;
-  // All charts are rendered first, because one application may have the CRDs of another.
-  const rendered = new Map<Application, RenderedRelease[]>();
-  for (const application of chosen) {
-    const charts: (RenderedRelease | null)[] = [];
-    for (const release of application.releases) {
-      charts.push(
-        await progress.during(`rendering ${release.name}`, () =>
-          attempt(application, () => old.charts.render(release)),
-        ),
-      );
-    }
-    if (charts.every((each) => each !== null)) rendered.set(application, charts);
-  }
-  const written = await writtenObjects(old, "CustomResourceDefinition.apiextensions.k8s.io");
-  const objects = [...written, ...all.flatMap((each) => each.objects)].map(({ object }) => object);
-  objects.push(...[...rendered.values()].flat().flatMap((chart) => chart.rendered));
-  const conversion = { ...settings, scopes: new Map(objects.flatMap(definedScope)), owners: new Map() };
-  const converted: Converted[] = [];
-  const add = async (application: Application, charts: readonly RenderedRelease[]): Promise<void> => {
-    const work = () => attempt(application, () => convert(conversion, application, charts));
-    const result = await progress.during(`proving ${application.name}`, work);
-    if (result !== null) converted.push(result);
-  };
-  for (const [application, charts] of rendered) await add(application, charts);
-  const proved = chosen.filter(({ problems }) => problems.length === 0);
-  for (const each of namespaceApplications(proved, new Set(objects.map(nameOf)))) await add(each, []);
-  return converted;
-}
-
-/** A Namespace that the old tool creates becomes a bundle, because applications may share it. */
-function namespaceApplications(applications: readonly Application[], declared: ReadonlySet<string>): Application[] {
-  const added = new Map<string, Application>();
-  for (const application of applications) {
-    for (const object of application.namespaces) {
-      const id = nameOf(object);
-      if (declared.has(id) || /^(?:default$|kube-)/.test(object.metadata.name)) continue;
-      const merged = mergeAll([added.get(id)?.objects[0]?.object, object]) as KubeObject;
-      const own =
-        added.get(id) ?? newApplication(dnsName(`${object.metadata.name}-namespace`), application.tool, application);
-      added.set(id, { ...own, ids: [id], objects: [{ file: "namespace.yaml", line: 1, object: merged }] });
-      application.dependsOn = [...application.dependsOn, id];
-    }
-  }
-  return [...added.values()];
-}
-
 async function write(
   { journal }: CliContext,
   fleet: string,
-  old: OldRepository,
+  { old, owners }: Pick<Conversion, "old" | "owners">,
   all: readonly Application[],
   converted: readonly Converted[],
 ): Promise<void> {
@@ -186,6 +143,7 @@ async function write(
         secrets[name] = { ...secrets[name], [variable]: { ...source, file: old.files.original(source.file) } };
     }
   }
+  output.setOwners(owners);
   output.setSecrets(secrets);
   await output.write();
 }

@@ -39,6 +39,27 @@ export function select(applications: readonly Application[], names: readonly str
   return chosen.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
+/** Returns the notes about files in the folders of the chosen applications. */
+export function notesNear(chosen: readonly Application[], notes: readonly AppError[]): AppError[] {
+  const folders = new Set(
+    chosen.flatMap(({ objects, releases }) => [...objects, ...releases]).map(({ file }) => posix.dirname(file)),
+  );
+  return notes.filter(({ where = "" }) => folders.has(posix.dirname(where)));
+}
+
+/** Names the bundles of earlier imports for which the old repository has no application now. */
+export function notesOnGone(earlier: ReadonlySet<string>, applications: readonly Application[]): AppError[] {
+  const gone = [...earlier].filter((bundle) => applications.every(({ name }) => name !== bundle));
+  const message = "an earlier import wrote this bundle, but this import has no such application";
+  return gone.map((bundle) =>
+    finding(
+      { file: `bundles/${bundle}/bundle.yaml`, line: 1 },
+      message,
+      "if the application is gone, remove the bundle",
+    ),
+  );
+}
+
 /**
  * Returns the bundles that each application requires. A site would wait forever for a bundle that
  * is not `available`, or in a cycle, so such a dependency only gets a note.

@@ -12,6 +12,7 @@ import { STAGING_FOLDER } from "../build/staged-bundle.ts";
 import { readBytesOrNull, readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 import type { SecretSource } from "../sops/secret-sources.ts";
 import type { Files } from "./convert/draft.ts";
+import type { Owners } from "./convert/owners.ts";
 import { yamlText } from "./convert/yaml-text.ts";
 
 /** Git ignores this folder. The dot keeps its name apart from those of the built bundles. */
@@ -24,6 +25,15 @@ const hashesFile = z.record(
   textPattern("must be a file in bundles/ or rollouts/", /^(?:bundles|rollouts)\/(?!(?:.*\/)?\.\.\/)/),
   z.string(),
 );
+
+const OWNERS_FILE = `${FOLDER}/owners.json`;
+
+/** Returns the objects of the bundles that earlier imports have written, if these still exist. */
+export async function readOwners(fleet: string): Promise<Owners> {
+  const bundles = await listFolder(join(fleet, "bundles"));
+  const owners: Owners = new Map(JSON.parse((await readTextOrEmpty(join(fleet, OWNERS_FILE))) || "[]"));
+  return new Map([...owners].filter(([, { bundle }]) => bundles.includes(bundle)));
+}
 
 export class Output {
   readonly #fleet: string;
@@ -87,6 +97,10 @@ export class Output {
       SECRETS_FILE,
       Object.keys(bundles).length === 0 ? null : yamlText({ kind: "SecretSources/v1", bundles }),
     );
+  }
+
+  setOwners(owners: Owners): void {
+    this.#changes.set(OWNERS_FILE, JSON.stringify([...owners]));
   }
 
   async write(): Promise<void> {

@@ -12,7 +12,9 @@ import { dnsName, type OldObject } from "../application.ts";
 import { finding } from "../findings.ts";
 import { leavesOf, mapTexts } from "../json-leaves.ts";
 import { pathOf } from "../old/files.ts";
+import { mergeAll } from "../old/helm-values.ts";
 import type { OldRepository } from "../old/repository.ts";
+import { matchesFile } from "./sources.ts";
 
 const FIX = "replace it in the checkout with the output of `argocd appset generate FILE -o yaml` for one cluster";
 
@@ -36,15 +38,18 @@ export function generateApplications({ files, sources }: OldRepository, set: Old
     if (kind !== "git" || !sources.isOwn(url))
       throw refuse(kind === "git" ? "a generator for another repository" : `the generator ${kind}`);
     const isSelected = (path: string): boolean => {
-      const matching = rules.filter((rule) => matchesGlob(path, pathOf(String(rule["path"]))));
+      const matching = rules.filter((rule) =>
+        ("files" in settings ? matchesFile : matchesGlob)(path, pathOf(String(rule["path"]))),
+      );
       return matching.length > 0 && matching.every((rule) => rule["exclude"] !== true);
     };
-    const common = { values: objectAt(settings, "values") };
+    const withValues = (own: JsonObject): JsonObject =>
+      mergeAll([own, { values: filled(objectAt(settings, "values"), own) }]);
     if ("directories" in settings) {
       const folders = files
         .below(".")
         .flatMap((file) => [...file.matchAll(/\//g)].map(({ index }) => file.slice(0, index)));
-      return [...new Set(folders)].filter(isSelected).map((folder) => ({ ...common, path: pathParameters(folder) }));
+      return [...new Set(folders)].filter(isSelected).map((folder) => withValues({ path: pathParameters(folder) }));
     }
     return files
       .below(".")
@@ -54,7 +59,7 @@ export function generateApplications({ files, sources }: OldRepository, set: Old
         return [files.documents(file)[0]?.value ?? {}]
           .flat()
           .filter(isJsonObject)
-          .map((content) => ({ ...content, ...common, path }));
+          .map((content) => withValues({ ...content, path }));
       });
   };
   const filled = <T extends Json>(template: T, parameters: JsonObject): T => {

@@ -1,16 +1,16 @@
 /** This file follows Argo CD's Applications from the first ones, and returns what they install. */
 import * as z from "zod/mini";
-import { type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { type Application, newApplication, type OldObject } from "../application.ts";
 import { attempt, finding, readSpec } from "../findings.ts";
+import { leavesOf } from "../json-leaves.ts";
 import { noteUnreached, ofOneCluster, pathsOf, uninstalled, writtenObjects } from "../old/entry-points.ts";
 import { isWithin, pathOf } from "../old/files.ts";
-import type { GitReference } from "../old/git-sources.ts";
 import { kustomize } from "../old/kustomize.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { generateApplications } from "./application-set.ts";
 import { addIgnoredFields, ignoreDifferences } from "./ignore-differences.ts";
-import { addSource, gitReferenceOf, sourceSchema } from "./sources.ts";
+import { addSource, gitReferenceOf, manifestsIn, type Source, sourceSchema } from "./sources.ts";
 import { waveOf } from "./sync-waves.ts";
 
 const text = z.string();
@@ -41,7 +41,7 @@ export async function argoApplications(old: OldRepository, names: readonly strin
   for (let next = queue.find(isWanted) ?? queue[0]; next !== undefined; next = queue.find(isWanted) ?? queue[0]) {
     queue.splice(queue.indexOf(next), 1);
     const { from, dependsOn } = next;
-    if (reached.some((each) => idOf(each) === idOf(from))) continue;
+    if (reached.some((each) => isSame(each, from))) continue;
     reached.push(from);
     const application = {
       ...newApplication(from.object.metadata.name, "Argo CD", from),
@@ -49,11 +49,19 @@ export async function argoApplications(old: OldRepository, names: readonly strin
       dependsOn,
       notes: [...(from.notes ?? [])],
     };
-    const read = () =>
-      from.object.kind === "ApplicationSet" ? generateApplications(old, from) : render(old, from, application);
+    const read = () => (from.object.kind === "ApplicationSet" ? generate : render)(old, from, application);
     const children = (await attempt(application, read)) ?? [];
     if (application.problems.length > 0 && children.length === 0)
       children.push(...(await writtenChildren(old, from, written)));
+    if ([children, application.objects, application.releases, application.problems].flat().length === 0) {
+      application.notes.push(
+        finding(
+          from,
+          `the ${from.object.kind} gives no bundle, because it installs nothing for sites`,
+          "check its path",
+        ),
+      );
+    }
     applications.push(application);
     for (const child of children) {
       const earlier = children.filter(({ object }) => waveOf(object) < waveOf(child.object));
@@ -78,6 +86,10 @@ function idOf({ object }: OldObject): string {
   return `${object.kind} /${object.metadata.name}`;
 }
 
+function isSame(a: OldObject, b: OldObject): boolean {
+  return idOf(a) === idOf(b) && new Set([a, b].map(({ object }) => refOf(object).namespace).filter(Boolean)).size < 2;
+}
+
 export function isOfArgo({ apiVersion, kind }: KubeObject): boolean {
   return apiVersion.startsWith("argoproj.io/") && ["Application", "ApplicationSet", "AppProject"].includes(kind);
 }
@@ -88,7 +100,7 @@ function installsOthers({ object }: OldObject): boolean {
 
 async function entryPointsOf(old: OldRepository, written: readonly OldObject[]): Promise<OldObject[]> {
   const { files, sources, entry } = old;
-  sources.recognize(written.flatMap(referencesOf));
+  sources.recognize(written.flatMap(gitSourcesOf).map(gitReferenceOf));
   // The user's folder may be a chart or a kustomization that a person installs to start Argo CD.
   const chart = pathOf(entry, "Chart.yaml");
   if (files.has(chart)) {
@@ -115,18 +127,24 @@ async function entryPointsOf(old: OldRepository, written: readonly OldObject[]):
   return ofOneCluster(old, await uninstalled(old, candidates, (each) => foldersOf(old, each)));
 }
 
-/** Returns the folders of the checkout that an Application or ApplicationSet reads. */
+/** Returns the files and folders of the checkout that an Application or ApplicationSet reads. */
 function foldersOf(old: OldRepository, from: OldObject): string[] {
   return (from.object.kind === "ApplicationSet" ? generateApplications(old, from) : [from])
-    .flatMap(referencesOf)
-    .flatMap(({ url, path }) => (old.sources.isOwn(url) ? [pathOf(path)] : []));
+    .flatMap(gitSourcesOf)
+    .filter(({ repoURL }) => old.sources.isOwn(repoURL))
+    .flatMap((source) => {
+      const folder = pathOf(source.path ?? "");
+      if (old.files.kustomizationIn(folder) !== undefined) return [folder];
+      // People disable an Application by moving it to a subfolder, so one there is no entry point.
+      return [...manifestsIn(old, folder, source), ...(folder === "." ? [] : [folder])];
+    });
 }
 
-function referencesOf({ object }: OldObject): GitReference[] {
+function gitSourcesOf({ object }: OldObject): Source[] {
   const spec = objectAt(object, "spec");
   return [objectAt(spec, "source"), ...objectsAt(spec, "sources")].flatMap((each) => {
     const source = sourceSchema.safeParse(each).data;
-    return source?.path === undefined || source.chart !== undefined ? [] : [gitReferenceOf(source)];
+    return source?.path === undefined || source.chart !== undefined ? [] : [source];
   });
 }
 
@@ -141,6 +159,13 @@ async function writtenChildren(
   return written
     .filter(({ file }) => paths.includes(file))
     .map((each) => ({ ...each, notes: [finding(each, message, "read the dry run before the takeover")] }));
+}
+
+async function generate(old: OldRepository, set: OldObject, { notes }: Application): Promise<OldObject[]> {
+  for (const { leaf, path } of leavesOf(set.object)) {
+    if (path.slice(-2).join() === "git,revision") await old.sources.requireRevision(String(leaf ?? ""), set, notes);
+  }
+  return generateApplications(old, set);
 }
 
 /** Fills `application`, and returns the Applications and ApplicationSets that it installs. */

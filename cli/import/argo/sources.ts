@@ -3,10 +3,10 @@ import { posix } from "node:path";
 import * as z from "zod/mini";
 import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { type Application, addFindings, type OldObject, type Release } from "../application.ts";
-import { finding, readSpec } from "../findings.ts";
+import { attempt, finding, readSpec } from "../findings.ts";
 import { chartAt } from "../old/charts.ts";
 import { unsealObject } from "../old/encrypted.ts";
-import { pathOf } from "../old/files.ts";
+import { objectsIn, pathOf } from "../old/files.ts";
 import { type GitReference, requireFolder } from "../old/git-sources.ts";
 import { literalParameter, mergeAll, parseValues, readValuesFile } from "../old/helm-values.ts";
 import { kustomize, listAt } from "../old/kustomize.ts";
@@ -53,7 +53,7 @@ const optionalSettings = z.object({
 });
 export const sourceSchema = z.object({ repoURL: z.string(), ...z.partial(optionalSettings).shape });
 
-type Source = z.infer<typeof sourceSchema>;
+export type Source = z.infer<typeof sourceSchema>;
 
 const SAVE_OUTPUT =
   "save the output of `argocd app manifests` in a folder of the checkout, and let the source name only that folder";
@@ -83,7 +83,7 @@ export async function addSource(
   }
   if (given.path === undefined && given.ref !== undefined) return;
   const top = await old.sources.topOf(gitReferenceOf(given), application, application.notes);
-  const folder = requireFolder(files, pathOf(top, given.path ?? ""), application);
+  const folder = requireFolder(files, pathOf(top, given.path ?? ""), application, application.notes);
   const source = withOverrides(old, given, folder, application);
   const isDetected = [source.helm, source.kustomize, source.directory].every((each) =>
     Object.values(each ?? {}).every((value) => !value),
@@ -92,7 +92,7 @@ export async function addSource(
     return addRelease(old, source, all, application, folder);
   const built = (isDetected ? files.kustomizationIn(folder) : source.kustomize)
     ? await kustomize(old, folder, (own) => withSettings(own, source.kustomize ?? {}), application)
-    : { objects: readDirectory(old, folder, source), releases: [] };
+    : { objects: await readManifests(old, manifestsIn(old, folder, source), application), releases: [] };
   application.releases.push(...built.releases);
   for (const each of built.objects) {
     addFindings(application, each);
@@ -215,15 +215,38 @@ function withSettings(own: JsonObject, settings: z.infer<typeof kustomizeSetting
   };
 }
 
-function readDirectory({ files }: OldRepository, folder: string, { directory = {} }: Source): OldObject[] {
-  // In Argo CD's patterns, `*` also matches `/`.
-  const matches = (path: string, pattern: string): boolean =>
-    posix.matchesGlob(path.replaceAll("/", ":"), pattern.replaceAll("/", ":"));
-  return files.below(folder).flatMap((file) => {
+/** In Argo CD's patterns for files, `*` also matches `/`. */
+export function matchesFile(path: string, pattern: string): boolean {
+  return posix.matchesGlob(path, pattern) || posix.matchesGlob(path.replaceAll("/", ":"), pattern.replaceAll("/", ":"));
+}
+
+/**
+ * Returns the files that Argo CD reads from a folder that is neither a chart nor a kustomization.
+ */
+export function manifestsIn({ files }: OldRepository, folder: string, { directory = {} }: Source): string[] {
+  return files.below(folder).filter((file) => {
     const path = posix.relative(folder, file);
-    if (!/\.(?:ya?ml|json|jsonnet)$/.test(path) || (path.includes("/") && !directory.recurse)) return [];
-    if (!matches(path, directory.include || "*") || matches(path, directory.exclude ?? "")) return [];
-    if (path.endsWith(".jsonnet")) throw finding({ file, line: 1 }, "the import does not run Jsonnet", SAVE_OUTPUT);
-    return files.bytes(file).includes("+argocd:skip-file-rendering") ? [] : files.objects(file, files.documents(file));
+    if (!/\.(?:ya?ml|json|jsonnet)$/.test(path) || (path.includes("/") && !directory.recurse)) return false;
+    if (!matchesFile(path, directory.include || "*") || matchesFile(path, directory.exclude ?? "")) return false;
+    const text = String(files.bytes(file));
+    return path.endsWith(".jsonnet") || (/\bkind"?:/.test(text) && !text.includes("+argocd:skip-file-rendering"));
   });
+}
+
+async function readManifests(
+  { files }: OldRepository,
+  paths: readonly string[],
+  application: Application,
+): Promise<OldObject[]> {
+  const read = (file: string): OldObject[] => {
+    if (file.endsWith(".jsonnet")) throw finding({ file, line: 1 }, "the import does not run Jsonnet", SAVE_OUTPUT);
+    for (const { lineOf } of files.documents(file).filter(({ value }) => objectsIn(value).length === 0)) {
+      const message = "a document is left out, because it lacks apiVersion or kind";
+      application.notes.push(finding({ file, line: lineOf("") }, message, "if it is a Kubernetes object, correct it"));
+    }
+    return files.objects(file);
+  };
+  const objects: OldObject[] = [];
+  for (const file of paths) objects.push(...((await attempt(application, () => read(file))) ?? []));
+  return objects;
 }

@@ -1,5 +1,6 @@
 /** This file works out which objects the old tool has installed for an application. */
 
+import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import { formatRef, isSecret, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { applyJsonPatch } from "../../../shared/render/json-patch.ts";
@@ -8,7 +9,7 @@ import { convertHooks } from "../../build/content/helm-hooks.ts";
 import { isOneVersion } from "../../build/content/locked-chart.ts";
 import type { ObjectFile } from "../../build/content/manifests.ts";
 import { Validator } from "../../build/schema/validator.ts";
-import { type Application, formatPlace, type OldObject } from "../application.ts";
+import { type Application, formatPlace, type OldObject, type Place } from "../application.ts";
 import { isOfArgo } from "../argo/applications.ts";
 import { stageOf } from "../argo/sync-waves.ts";
 import { finding } from "../findings.ts";
@@ -29,6 +30,11 @@ export interface BundleChart extends RenderedRelease {
   built: KubeObject[];
 }
 
+export interface Installation {
+  objects: Installed[];
+  charts: BundleChart[];
+}
+
 export function nameOf(object: KubeObject): string {
   return formatRef(refOf(object));
 }
@@ -44,7 +50,7 @@ export async function installedBy(
   application: Application,
   rendered: readonly RenderedRelease[],
   scopes: Scopes,
-): Promise<{ objects: Installed[]; charts: BundleChart[] }> {
+): Promise<Installation> {
   const { notes } = application;
   const decoded = (object: KubeObject): KubeObject =>
     isSecret(object)
@@ -95,21 +101,44 @@ export async function installedBy(
       notes.push(finding(release, message, "read the dry run before the takeover"));
     }
   }
-  const isApplied = (each: Installed): boolean => {
-    if (each.object.kind === MISSING_KIND) return false;
-    if (application.tool === "Flux" || (stageOf(each.object) !== -1 && !isOfArgo(each.object))) return true;
-    const reason = isOfArgo(each.object)
-      ? "it is a setting of Argo CD"
-      : "Argo CD does not apply it in a sync that succeeds";
-    notes.push(
-      finding(each, `${nameOf(each.object)} is left out, because ${reason}`, "check that you can do without it"),
-    );
-    return false;
-  };
-  // Of two objects with the same name, the cluster has the later one.
-  const applied = [...new Map(objects.filter(isApplied).map((each) => [nameOf(each.object), each])).values()];
+  const applied = appliedObjects(application, objects);
   const validator = new Validator(applied.map(({ object }) => object));
   return { objects: applied.map((each) => withoutUnknownFields(each, validator, notes)), charts };
+}
+
+function appliedObjects({ tool, notes, problems }: Application, objects: readonly Installed[]): Installed[] {
+  const applied = new Map<string, Installed>();
+  const isNamedByChart = (name: string): boolean =>
+    objects.some(({ chart, object }) => chart !== undefined && JSON.stringify(object).includes(name));
+  for (const each of objects.filter(({ object }) => object.kind !== MISSING_KIND)) {
+    const { object } = each;
+    const name = nameOf(object);
+    const leaveOut = (reason: string, place: Place = each): number =>
+      notes.push(finding(place, `${name} is left out, because ${reason}`, "check that you can do without it"));
+    const earlier = applied.get(name);
+    if (each.isOnlyForFlux && !isNamedByChart(object.metadata.name)) leaveOut("only Flux reads it");
+    else if (tool === "Argo CD" && isOfArgo(object)) leaveOut("it is a setting of Argo CD");
+    else if (tool === "Argo CD" && stageOf(object) === -1)
+      leaveOut("Argo CD does not apply it in a sync that succeeds");
+    else if (
+      tool === "Argo CD" &&
+      /<path:[^>]+#|avp\.kubernetes\.io\/path/.test(JSON.stringify([object, ...entriesOf(object)]))
+    ) {
+      problems.push(
+        finding(
+          each,
+          `${name} has a placeholder of argocd-vault-plugin`,
+          "write the value into a Secret that SOPS encrypts",
+        ),
+      );
+    } else if (earlier !== undefined && object.kind === "Job") {
+      problems.push(finding(each, `two Jobs get the name ${object.metadata.name}`, "give each a name of its own"));
+    } else {
+      if (earlier !== undefined && !equalJson(earlier.object, object)) leaveOut("a later object replaces it", earlier);
+      applied.set(name, each);
+    }
+  }
+  return [...applied.values()];
 }
 
 /** With the old tools, the API server drops a field that it does not know. A build refuses it. */

@@ -68,7 +68,8 @@ export function misplacedSecrets({ variables, files }: OldRepository, objects: r
       const pointer = pointers.find((one) => !isMovable(one)) ?? pointers[0];
       if (pointer === undefined) return [];
       const from = chart?.release.values.findLast(({ values }) => variables.usedIn(values).includes(variable)) ?? each;
-      const use = `in the ${object.kind} ${object.metadata.name} at ${pointer}`;
+      const hint = isSecret(object) && pointer.startsWith("/data/") ? "; put the decoded value under stringData" : "";
+      const use = `in the ${object.kind} ${object.metadata.name} at ${pointer}${hint}`;
       return [new NeedsDecision(variable, files.lineWith(from, `\${${variable.name}`), use, isMovable(pointer))];
     });
   });

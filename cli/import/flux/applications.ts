@@ -23,7 +23,6 @@ export async function fluxApplications(old: OldRepository): Promise<Application[
   const cluster = new Cluster(old);
   const rendered = await renderAll(cluster, entryPoints);
   const all = rendered.flatMap(({ objects }) => objects);
-  noteUnreached(old, written, [...entryPoints, ...all]);
   // If two Kustomizations apply an object, it goes to the later one, which is the more specific.
   const owned = new Set(new Map(all.map((each) => [formatRef(refOf(each.object)), each])).values());
   const applications = rendered.flatMap((whole) => {
@@ -55,18 +54,26 @@ export async function fluxApplications(old: OldRepository): Promise<Application[
       await attempt(application, () => addHelmRelease(cluster, each, application));
   }
   for (const application of applications) {
-    const kept = application.objects.filter(
-      (each) => !cluster.readByFlux.has(idOf(each)) || isNamedByOthers(each, all),
-    );
-    const fix = "the bundles have its values, so delete it when Flux is gone";
-    for (const each of application.objects) {
-      if (kept.includes(each)) addFindings(application, each);
-      else old.notes.push(finding(each, `the ${each.object.kind} is left out, because only Flux reads it`, fix));
-    }
-    application.objects = kept.filter((each) => !isHelmRelease(each));
+    application.objects = application.objects.flatMap((each) => {
+      const isOnlyForFlux = cluster.readByFlux.has(idOf(each)) && !isNamedByOthers(each, all);
+      if (!isOnlyForFlux) addFindings(application, each);
+      return isHelmRelease(each) ? [] : [{ ...each, isOnlyForFlux }];
+    });
   }
   const isConverted = (each: OldObject): boolean => isKustomization(each) || cluster.readByFlux.has(idOf(each));
   old.notes.push(...[...owned].flatMap((each) => (isConverted(each) ? null : reasonToLeaveOut(each)) ?? []));
+  // Without a first Kustomization in Git, nothing says that Flux applies the files next to the
+  // others.
+  const folders = entryPoints.flatMap(({ file, object }) =>
+    object.metadata.name === FLUX_NAMESPACE ? [] : [posix.dirname(file)],
+  );
+  const nearby = old.files
+    .search(/^kind:/m)
+    .filter((file) => folders.some((each) => (each === "." ? !file.includes("/") : isWithin(file, each))));
+  const others = nearby
+    .flatMap((file) => old.files.objects(file))
+    .filter((each) => each.object.metadata.name !== "" && !isConverted(each) && reasonToLeaveOut(each) === null);
+  noteUnreached(old, [...written, ...others], [...entryPoints, ...all]);
   return applications;
 }
 
@@ -76,6 +83,11 @@ function isKustomization({ object }: OldObject): boolean {
 
 async function entryPointsOf(old: OldRepository, written: readonly OldObject[]): Promise<OldObject[]> {
   const candidates = written.filter((each) => isKustomization(each) && "sourceRef" in objectAt(each.object, "spec"));
+  for (const instance of await writtenObjects(old, "FluxInstance.fluxcd.controlplane.io")) {
+    const { path } = objectAt(objectAt(instance.object, "spec"), "sync");
+    const isHere = typeof path === "string" && old.files.below(pathOf(path)).length > 0;
+    if (isHere && isWithin(instance.file, pathOf(path))) candidates.push(firstKustomization(path, instance));
+  }
   const bootstrap = candidates.filter(({ object }) => object.metadata.name === FLUX_NAMESPACE);
   if (bootstrap.some(({ file }) => isWithin(file, old.entry))) return ofOneCluster(old, bootstrap);
   const folderOf = ({ object }: OldObject): string => pathOf(String(objectAt(object, "spec")["path"] ?? ""));
@@ -85,14 +97,18 @@ async function entryPointsOf(old: OldRepository, written: readonly OldObject[]):
   if (candidates.length > 0) return ofOneCluster(old, await uninstalled(old, candidates, foldersOf));
   // The only Kustomization may have been created in the cluster, with `flux create kustomization`.
   const first = written.find(({ file }) => isWithin(file, old.entry));
-  const spec = { path: old.entry, sourceRef: { kind: "GitRepository", name: FLUX_NAMESPACE } };
+  return first === undefined ? [] : [firstKustomization(old.entry, first)];
+}
+
+function firstKustomization(path: string, from: OldObject): OldObject {
+  const spec = { path, sourceRef: { kind: "GitRepository", name: FLUX_NAMESPACE } };
   const object = {
     apiVersion: "kustomize.toolkit.fluxcd.io/v1",
     kind: "Kustomization",
     metadata: { name: FLUX_NAMESPACE },
     spec,
   };
-  return first === undefined ? [] : [{ ...first, object }];
+  return { ...from, object };
 }
 
 /** Returns one application for each Kustomization, with all the objects that it applies. */

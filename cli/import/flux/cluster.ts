@@ -89,7 +89,10 @@ export class Cluster {
       const fix = "save its files in the checkout, and let sourceRef name the checkout's GitRepository";
       throw finding(from, `the import does not read files from the ${idOf(from, source)}`, fix);
     }
-    if (isGit && source.name === FLUX_NAMESPACE) sources.recognize([git]);
+    if (isGit && source.name === FLUX_NAMESPACE) {
+      sources.recognize([git]);
+      await sources.requireRevision(git.revision, found, notes);
+    }
     const top = isGit && source.name !== FLUX_NAMESPACE ? await sources.topOf(git, from, notes) : ".";
     return { top, folder: pathOf(top, path), ignore: String(ignore) };
   }

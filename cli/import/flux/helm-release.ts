@@ -3,6 +3,7 @@ import * as z from "zod/mini";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { jsonPointer, validate } from "../../../shared/documents/validate.ts";
 import { type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { isRegExp } from "../../build/bundle-source.ts";
 import {
   type Application,
   addFindings,
@@ -12,6 +13,7 @@ import {
   type Variable,
 } from "../application.ts";
 import { attempt, finding, readSpec } from "../findings.ts";
+import { leavesOf } from "../json-leaves.ts";
 import { chartAt } from "../old/charts.ts";
 import { entriesOf, withSecretLeaves } from "../old/encrypted.ts";
 import { pathOf } from "../old/files.ts";
@@ -33,7 +35,10 @@ const valuesReference = z.extend(
   reference,
   z.partial(z.object({ valuesKey: text, targetPath: text, optional: flag, literal: flag })).shape,
 );
-const target = z.partial(z.object({ group: text, version: text, kind: text, name: text, namespace: text }));
+const pattern = text.check(z.refine(isRegExp, "must be a regular expression without flags"));
+const target = z.partial(
+  z.object({ group: pattern, version: pattern, kind: pattern, name: pattern, namespace: pattern }),
+);
 const action = z.partial(z.object({ crds: text, skipCRDs: flag, createNamespace: flag, disableHooks: flag }));
 const schema = z.partial(
   z.object({
@@ -82,6 +87,13 @@ export async function addHelmRelease(cluster: Cluster, from: OldObject, applicat
   for (const each of spec.valuesFrom ?? [])
     await attempt(application, () => addValues(cluster, from, each, release, application));
   release.values.push({ file, line, pointer: "/spec/values", values: spec.values ?? {} });
+  const inline = new Set(leavesOf(spec.values ?? {}).map(({ path }) => path.join(".")));
+  for (const { path } of release.parameters.filter((each) => inline.has(each.path))) {
+    const message = `both values and a targetPath set ${path}, and which one Flux uses depends on the other values`;
+    application.notes.push(finding(from, message, "compare values.yaml with `helm get values`"));
+  }
+  // At the top level, Flux always prefers `values`.
+  release.parameters = release.parameters.filter(({ path }) => path.includes(".") || !inline.has(path));
   application.releases.push(release);
   application.fixed.push(...old.variables.usedIn(spec.postRenderers));
   for (const rule of spec.driftDetection?.ignore ?? []) {
@@ -119,7 +131,7 @@ async function chartOf(
   release: OldObject,
   { chart, chartRef }: z.infer<typeof schema>,
   application: Application,
-): Promise<Pick<Release, "chart" | "values" | "hasDigestInVersion">> {
+): Promise<Pick<Release, "chart" | "values" | "hasDigestInVersion" | "withoutDefaults">> {
   const specOf = (source: OldObject) => {
     addFindings(application, source);
     const spec = objectAt(source.object, "spec");
@@ -160,7 +172,7 @@ async function chartOf(
   const { top, folder } = await cluster.folderOf(from, sourceRef, name, application.notes);
   const read = (file: string): Promise<Values> =>
     readValuesFile(cluster.old, pathOf(top, file), release.object.metadata.name, from);
-  return { chart: folder, values: await Promise.all(valuesFiles.map(read)) };
+  return { chart: folder, values: await Promise.all(valuesFiles.map(read)), withoutDefaults: valuesFiles.length > 0 };
 }
 
 async function addValues(

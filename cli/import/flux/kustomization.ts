@@ -52,7 +52,7 @@ export async function renderKustomization(
     notes.push(finding(from, message, "protect an object with the annotation `skerry.dev/prune: never`"));
   }
   const { top, folder, ignore } = await cluster.folderOf(from, spec.sourceRef, spec.path ?? ".", notes);
-  requireFolder(old.files, folder, from);
+  requireFolder(old.files, folder, from, notes);
   const scanned = old.files.kustomizationIn(folder) === undefined && {
     resources: await scan(old.files, top, folder, ignore),
   };

@@ -14,7 +14,7 @@ import {
   refOf,
 } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import { mappingIn, textsIn, withChangedTemplates } from "../../build/content/chart-files.ts";
+import { type ChartFiles, mappingIn, textsIn, withChangedTemplates } from "../../build/content/chart-files.ts";
 import { type RepositoryChart, repositoryChart } from "../../build/content/chart-source.ts";
 import { findHelm, KUBE_VERSION } from "../../build/content/helm.ts";
 import { apiArguments, withListedApisOnly } from "../../build/content/helm-capabilities.ts";
@@ -41,6 +41,7 @@ interface Chart {
 
 export interface RenderedRelease extends Chart {
   release: Release;
+  templates: ChartFiles;
   /** Holds all that Helm renders, and the same without the CRDs that the old tool skips. */
   rendered: KubeObject[];
   wanted: KubeObject[];
@@ -96,7 +97,7 @@ export class Charts {
     const message = `the chart also renders ${listFirst(extra, 3)} in a cluster that has ${unknown.join(" or ")}`;
     const notes =
       extra.length === 0 ? [] : [finding(release, message, "add your clusters' APIs to content.apiVersions")];
-    return { ...chart, release, rendered, wanted, kubeVersion, apiVersions, notes };
+    return { ...chart, release, templates: texts, rendered, wanted, kubeVersion, apiVersions, notes };
   }
 
   /** Writes the chart and its values into `home`, and returns a function that runs Helm there. */
@@ -154,7 +155,12 @@ export class Charts {
     const { chart, name } = release;
     if (typeof chart === "string") {
       const path = `charts/${name}`;
-      return { path, files: await this.#copy(chart, path, release, []), locked: {} };
+      const files = await this.#copy(chart, path, release, []);
+      return {
+        path,
+        files: files.filter(([file]) => !release.withoutDefaults || file !== `${path}/values.yaml`),
+        locked: {},
+      };
     }
     const { version, archive } = await this.#pull(chart, release);
     const path = archivePath(chart.name, version);

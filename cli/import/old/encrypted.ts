@@ -35,7 +35,7 @@ function sourceOf(files: OldFiles, ciphertext: string, near: Place): Found {
   if (MAC_OF_FILE.exec(text)?.[1] === ciphertext) return { file, line: 1, source: { file } };
   const documents = files.documentsOrNone(file);
   for (const [index, { value }] of documents.entries()) {
-    const path = leavesOf(value as Json).find(({ leaf }) => leaf === ciphertext)?.path;
+    const path = leavesOf(withoutComments(value as Json)).find(({ leaf }) => leaf === ciphertext)?.path;
     if (path === undefined) continue;
     const [object] = objectsIn(value);
     if (object !== undefined && isSecret(object) && path.length === 2) {
@@ -46,6 +46,14 @@ function sourceOf(files: OldFiles, ciphertext: string, near: Place): Found {
     throw finding(place, "this encrypted object is not the first in its file", "move it into a file of its own");
   }
   return { ...place, source: { file, key: text.split("\n")[place.line - 1]?.split("=")[0]?.trim() ?? "" } };
+}
+
+/** SOPS stores a comment in a list as an item, which the decrypted file does not have. */
+function withoutComments<T extends Json>(value: T): T {
+  const isComment = (item: unknown): boolean => typeof item === "string" && item.endsWith(",type:comment]");
+  return JSON.parse(JSON.stringify(value), (_, each) =>
+    Array.isArray(each) ? each.filter((item) => !isComment(item)) : each,
+  ) as T;
 }
 
 /** Returns the entries of a ConfigMap or Secret that are text. */
@@ -71,6 +79,10 @@ export function withStringData(secret: KubeObject, entries: Iterable<[string, st
 
 export async function unsealObject(old: OldRepository, object: KubeObject, near: Place): Promise<KubeObject> {
   const { name } = object.metadata;
+  if (JSON.stringify([object.kind, object.metadata, object["type"]]).includes("ENC[AES256_GCM,")) {
+    const fix = "encrypt the file again with `--encrypted-regex '^(data|stringData)$'`";
+    throw finding(near, "SOPS has also encrypted the kind, the type or the metadata of this object", fix);
+  }
   if (!isSecret(object)) return (await unsealValues(old, object, name, near)) as KubeObject;
   const { sops: _, ...rest } = object;
   const data = objectAt(object, "data");
@@ -99,7 +111,7 @@ export async function unsealValues(
 ): Promise<JsonObject> {
   if (objectAt(given, "sops")["mac"] === undefined) return given;
   const { sops: _, ...values } = given;
-  return withSecretLeaves(old, values, title, (leaf) => {
+  return withSecretLeaves(old, withoutComments(values), title, (leaf) => {
     const text = String(leaf);
     return CIPHERTEXT.test(text) ? { ...sourceOf(old.files, text, near), isText: text.endsWith("type:str]") } : null;
   });

@@ -76,7 +76,8 @@ export function noteUnreached(
       )
     )
       continue;
-    const fix = "if a cluster runs it, add its file to a kustomization of the checkout";
+    const fix =
+      "if a cluster runs it, correct any problem of its parent, or add its file to the parent in the checkout";
     notes.push(finding(each, `the ${kind} is left out, because nothing that was imported installs it`, fix));
   }
 }

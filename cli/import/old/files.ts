@@ -19,6 +19,8 @@ export class OldFiles {
   /** Tools run in this temporary folder. */
   readonly home: string;
   readonly top: string;
+  /** Lists the submodules, and the symbolic links that were not followed. */
+  readonly unread: string[] = [];
   /** Maps each path to the file that it was copied from. */
   readonly #originals = new Map<string, string>();
   readonly #documents = new Map<string, YamlDocument[]>();
@@ -37,18 +39,21 @@ export class OldFiles {
       : await this.list(folder, ["--exclude-per-directory=.gitignore"]);
     const add = (name: string, as: string, depth: number): void => {
       const file = existsSync(join(folder, name)) ? realpathSync(join(folder, name)) : "";
-      if (!file.startsWith(`${folder}/`)) return;
+      const target = posix.relative(folder, file);
+      if (!file.startsWith(`${folder}/`) || (statSync(file).isDirectory() && target === pathOf(name))) {
+        if (file !== "") this.unread.push(pathOf(as));
+        return;
+      }
       if (statSync(file).isFile()) {
         cpSync(file, join(this.top, as));
         this.#originals.set(as, file);
         return;
       }
-      const target = posix.relative(folder, file);
       for (const below of depth < 2 ? listed.filter((each) => each.startsWith(`${target}/`)) : []) {
         add(below, as + below.slice(target.length), depth + 1);
       }
     };
-    for (const name of listed.toSorted()) add(name, posix.join(to, name), 0);
+    for (const name of listed.filter(Boolean).toSorted()) add(name, posix.join(to, name), 0);
   }
 
   /** Lists the files in any folder. The arguments are the exclusions of `git ls-files`. */

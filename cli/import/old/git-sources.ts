@@ -8,7 +8,7 @@ import { repositoryName } from "../../git/repository.ts";
 import { gitText, gitTextOrNull, withoutCredentials } from "../../git/run-git.ts";
 import { dnsName, formatPlace, type Place, takeName } from "../application.ts";
 import { finding } from "../findings.ts";
-import { type OldFiles, OTHER_REPOSITORIES, pathOf } from "./files.ts";
+import { isWithin, type OldFiles, OTHER_REPOSITORIES, pathOf } from "./files.ts";
 
 export interface GitReference {
   url: string;
@@ -55,6 +55,10 @@ export class GitSources {
     this.recognize([reference]);
     const revision = reference.revision?.replace(/^refs\/heads\//, "") || "HEAD";
     const isOwn = this.isOwn(reference.url);
+    if (isOwn && ["main", "master"].includes(revision)) {
+      await this.requireRevision(revision, place, notes);
+      return ".";
+    }
     const key = `${nameOf(reference.url)} at ${revision}`;
     const found = this.#folders.get(key) ?? (isOwn ? this.#local(revision) : this.#fetch(reference.url, revision));
     this.#folders.set(key, found);
@@ -67,16 +71,28 @@ export class GitSources {
     return folder;
   }
 
-  /** The checkout, with its uncommitted changes, stands for its own branch and the default one. */
-  async #local(revision: string): Promise<string> {
+  /** Throws if the checkout is on another branch than the one that the clusters follow. */
+  async requireRevision(given: string, place: Place, notes: AppError[]): Promise<void> {
+    const revision = given.replace(/^refs\/heads\//, "") || "HEAD";
+    const { branch, commit, isCheckedOut } = await this.#resolve(revision);
+    if (isCheckedOut) return;
+    const message = `the clusters follow ${revision}, but the checkout is on ${branch || "another commit"}`;
+    if (branch && commit !== null) throw finding(place, message, `run \`git checkout ${revision}\` there`);
+    notes.push(finding(place, message, "check that the checkout has what the clusters run"));
+  }
+
+  async #resolve(revision: string): Promise<{ branch: string | null; commit: string | null; isCheckedOut: boolean }> {
     const git = (...args: string[]): Promise<string | null> => gitTextOrNull(this.#checkout, args);
-    const branch = await git("branch", "--show-current");
-    if (branch === null || ["HEAD", "main", "master", branch].includes(revision)) return ".";
+    const branch = revision === "HEAD" ? null : await git("branch", "--show-current");
+    if (branch === null || branch === revision) return { branch, commit: null, isCheckedOut: true };
     const commitOf = (name: string) => git("rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`);
     const commit = (await commitOf(`origin/${revision}`)) ?? (await commitOf(revision));
-    return commit !== null && commit === (await commitOf("HEAD"))
-      ? "."
-      : this.#fetch(this.#checkout, commit ?? revision);
+    return { branch, commit, isCheckedOut: commit !== null && commit === (await commitOf("HEAD")) };
+  }
+
+  async #local(revision: string): Promise<string> {
+    const { commit, isCheckedOut } = await this.#resolve(revision);
+    return isCheckedOut ? "." : this.#fetch(this.#checkout, commit ?? revision);
   }
 
   async #fetch(url: string, revision: string): Promise<string> {
@@ -101,7 +117,11 @@ function nameOf(url: string): string {
   return repositoryName(url).toLowerCase();
 }
 
-export function requireFolder(files: OldFiles, folder: string, place: Place): string {
+export function requireFolder(files: OldFiles, folder: string, place: Place, notes: AppError[]): string {
+  for (const path of files.unread.filter((each) => isWithin(each, folder))) {
+    const message = `${path} is left out, because it is a submodule, or a link that leads out of the checkout`;
+    notes.push(finding(place, message, "if it has manifests, copy them into the checkout"));
+  }
   if (files.below(folder).length > 0) return folder;
   const fix = "correct the path, or remove this object from the checkout";
   throw new AppError("not-found", `the repository has no folder ${folder}`, { where: formatPlace(place), fix });

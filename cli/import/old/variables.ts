@@ -12,6 +12,8 @@ type NewVariable = Omit<Variable, "standIn">;
 
 /** Some charts refuse a shorter password, and a longer stand-in would not fit into a name. */
 const STAND_IN_LENGTH = 32;
+/** The base64 form of any text with a stand-in contains this, because of the padding with `x`. */
+export const STAND_IN_IN_BASE64: string = btoa("x".repeat(15));
 
 export class Variables {
   /** Holds the names of `--public` that no variable has had yet. */

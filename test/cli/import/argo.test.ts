@@ -2,18 +2,22 @@ import { expect, test } from "vitest";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../../shared/kubernetes/object-selector.ts";
 import { chartYaml, DIGEST } from "../build/chart-fleet.ts";
-import { byName, ENCRYPT, object, oldFleet, useImportTools, workload } from "./old-fleet.ts";
+import {
+  application,
+  byName,
+  DESTINATION,
+  ENCRYPT,
+  OWN_REPOSITORY,
+  object,
+  oldFleet,
+  useImportTools,
+  workload,
+} from "./old-fleet.ts";
 
 useImportTools();
 
 const IMPORT = ["import", "../old"];
-const OWN = 'repoURL: "https://localhost/shops/gitops.git"';
-const COMMON = "project: default, destination: { name: in-cluster, namespace: shop }";
 const wave = (number: number): string => `annotations: { argocd.argoproj.io/sync-wave: "${number}" }`;
-
-function application(name: string, settings: string, metadata = ""): string {
-  return object("Application argoproj.io/v1alpha1", name, `spec: { ${COMMON}, ${settings} }`, metadata);
-}
 
 test("an app of apps keeps its order, its sync waves and its ignored fields", async () => {
   const job = (hook: string): string => `---
@@ -23,19 +27,19 @@ metadata: { generateName: ${hook.toLowerCase()}-, annotations: { argocd.argoproj
 spec: { template: { spec: { restartPolicy: Never, containers: [{ name: a, image: "job:1@${DIGEST}" }] } } }
 `;
   const { ada, sh, follow, atSite, settings, fleet } = await oldFleet({
-    "root.yaml": application("root", `source: { ${OWN}, path: apps }`),
+    "root.yaml": application("root", `source: { ${OWN_REPOSITORY}, path: apps }`),
     "apps/all.yaml":
       application(
         "base",
-        `source: { ${OWN}, path: base, kustomize: { namePrefix: shop-, commonLabels: { team: a }, replicas: [{ name: cache, count: 2 }], images: ["registry.example.com/till=localhost:5000/cache@${DIGEST}"] } }`,
+        `source: { ${OWN_REPOSITORY}, path: base, kustomize: { namePrefix: shop-, commonLabels: { team: a }, replicas: [{ name: cache, count: 2 }], images: ["registry.example.com/till=localhost:5000/cache@${DIGEST}"] } }`,
         wave(-1),
       ) +
       application(
         "till",
-        `source: { ${OWN}, path: till, directory: { recurse: true, exclude: "{*.skip.yaml,x}" } }, ignoreDifferences: [
+        `source: { ${OWN_REPOSITORY}, path: till, directory: { recurse: true, exclude: "{*.skip.yaml,x}" } }, ignoreDifferences: [
     { group: apps, kind: Deployment, name: till, jsonPointers: [/spec/replicas], jqPathExpressions: ['.spec.template.spec.containers[] | select(.name == "main") | .env', '..|.a'], managedFieldsManagers: [hpa] }]`,
       ),
-    "apps/unused/old.yaml": application("old", `source: { ${OWN}, path: till }`),
+    "apps/unused/old.yaml": application("old", `source: { ${OWN_REPOSITORY}, path: till }`),
     "base/kustomization.yaml": "resources: [all.yaml]\n",
     "base/all.yaml": workload("cache"),
     "till/all.yaml":
@@ -99,7 +103,7 @@ test("a chart from a tag of another repository gets its values in Argo CD's orde
   write({
     "till.yaml": application(
       "till",
-      `sources: [{ ${OWN}, ref: own }, { repoURL: "file://${fleet.base}/other", targetRevision: 1.x, path: chart, helm: {
+      `sources: [{ ${OWN_REPOSITORY}, ref: own }, { repoURL: "file://${fleet.base}/other", targetRevision: 1.x, path: chart, helm: {
     releaseName: front, valueFiles: [large.yaml, $own/values/till.yaml], valuesObject: { c: 3, d: 3 },
     parameters: [{ name: d, value: "4" }, { name: e, value: "x,$ARGOCD_APP_NAME" }, { name: f, value: "{1,b}" }, { name: g, value: "5", forceString: true }] } }]`,
     ),
@@ -118,13 +122,16 @@ test("an ApplicationSet is expanded, helmCharts stay charts, and the rest is nam
       name,
       `spec:
   generators: [${generator}]
-  template: { metadata: { name: "{{path.basename}}" }, spec: { ${COMMON}, source: { ${OWN}, path: "{{path}}" } } }`,
+  template: { metadata: { name: "{{path.basename}}" }, spec: { ${DESTINATION}, source: { ${OWN_REPOSITORY}, path: "{{path}}" } } }`,
     );
   const { ada, sh, follow, atSite, settings } = await oldFleet({
     "all.yaml":
-      set("apps", `{ git: { ${OWN}, directories: [{ path: "apps/*" }, { path: apps/old, exclude: true }] } }`) +
+      set(
+        "apps",
+        `{ git: { ${OWN_REPOSITORY}, directories: [{ path: "apps/*" }, { path: apps/old, exclude: true }] } }`,
+      ) +
       set("everywhere", "{ clusters: {} }") +
-      application("plugin", `source: { ${OWN}, path: apps/old, plugin: { name: a } }`),
+      application("plugin", `source: { ${OWN_REPOSITORY}, path: apps/old, plugin: { name: a } }`),
     "apps/old/all.yaml": object("ConfigMap", "old"),
     "apps/jsonnet/main.jsonnet": "[]",
     "apps/till/kustomization.yaml":
@@ -143,10 +150,10 @@ test("an ApplicationSet is expanded, helmCharts stay charts, and the rest is nam
 
 test("a parent whose remote resource is missing does not hold back its Applications", async () => {
   const { ada } = await oldFleet({
-    "root.yaml": application("root", `source: { ${OWN}, path: apps }`),
+    "root.yaml": application("root", `source: { ${OWN_REPOSITORY}, path: apps }`),
     "apps/kustomization.yaml": `resources:\n  - till.yaml\n  - file:///none.git\npatches: [{ path: patch.yaml }]\n`,
     "apps/patch.yaml": object("ConfigMap", "remote"),
-    "apps/till.yaml": application("till", `source: { ${OWN}, path: till }`),
+    "apps/till.yaml": application("till", `source: { ${OWN_REPOSITORY}, path: till }`),
     "till/all.yaml": object("ConfigMap", "till"),
   });
   expect((await ada.run(IMPORT)).out).toMatch(

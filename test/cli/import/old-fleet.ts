@@ -57,6 +57,13 @@ export function helmRelease(name: string, settings: string, metadata?: string): 
   return object("HelmRelease helm.toolkit.fluxcd.io/v2", name, `spec:\n  interval: 10m\n  ${settings}`, metadata);
 }
 
+export const OWN_REPOSITORY = 'repoURL: "https://localhost/shops/gitops.git"';
+export const DESTINATION = "project: default, destination: { name: in-cluster, namespace: shop }";
+
+export function application(name: string, settings: string, metadata = ""): string {
+  return object("Application argoproj.io/v1alpha1", name, `spec: { ${DESTINATION}, ${settings} }`, metadata);
+}
+
 /** Returns the objects of a YAML stream by `Kind name`, without the marks of Flux and Skerry. */
 export function byName(yaml: string): Record<string, KubeObject> {
   const withoutMarks = (key: string, value: unknown): unknown =>

@@ -1,0 +1,66 @@
+/** The comparison has only stand-ins for secret values. This file checks what it cannot see. */
+import { AppError } from "../../../shared/errors.ts";
+import { withDetails } from "../../error-details.ts";
+import { problemOf } from "../../secrets/read-input.ts";
+import { type Application, formatPlace } from "../application.ts";
+import { finding, NeedsDecision } from "../findings.ts";
+import type { OldRepository } from "../old/repository.ts";
+import { STAND_IN_IN_BASE64 } from "../old/variables.ts";
+import type { Draft } from "./draft.ts";
+import type { BundleChart } from "./installed.ts";
+
+/** Finds now the values that `secret set` or a site would refuse later. */
+export async function checkValues(
+  { variables }: OldRepository,
+  { name: bundle, problems, notes }: Application,
+  draft: Draft,
+): Promise<void> {
+  for (const [name, variable] of draft.variables) {
+    const value = await variables.plaintextOf(variable);
+    if (value === undefined) {
+      const message = `only the clusters have the value of ${name}, and sites refuse the bundle without it`;
+      const command = `run \`skerry secret set ${bundle} ${name}\``;
+      notes.push(finding(variable, message, variable.isSecret ? command : "set it under `values` in the site records"));
+    } else if (!(value instanceof AppError)) {
+      const why = variable.isSecret ? problemOf(value) : null;
+      const fix = "keep this Secret as a file that SOPS encrypts, as docs/bundles/secrets.md shows";
+      if (why !== null) problems.push(finding(variable, `${name} cannot be a secret variable, because ${why}`, fix));
+    } else if (value.code === "key" || value.code === "config") {
+      const message = "sops cannot decrypt a file here, so the import could not check that its values arrive unchanged";
+      notes.push(finding({ file: variable.file, line: 1 }, message, String(value.fix)));
+    } else problems.push(withDetails(value, { where: formatPlace(variable) }));
+  }
+}
+
+/**
+ * A chart would take another branch for a stand-in than for `false`, or for a word that it knows.
+ */
+export async function checkConditions(
+  { variables }: OldRepository,
+  { problems, notes }: Application,
+  { release, templates, built }: BundleChart,
+): Promise<void> {
+  const unknown = variables.usedIn([release.values, release.parameters]).filter(({ value }) => value === undefined);
+  const conditions = [...templates.values()].flatMap((text) => text.match(/\b(?:eq|ne|has|contains) [^}\n]*/g) ?? []);
+  for (const variable of unknown) {
+    const value = await variables.plaintextOf(variable);
+    if (
+      typeof value === "string" &&
+      (/^(?:true|false|0)$/.test(value) || conditions.some((each) => each.includes(`"${value}"`)))
+    ) {
+      problems.push(new NeedsDecision(variable, release, "in values that can decide what the chart renders"));
+    } else if (!variables.usedIn(built).includes(variable)) {
+      const message = `no object shows ${variable.name}, so the chart ignores it, encodes it or only decides by it`;
+      notes.push(finding(release, message, "if the chart decides by it, add --public for it"));
+    }
+  }
+}
+
+/** A patch or a copy of a chart's object would keep a stand-in that the chart has transformed. */
+export function checkCopies({ variables }: OldRepository, application: Application, { copies, files }: Draft): void {
+  const made = [...files.values()].filter((content) => typeof content === "string");
+  const fromCharts = JSON.stringify([copies.map(({ object }) => object), files.get("patches.yaml")]);
+  if (variables.usedIn(made).length === 0 && !fromCharts.includes(STAND_IN_IN_BASE64)) return;
+  const message = "a chart transforms a secret value in an object that a patch then renames or changes";
+  application.problems.push(finding(application, message, "make this change in the chart's values instead"));
+}
