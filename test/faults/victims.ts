@@ -51,7 +51,8 @@ export async function bundleVictims(): Promise<Victims> {
     splitting: true,
     platform: "node",
     format: "esm",
-    external: ["better-sqlite3"],
+    // These packages have native addons.
+    external: ["better-sqlite3", "ssh2"],
     banner: { js: 'import { createRequire } from "node:module";\nconst require = createRequire(import.meta.url);' },
     // The programs start themselves where they are the main module; here the victims start them.
     define: { "import.meta.main": "false" },
