@@ -32,5 +32,16 @@ export function NextStep({ next }: Pick<RunView, "next"> | { next: undefined }) 
 
 /** Renders text between backticks as code. The hub's messages mark commands in this way. */
 export function WithCode({ text }: { text: string }) {
-  return <>{text.split("`").map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))}</>;
+  // The punctuation after a command stays with it, so that no line begins with a full stop.
+  const parts = text.split(/(`[^`]*`[.,;:]?)/).map((part, index) => {
+    if (index % 2 === 0) return part;
+    const [, command, punctuation] = part.split("`");
+    return (
+      <span key={index} class="inline-command">
+        <code>{command}</code>
+        {punctuation}
+      </span>
+    );
+  });
+  return <>{parts}</>;
 }
