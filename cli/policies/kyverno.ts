@@ -1,7 +1,7 @@
 /** This file runs policies with `kyverno apply`, and finds those that it skips without an error. */
 import * as z from "zod/mini";
 import { AppError } from "../../shared/errors.ts";
-import { type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { apiGroupOf, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { ErrorList } from "../build/error-list.ts";
 import { hasRuleFor, nameOf, onlyWarns, sortDocuments, withNamespaces } from "./kyverno-policies.ts";
 import { PROBE, PROBE_OBJECT, probesFor } from "./kyverno-probes.ts";
@@ -65,18 +65,14 @@ export async function runKyverno(
   };
   // Kyverno applies a rule for Pods to workloads too, so the groups without a dot always take part.
   const mayMatch = ({ object }: SiteObject): boolean =>
-    !groupOf(object).includes(".") ||
-    withCel.some((policy) => [groupOf(object), "*"].some((group) => hasRuleFor(policy, group, object.kind)));
+    !apiGroupOf(object).includes(".") ||
+    withCel.some((policy) => [apiGroupOf(object), "*"].some((group) => hasRuleFor(policy, group, object.kind)));
   const inputs = [
     { policies: withRules, exceptions, values, objects },
     { policies: withCel, exceptions, values, objects: objects.filter(mayMatch) },
   ];
   const violations = await Promise.all(inputs.map((input) => errors.attempt(() => check(input), [])));
   return { violations: violations.flat(), warnings };
-}
-
-function groupOf({ apiVersion }: KubeObject): string {
-  return apiVersion.replace(/\/?[^/]*$/, "");
 }
 
 function noteUnchecked(
@@ -88,7 +84,7 @@ function noteUnchecked(
   const message = `this kyverno cannot run a ValidatingPolicy on the kind ${object.kind} without a cluster`;
   for (const policy of policies) {
     const { where } = policy;
-    const isNamed = hasRuleFor(policy, groupOf(object), object.kind);
+    const isNamed = hasRuleFor(policy, apiGroupOf(object), object.kind);
     if (isNamed && !onlyWarns(policy, "", "")) {
       errors.add([
         new AppError("unsupported", message, { where, fix: "write the rule as a ClusterPolicy, or in Rego" }),

@@ -1,10 +1,9 @@
 import { posix } from "node:path";
 import { isJsonObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../shared/yaml/yaml-documents.ts";
-import { fileReferences, REMOTE } from "../build/content/kustomize.ts";
+import { fileReferences, KUSTOMIZATION_NAMES, REMOTE } from "../build/content/kustomize.ts";
 import type { Selection } from "./selection.ts";
 
-const FILE_NAMES = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 const PLUGIN = /apiVersion"?:\s*["']?builtin\b/;
 
 /** Selects the kustomization in a folder, and all that it refers to anywhere in the repository. */
@@ -12,7 +11,7 @@ export async function selectKustomization(selection: Selection, start: string): 
   const { tree, errors } = selection;
   const folders = new Set([start]);
   for (const folder of folders) {
-    for (const file of FILE_NAMES.map((name) => posix.join(folder, name))) {
+    for (const file of KUSTOMIZATION_NAMES.map((name) => posix.join(folder, name))) {
       selection.add(file);
       for (const path of await errors.attempt(() => referencedPaths(selection, file), [])) {
         if (tree.find(path)?.kind === "folder") folders.add(path);

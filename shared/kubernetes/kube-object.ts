@@ -43,6 +43,12 @@ export function groupKindOf({ apiVersion, kind }: { apiVersion: string; kind: st
   return slash === -1 ? kind : `${kind}.${apiVersion.slice(0, slash)}`;
 }
 
+/** Returns the empty string for the core group. */
+export function apiGroupOf({ apiVersion }: { apiVersion: string }): string {
+  const slash = apiVersion.indexOf("/");
+  return slash === -1 ? "" : apiVersion.slice(0, slash);
+}
+
 /** Lists and null do not count as objects. */
 export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);

@@ -3,7 +3,7 @@ import { AGENT_NAMESPACE, type Delegation, requiresTwoSignatures } from "../../.
 import type { AppError } from "../../../shared/errors.ts";
 import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../../shared/kubernetes/cluster-scoped-kinds.ts";
-import { groupKindOf, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { apiGroupOf, groupKindOf, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { delegationRefusals } from "../../../shared/render/delegation-check.ts";
 import { installerRefusals } from "../../../shared/render/installer-kinds.ts";
 
@@ -70,7 +70,7 @@ export function neededRights(
       else if (needed.podSecurity === "restricted") needed.podSecurity = "baseline";
     }
     // `*` allows custom kinds, but gives an agent no RBAC rights for them.
-    const group = kind.slice(object.kind.length + 1);
+    const group = apiGroupOf(object);
     if (!isBuiltInGroup(group) && !needed.kinds.includes(kind)) needed.kinds.push(`*.${group}`);
   }
   if (reasons.size === 0) return null;

@@ -1,7 +1,13 @@
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../../shared/kubernetes/cluster-scoped-kinds.ts";
-import { groupKindOf, isJsonObject, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import {
+  apiGroupOf,
+  groupKindOf,
+  isJsonObject,
+  type KubeObject,
+  objectAt,
+} from "../../../shared/kubernetes/kube-object.ts";
 import type { ObjectFile } from "./manifests.ts";
 
 /**
@@ -19,7 +25,7 @@ export function setDefaultNamespace(
   const scopes = new Map(files.flatMap(({ object }) => definedScope(object)));
   const isNamespaced = (object: KubeObject): boolean => {
     const kind = groupKindOf(object);
-    const group = kind.slice(object.kind.length + 1);
+    const group = apiGroupOf(object);
     if (isBuiltInGroup(group)) return !CLUSTER_SCOPED_KINDS.has(kind);
     const scope = scopes.get(kind);
     if (scope !== undefined) return scope === "Namespaced";

@@ -27,6 +27,7 @@ const FILE_KEYS = new Set([
   "files",
   "envs",
 ]);
+export const KUSTOMIZATION_NAMES: readonly string[] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 export const REMOTE: RegExp = /:\/\/|^git@|^git::|[?&]ref=|^(?:www\.)?(?:github|gitlab|bitbucket)\.(?:com|org)[/:]/i;
 
 /** Runs `kustomize build`, or `kubectl kustomize`, on a folder of the commit. */

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
-import { groupKindOf, isJsonObject, type Json, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { apiGroupOf, isJsonObject, type Json, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Application } from "../application.ts";
 import { finding } from "../findings.ts";
 
@@ -33,7 +33,7 @@ export function addIgnoredFields(application: Application, rule: z.infer<typeof 
   });
   application.ignored.push((object) => {
     const { kind, name, namespace } = refOf(object);
-    const group = groupKindOf(object).slice(kind.length + 1);
+    const group = apiGroupOf(object);
     const pairs = [
       [rule.group ?? "", group],
       [rule.kind, kind],

@@ -41,7 +41,9 @@ export async function checkConditions(
   { release, templates, built }: BundleChart,
 ): Promise<void> {
   const unknown = variables.usedIn([release.values, release.parameters]).filter(({ value }) => value === undefined);
+  if (unknown.length === 0) return;
   const conditions = [...templates.values()].flatMap((text) => text.match(/\b(?:eq|ne|has|contains) [^}\n]*/g) ?? []);
+  const shown = variables.usedIn(built);
   for (const variable of unknown) {
     const value = await variables.plaintextOf(variable);
     if (
@@ -49,7 +51,7 @@ export async function checkConditions(
       (/^(?:true|false|0)$/.test(value) || conditions.some((each) => each.includes(`"${value}"`)))
     ) {
       problems.push(new NeedsDecision(variable, release, "in values that can decide what the chart renders"));
-    } else if (!variables.usedIn(built).includes(variable)) {
+    } else if (!shown.includes(variable)) {
       const message = `no object shows ${variable.name}, so the chart ignores it, encodes it or only decides by it`;
       notes.push(finding(release, message, "if the chart decides by it, add --public for it"));
     }

@@ -1,6 +1,6 @@
 import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../../shared/kubernetes/cluster-scoped-kinds.ts";
-import { groupKindOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { apiGroupOf, groupKindOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { SERVER_METADATA } from "../../../shared/render/forbidden-metadata.ts";
 
 /** Maps custom kinds to the `scope` of their CRDs. */
@@ -36,5 +36,5 @@ export function clusterScopedKinds(objects: readonly KubeObject[]): string[] {
 }
 
 function isBuiltIn(object: KubeObject): boolean {
-  return isBuiltInGroup(groupKindOf(object).slice(object.kind.length + 1));
+  return isBuiltInGroup(apiGroupOf(object));
 }

@@ -5,6 +5,8 @@ import { decodeText } from "../../../shared/files/decode-text.ts";
 import { isJsonObject, type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../../shared/yaml/yaml-reader.ts";
+import { KUSTOMIZATION_NAMES } from "../../build/content/kustomize.ts";
+import { MANIFEST } from "../../build/content/read-content.ts";
 import { runGit } from "../../git/run-git.ts";
 import { formatPlace, type OldObject, type Place } from "../application.ts";
 
@@ -108,7 +110,7 @@ export class OldFiles {
 
   /** Returns the YAML and JSON files of the old repository that match. */
   search(pattern: RegExp): string[] {
-    return this.below(".").filter((file) => /\.(?:ya?ml|json)$/.test(file) && pattern.test(String(this.bytes(file))));
+    return this.below(".").filter((file) => MANIFEST.test(file) && pattern.test(String(this.bytes(file))));
   }
 
   /** Returns the first line at or after `place` that has the text, or else `place`. */
@@ -119,8 +121,7 @@ export class OldFiles {
   }
 
   kustomizationIn(folder: string): string | undefined {
-    const names = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
-    return names.map((name) => posix.join(folder, name)).find((file) => this.has(file));
+    return KUSTOMIZATION_NAMES.map((name) => posix.join(folder, name)).find((file) => this.has(file));
   }
 }
 
