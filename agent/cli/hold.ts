@@ -12,7 +12,7 @@ export function holdCommand(program: Command, holdFilesOf: HoldFilesOf): Command
     .command("hold")
     .description("postpone updates at this site")
     .addOption(configOption())
-    .option("--for <time>", "how long, such as 90m or 2h (default: until released)", parseDuration)
+    .option("--timeout, --for <time>", "how long, such as 90m or 2h (default: until released)", parseDuration)
     .option("--reason <text>", "shown in the status and at the hub", "")
     .action((options: { config: string; for?: number; reason: string }) => {
       const request = { by: "command", reason: options.reason, forMs: options.for ?? null } as const;

@@ -60,7 +60,9 @@ const FOLLOWS =
  * in time.
  */
 export function installCommand(program: Command): Command {
-  const within = new Option("--within <time>", "stop waiting for the agent after this time").argParser(parseDuration);
+  const within = new Option("--timeout, --within <time>", "stop waiting for the agent after this time").argParser(
+    parseDuration,
+  );
   const rights = new Option(
     "--rights <kind>",
     "follow: the agent grants itself what a new root asks for (default: as chosen here before, or as the root says, or fixed)",

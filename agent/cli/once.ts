@@ -33,7 +33,7 @@ export function onceCommand(
   readConfig: (file: string) => AgentConfig,
   start: (config: AgentConfig) => Promise<TemporaryAgent>,
 ): Command {
-  const within = new Option("--within <time>", "stop waiting after this time").argParser(parseDuration);
+  const within = new Option("--timeout, --within <time>", "stop waiting after this time").argParser(parseDuration);
   return program
     .command("once")
     .description("check the sources now, and wait until the site has its desired state")

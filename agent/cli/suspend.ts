@@ -11,7 +11,7 @@ export function suspendCommand(program: Command, dataDirOf: DataDirOf): Command 
     .description("let manual changes stay for a time, and start no update")
     .argument("[bundle]", "default: all bundles", parseBundle)
     .addOption(configOption())
-    .requiredOption("--for <time>", "how long, such as 90m or 2h", parseDuration)
+    .requiredOption("--timeout, --for <time>", "how long, such as 90m or 2h", parseDuration)
     .option("--reason <text>", "shown in the status and at the hub", "")
     .action((bundle: string | undefined, options: { config: string; for: number; reason: string }) => {
       const request = { bundle: bundle ?? null, forMs: options.for, note: options.reason };

@@ -41,7 +41,7 @@ export function tokenCommand(program: Command, open: OpenStore): Command {
     )
     .option("--bundles <patterns>", "only for these bundles, as in pos*; separate several with commas")
     .option("--sites <selector>", "only at sites with these labels, as in team=north")
-    .option("--for <duration>", "the token ends after this time, such as 90d (default: never)")
+    .option("--timeout, --for <duration>", "the token ends after this time, such as 90d (default: never)")
     .action(async (options: CreateOptions) => {
       const token = `skerry_${randomBytes(32).toString("base64url")}`;
       const now = Date.now();

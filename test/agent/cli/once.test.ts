@@ -8,9 +8,13 @@ import { configMap, signedBundle } from "../../support/fleet.ts";
 /** Only the built program finds the script of its Git process. */
 const program = join(import.meta.dirname, "../../../dist/skerry-agent.js");
 
-function once(site: AttackedSite, within: string): Promise<{ code: number; out: string; err: string }> {
+function once(
+  site: AttackedSite,
+  within: string,
+  flag = "--within",
+): Promise<{ code: number; out: string; err: string }> {
   return new Promise((resolve) => {
-    execFile(process.execPath, [program, "once", "--within", within, "--config", site.config], (error, out, err) =>
+    execFile(process.execPath, [program, "once", flag, within, "--config", site.config], (error, out, err) =>
       resolve({ code: error === null ? 0 : Number(error.code), out, err }),
     );
   });
@@ -44,7 +48,7 @@ describe("once", () => {
     expect(held.out).toMatch(/\n {2}on hold +stock-taking \(file\)/);
     expect([held.code, await site.greeting()]).toEqual([3, null]);
     await site.git.stop();
-    expect((await once(site, "2s")).code).toBe(3);
+    expect((await once(site, "2s", "--timeout")).code).toBe(3);
   });
 
   it("exits with 1 where an update failed", async () => {
