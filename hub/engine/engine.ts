@@ -17,9 +17,10 @@ import type { RepositoryState } from "../repository/repository-state.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
 import type { RollbackPreview } from "../rollout/revert.ts";
 import type { Run } from "../rollout/run.ts";
+import { isFinal } from "../rollout/run.ts";
+import { connectionOf } from "../rollout/sites/connection.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, Notice, SiteAssignment, Store, Writer } from "../store/store.ts";
-import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import type { HubPort, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, recordAuditEntries, repairAuditEntry, rootAuditEntries } from "./audit-entries.ts";
@@ -166,14 +167,15 @@ export class Engine implements HubPort, BusEvents {
   };
 
   /**
-   * The stored presence may date from before this hub started, so the computed condition is used.
+   * The stored presence may date from before this hub started, so the connection is computed.
    */
   private siteAsShown(id: string): Site {
     const snapshot = this.read();
     const member = snapshot.members.find((each) => each.id === id);
     const site = this.state.site(id);
     if (member === undefined) return site;
-    const isOffline = member.retired || siteCondition(member, conditionContext(snapshot)).connection === "offline";
+    const runs = snapshot.runs.filter(({ run }) => !isFinal(run));
+    const isOffline = member.retired || connectionOf(member, { ...snapshot, runs }) === "offline";
     return isOffline ? { ...site, presence: "offline" } : site;
   }
 

@@ -1,5 +1,4 @@
-import type { SiteOutcome } from "../../shared/documents/rollout.ts";
-import { durationMs, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
 import { describeProblem, isHealthy, isReportOf, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
@@ -9,6 +8,7 @@ import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
 import type { Assigned, FleetMember, Site } from "../fleet/site.ts";
 import { isFinal, type Run } from "../rollout/run.ts";
+import { connectionOf, reportValidMs } from "../rollout/sites/connection.ts";
 import { failureOf, holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { type EstablishedRollout, establishedRollouts, missingBundle } from "./missing-bundles.ts";
@@ -54,18 +54,6 @@ export function conditionContext(snapshot: Snapshot): ConditionContext {
   };
 }
 
-/** An idle site reports on changes and every 6 hours. This limit allows for one lost report. */
-const FRESH_WHEN_IDLE_MS = 13 * 3_600_000;
-/** Sites with these outcomes have accepted the assignment, including its reporting interval. */
-const ASSIGNMENT_ACCEPTED: ReadonlySet<SiteOutcome> = new Set<SiteOutcome>([
-  "applying",
-  "verifying",
-  "succeeded",
-  "failed",
-  "reverted",
-  "timedOut",
-]);
-
 export function siteCondition(member: FleetMember, context: ConditionContext): SiteCondition {
   const { report } = member.site;
   const validMs = reportValidMs(member, context.runs);
@@ -81,33 +69,6 @@ export function siteCondition(member: FleetMember, context: ConditionContext): S
     return { condition, cause: { code, message }, connection, isStale };
   }
   return { condition: items.length === 0 ? "empty" : "healthy", cause: null, connection, isStale };
-}
-
-/** A site reports more often in an open wave. There, a report is stale after three intervals. */
-function reportValidMs({ id }: FleetMember, runs: readonly RunSnapshot[]): number {
-  let validMs = FRESH_WHEN_IDLE_MS;
-  for (const { run, openWave } of runs) {
-    const progress = openWave === null ? undefined : run.sites.get(id);
-    if (progress === undefined || progress.wave !== openWave || !ASSIGNMENT_ACCEPTED.has(progress.outcome)) continue;
-    validMs = Math.min(validMs, 3 * durationMs(run.spec.site.reportEvery));
-  }
-  return validMs;
-}
-
-/**
- * The stored presence is not signed, and may date from before this hub started. A site therefore
- * also counts as offline if the broker has no connection to it, or if it has been silent too long.
- */
-function connectionOf({ id, site }: FleetMember, context: ConditionContext, validMs: number): Connection {
-  const { now, runs, connected } = context;
-  const { heardAt, presence } = site;
-  if (heardAt === 0) return "never";
-  const isOfflineInRun = runs.some(({ run }) => {
-    const progress = run.sites.get(id);
-    // The outcome may be older than the last message of the site.
-    return progress?.outcome === "offline" && heardAt <= progress.since;
-  });
-  return connected?.has(id) === false || isOfflineInRun || now - heardAt > validMs ? "offline" : presence;
 }
 
 interface Facts extends Pick<SiteCondition, "connection" | "isStale"> {
