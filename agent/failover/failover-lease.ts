@@ -102,7 +102,10 @@ export class FailoverLease {
       const { holder, version } = await readFailoverLease(kube);
       if (holder === own) await writeFailoverLease(kube, RELEASED, version);
     } catch (error) {
-      log.warn({ words: formatError(error) }, "cannot release the claim; the next agent waits for its end");
+      log.warn(
+        { words: formatError(error) },
+        "cannot release the failover Lease; the next agent waits until it expires",
+      );
     }
   }
 
@@ -147,7 +150,7 @@ export class FailoverLease {
       if (!isOwn) return this.lose(`the Lease ${FAILOVER_LEASE.name} no longer names this agent`);
       if (this.isOver || (await this.write(version))) return;
     } catch (error) {
-      log.warn({ words: formatError(error) }, "cannot renew the claim; trying again");
+      log.warn({ words: formatError(error) }, "cannot renew the failover Lease; trying again");
     }
     this.renewAfter(POLL_MS);
   }

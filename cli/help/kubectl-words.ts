@@ -60,6 +60,11 @@ export function fromKubectlWords(args: readonly string[]): readonly string[] {
     const isOne = third !== undefined && !third.startsWith("-");
     return [...(RESOURCES[resource]?.[isOne ? 1 : 0].split(" ") ?? []), ...args.slice(2)];
   }
+  if (first === "status" && /^\w/.test(second)) {
+    throw new AppError("usage", "`skerry status` shows the whole fleet, and takes no name", {
+      fix: "use `skerry rollout status NAME` or `skerry site show SITE`",
+    });
+  }
   for (const length of [2, 1]) {
     const typed = args.slice(0, length).join(" ");
     if (Object.hasOwn(SYNONYMS, typed)) return [...(SYNONYMS[typed]?.split(" ") ?? []), ...args.slice(length)];

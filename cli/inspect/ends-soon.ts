@@ -6,7 +6,7 @@ const DAY_MS = 86_400_000;
 export const SOON_MS = 21 * DAY_MS;
 const BACKUP_MS = 2 * DAY_MS;
 export const RENEW = "renew it; a pinned one needs a new root first";
-const BACK_UP = "run `skerry-hub backup`, best each day";
+const BACK_UP = "run `skerry-hub backup` every day";
 
 export interface EndingSoon {
   what: string;

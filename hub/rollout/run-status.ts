@@ -99,10 +99,12 @@ function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string): Se
 
 function rollback(phase: string, status: StatusOf<"reverting" | "reverted">, version: string): Sentence[] {
   const { why, back, of, behind, left, jobs, keeping, partial } = status;
+  // The run also waits for the answer of a site that had already rolled back by itself.
+  const done = behind.count > 0 ? "confirmed the rollback" : "rolled back";
   return [
     `${phase} ${describePause(why, { version, partial })}`,
     ...pauseDetails(why, partial),
-    of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${back === 1 ? "has" : "have"} rolled back`,
+    of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${back === 1 ? "has" : "have"} ${done}`,
     waitingFor(behind),
     left.length > 0 && `${firstOf(left)} cannot roll back`,
     keepingIt(keeping),

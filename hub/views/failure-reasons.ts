@@ -37,8 +37,8 @@ function reasonAt(
   if (code !== null && explanation !== null) return { code, words: explanation };
   if (member === undefined || (outcome !== "verifying" && outcome !== "timedOut")) return null;
   const item = itemOf(member.site, bundle);
-  const words = item?.digest === shortenDigest(digest) ? healthProblem(item) : null;
-  return words === null ? null : { code: "unhealthy", words };
+  const problem = item?.digest === shortenDigest(digest) ? healthProblem(item) : null;
+  return problem === null ? null : { code: "unhealthy", words: problem };
 }
 
 /**
@@ -55,8 +55,8 @@ export function siteExplanation(member: FleetMember | undefined, bundle: string,
   const isOfVersion = (entry: { bundle: string; digest?: string | undefined }) =>
     entry.bundle === bundle && entry.digest === digest;
   const blocked = member?.site.report?.body.blocked?.find((entry) => isOfVersion(entry) && entry.code !== undefined);
-  const words = member?.site.refusals?.find(isOfVersion)?.words;
+  const ofEvent = member?.site.refusals?.find(isOfVersion)?.words;
   // After a failure, the event has a longer message than the report. After a refusal, the report is
   // preferred, because the event may be about an earlier reason.
-  return (blocked?.reason === "failed-before" ? (words ?? blocked.message) : (blocked?.message ?? words)) ?? null;
+  return (blocked?.reason === "failed-before" ? (ofEvent ?? blocked.message) : (blocked?.message ?? ofEvent)) ?? null;
 }

@@ -13,7 +13,7 @@ import { FAILURES } from "../rollout/sites/site-progress.ts";
 import { knownVersions } from "./known-versions.ts";
 import { conditionContext, siteCondition } from "./site-condition.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
-import { getsOtherValuesOnResume } from "./version-traits.ts";
+import { forbidsLogs, getsOtherValuesOnResume } from "./version-traits.ts";
 
 /**
  * People read these fields of a run first, in this order: how healthy its sites are, what happened
@@ -24,6 +24,7 @@ type RunSummary = Pick<RunView, "health" | "words" | "next">;
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
 export interface FleetFacts {
   members: ReadonlyMap<string, FleetMember>;
+  bundles: Snapshot["bundles"];
   /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
   /** Returns null for a site that is retired or has left the fleet. */
@@ -41,6 +42,7 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
   };
   return {
     members,
+    bundles: snapshot.bundles,
     versions: knownVersions(snapshot),
     healthOf: (site) => {
       if (!known.has(site)) known.set(site, compute(members.get(site)));
@@ -63,7 +65,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   ]);
   const next = joinSentences([
     nextStep(seen),
-    status.kind === "paused" && logsOfFailure(status.why),
+    status.kind === "paused" && logsOfFailure(status.why, run, fleet),
     lacksValues &&
       status.kind === "completed" &&
       `To bring them, run \`skerry rollout start ${run.rollout} --reason TEXT\``,
@@ -107,9 +109,14 @@ export function nextStep({ run: { rollout }, status, blockers = [] }: RunSnapsho
   }
 }
 
-function logsOfFailure(why: PauseReason): string | null {
+function logsOfFailure(why: PauseReason, { target }: Run, { members, bundles }: FleetFacts): string | null {
   const site = isFailure(why) && "failed" in why ? why.failed[0]?.site : undefined;
-  return site === undefined ? null : `To see the logs, run \`skerry site logs ${site} --failed\``;
+  const member = site === undefined ? undefined : members.get(site);
+  if (member === undefined) return null;
+  const version = bundles.get(target.bundle)?.get(target.version);
+  return version?.kind === "accepted" && forbidsLogs(version, member)
+    ? `To see the logs, run \`skerry-agent status\` at ${site}`
+    : `To see the logs, run \`skerry site logs ${site} --failed\``;
 }
 
 /**

@@ -1,4 +1,3 @@
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
@@ -9,6 +8,7 @@ import type { ConnectionChange, StoredEvent } from "../store/store.ts";
 import { connectionSpans } from "./connection-spans.ts";
 import { lastFailure, pastVersions } from "./site-history.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
+import { forbidsLogs } from "./version-traits.ts";
 
 interface SiteFacts {
   member: FleetMember;
@@ -56,10 +56,9 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
  */
 function withoutLogs({ bundle, digest, failed }: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
   const digests = [...(bundles.get(bundle)?.values() ?? [])].flatMap((version) => {
-    if (version.kind !== "accepted" || version.logSites === undefined) return [];
-    const isAllowed = version.logSites !== null && matchesLabels(version.logSites, member.labels);
+    if (version.kind !== "accepted" || !forbidsLogs(version, member)) return [];
     const short = shortenDigest(version.digest);
-    return isAllowed || (short !== digest && short !== failed?.digest) ? [] : [short];
+    return short === digest || short === failed?.digest ? [short] : [];
   });
   return digests.length === 0 ? {} : { withoutLogs: digests };
 }

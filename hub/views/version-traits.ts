@@ -1,4 +1,7 @@
 /** This module derives facts for the hub's lists from the content of published versions. */
+
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
@@ -13,6 +16,11 @@ export function digestsWith(trait: "removes" | "readsLabels", { bundles }: Pick<
   return new Set(
     versions.flatMap((each) => (each.kind === "accepted" && each[trait] ? shortenDigest(each.digest) : [])),
   );
+}
+
+/** Whether the hub knows that this site would refuse to send the logs of the version. */
+export function forbidsLogs({ logSites }: { logSites?: LabelSelector | null }, { labels }: FleetMember): boolean {
+  return logSites === null || (logSites !== undefined && !matchesLabels(logSites, labels));
 }
 
 /** Whether the site has committed a version that removes the bundle, and should run no other. */

@@ -300,7 +300,7 @@ test("what needs me, and is anything about to run out?", async () => {
     "",
     "needs you:",
     "  1 site rolled back after a failed update",
-    `    s-2: pos: failed with 1.1.0: ${FAILURE}`,
+    `    s-2: pos failed with 1.1.0: ${FAILURE}`,
     "    To see each site, run `skerry site ls --state failed`.",
     "",
     "fleet  shops, root 1, 2026-11-02T09:01:00Z",

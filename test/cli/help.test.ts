@@ -109,6 +109,7 @@ test.each([
 
 test.each([
   ["apply -f pod.yaml", "`skerry release NAME`"],
+  ["status pos", "`skerry rollout status NAME`"],
   ["get pods", "add one of sites, "],
 ])("`skerry %s` points to the right command", async (typed, advice) => {
   const err: string[] = [];

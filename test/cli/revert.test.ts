@@ -22,6 +22,7 @@ test("status and revert warn of data that a phase with noReturn has migrated", a
   expect(await revert()).toMatchObject({ code: 0, err: [`warning: ${warning}`] });
   await lab.pass(8);
   expect(lab.site("s-1").version("pos")).toBe("1.1.0");
+  expect(await text("rollout", "history", "pos")).toMatch(/Z {2}pos-3 reverted by bob /);
 });
 
 test("a held site shows its way back, and takes it while the fix waits in its first wave", async () => {

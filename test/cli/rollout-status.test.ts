@@ -94,7 +94,9 @@ test("status shows the run, and the exit code tells its progress", async () => {
   become({ kind: "completed", at: NOW });
   expect((await skerry("status", "pos", "--run", "pos-2")).code).toBe(0);
   become({ kind: "aborted", who: "ann", reason: "no", at: NOW });
-  expect((await skerry("status", "pos")).code).toBe(1);
+  const aborted = await skerry("status", "pos");
+  expect(aborted.code).toBe(1);
+  expect(aborted.out).toContainEqual(expect.stringMatching(/^lab +stopped /));
 });
 
 test("status shows the dry-run results, and the effect of a revert", async () => {
@@ -135,8 +137,8 @@ test("status shows the dry-run results, and the effect of a revert", async () =>
     "  unchanged objects: 4",
     "",
     "if you revert: 3 sites would roll back.",
-    "revert leaves out s-2: a phase without return is through there",
-    "revert leaves out s-5, s-6, s-7 and 1 more: it did not run pos before",
+    "revert leaves out s-2, because a phase without return is through there",
+    "revert leaves out s-5, s-6, s-7 and 1 more, each because it did not run pos before",
     "revert does not undo Job shop/migrate of 1.2.0: complete (sites: 2)",
     "",
     "allowed verbs: pause, promote, skip, revert, abort",

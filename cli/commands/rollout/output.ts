@@ -1,4 +1,5 @@
 import type { ReturnView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
+import { waveState } from "../../../hub/common/texts/gate-text.ts";
 import { formatCount } from "../../../hub/common/texts/labels.ts";
 import { describeHealth } from "../../../hub/common/texts/site-health.ts";
 import { migrationWarning, revertEffect } from "../../../hub/common/texts/verb-effect.ts";
@@ -35,7 +36,7 @@ export function runDetails(run: RunView, revert: ReturnView | null, dryRun: read
   const hubValues = Object.entries(values).map(([name, value]) => `${name}=${String(value)}`);
   const rows = waves.map(({ name, state, counts, sites, success, soakSeconds, approvals }) => [
     name,
-    state,
+    waveState(run, { state }),
     `${sites.length}`,
     outcomesText({ counts, sites }),
     `${success} healthy for ${soakSeconds} s${approvals === undefined ? "" : `, then ${formatCount(approvals, "approval")}`}`,
@@ -68,7 +69,7 @@ function outcomesText({ counts, sites }: Pick<WaveView, "counts" | "sites">): st
 /** Says why sites failed or are not ready. A hub of version 0.1.0 does not send `reasons`. */
 function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): string[] {
   return reasons.map(({ code, words, sites, first }) => {
-    return `${listFirst(first, first.length, sites)}: ${code}: ${words}`;
+    return `${listFirst(first, first.length, sites)}: ${words} (code ${code})`;
   });
 }
 
@@ -77,7 +78,9 @@ function revertLines(revert: ReturnView): string[] {
   return [
     `if you revert: ${revertEffect(revert)}`,
     ...(migrated === undefined ? [] : [`warning: ${migrationWarning(migrated)}`]),
-    ...[...Map.groupBy(left, ({ why }) => why)].map(([why, same]) => `revert leaves out ${listSites(same)}: ${why}`),
+    ...[...Map.groupBy(left, ({ why }) => why)].map(
+      ([why, same]) => `revert leaves out ${listSites(same)}, ${same.length > 1 ? "each " : ""}because ${why}`,
+    ),
     ...jobs.map(({ job, sites }) => `revert does not undo Job ${job} (sites: ${sites})`),
   ];
 }

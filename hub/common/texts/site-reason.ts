@@ -59,8 +59,9 @@ export function reasonsOf(site: SiteView): Reason[] {
   }
   add(ownCause(site)?.message);
   for (const bundle of site.bundles) {
-    const { bundle: name, objects, since, waitingOn } = bundle;
+    const { bundle: name, objects, since, waitingOn, failed: last } = bundle;
     const isSuspended = bundle.blocked?.reason === "held" && suspensionsOf(site, name).length > 0;
+    if (last !== null && isStillFailed(bundle)) add(`${name} ${failedWith(nameOf(last), causeOf(last))}`, { since });
     for (const text of bundleProblems(bundle, isSuspended)) add(`${name}: ${text}`, { since });
     if (objects !== null && objects.healthy < objects.total && waitingOn === null)
       add(`${name}: ${notHealthy(bundle)}`, { since });
@@ -89,7 +90,7 @@ export function reasonsOf(site: SiteView): Reason[] {
   return found;
 }
 
-/** Returns all problems that the site reports for the bundle. A suspension is listed separately. */
+/** Returns the problems that the site reports for the bundle, except a failure or a suspension. */
 function bundleProblems(bundle: BundleView, isSuspended: boolean): string[] {
   const { failed, refused, blocked, images } = bundle;
   const problem = runningProblem(bundle);
@@ -97,7 +98,6 @@ function bundleProblems(bundle: BundleView, isSuspended: boolean): string[] {
   const isRepeated =
     blocked?.reason === "failed-before" ? isFailed : refused.some(({ code }) => code === blocked?.code);
   return [
-    ...(isFailed ? [failedWith(nameOf(failed), causeOf(failed))] : []),
     ...(problem === null ? [] : [problem]),
     ...(blocked === undefined || isRepeated || isSuspended ? [] : [describeBlocked(blocked)]),
     ...(blocked === undefined && problem === null && images?.state === "downloading" ? [describeImages(images)] : []),

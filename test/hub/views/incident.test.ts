@@ -46,7 +46,7 @@ test("a failed rollout says that its sites work, what happened, and what to do",
   expect(run.words).toMatch(/^Paused because 1\.1\.0 failed at 2 of 2 sites in wave "lab"/);
   expect(run.words).toMatch(/ Both have rolled back to 1\.0\.0 and are healthy\.$/);
   expect(run.next).toMatch(
-    /^Release a fix, or run `skerry rollout revert pos --reason TEXT`\. .*`skerry site logs s-[12] --failed`/,
+    /^Release a fix, or run `skerry rollout revert pos --reason TEXT`\. .*`skerry-agent status` at s-[12]\.$/,
   );
   expect(phaseLabel(run).tone).toBe("bad");
   expect(fleet().sites.map((site) => CONDITION[shownCondition(site)].text)).toEqual([
@@ -55,6 +55,15 @@ test("a failed rollout says that its sites work, what happened, and what to do",
     "healthy",
     "healthy",
   ]);
+});
+
+test("the advice names `site logs` if the failed version lets the site send its logs", async () => {
+  await failInTheFirstWave();
+  const snapshot = lab.hub.read();
+  const version = snapshot.bundles.get("pos")?.get("1.1.0");
+  if (version?.kind !== "accepted") throw new Error("no version");
+  const bundles = new Map([["pos", new Map([["1.1.0", { ...version, logSites: {} }]])]]);
+  expect(fleetView({ ...snapshot, bundles }).runs.at(-1)?.next).toMatch(/`skerry site logs s-[12] --failed`/);
 });
 
 test("a site that is silent after its rollback is not called healthy", async () => {
@@ -73,6 +82,9 @@ test("a revert does not announce a rollback of sites that are back already", asy
   expect(preview && revertEffect({ ...preview, left: [...preview.left] })).toBe(
     "2 sites have rolled back already. No site has to roll back, so a revert only closes the run.",
   );
+  for (const id of ["s-1", "s-2"]) lab.site(id).dark = true;
+  await lab.hub.act({ run: "pos-2", verb: "revert", who: "ada", reason: "it crashes" });
+  expect(lastRun().words).toContain("0 of 2 sites have confirmed the rollback.");
 });
 
 test("a pause by a person does not look like a failure", async () => {

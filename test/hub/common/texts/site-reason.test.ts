@@ -17,7 +17,7 @@ function reasons(item: Partial<ReportItem>, assigned: number): string[] {
 
 it("names the cause of a failure, until the site should run another version", () => {
   expect(reasons({ state: "reverted", waitingOn: "failed-before" }, 2)).toEqual([
-    expect.stringMatching(/^pos: failed .*CrashLoopBackOff$/),
+    expect.stringMatching(/^pos failed .*CrashLoopBackOff$/),
   ]);
   expect(reasons({ state: "reverted" }, 1)).toEqual([]);
   expect(reasons({ digest: digestOf(3).slice(0, 32) }, 3)).toEqual([]);
@@ -29,7 +29,7 @@ it("has sentences in place of codes", () => {
   ]);
   const failed = { digest: digestOf(3).slice(0, 32), code: "kube" as const };
   expect(reasons({ state: "reverted", failed }, 3)).toEqual([
-    expect.stringMatching(/^pos: failed with \S+: the API server refused a request, or did not answer$/),
+    expect.stringMatching(/^pos failed with \S+: the API server refused a request, or did not answer$/),
   ]);
 });
 
