@@ -47,6 +47,7 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await page.getByText(/^Released by .+ with commit \w{10}\..* Signed with the key/).waitFor(STEP);
     await act(page, "Pause", "the tills are busy");
     await page.getByText("Paused by ada: the tills are busy").waitFor(STEP);
+    await page.getByRole("button", { name: "Keep paused" }).waitFor(STEP);
     await act(page, "Resume", "the shops are closed");
     await page.getByText("1 approval missing").waitFor(STEP);
     await page.locator(".track-open", { hasText: "1 succeeded" }).waitFor(STEP);

@@ -67,7 +67,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
         "Skip a site",
         "Promote",
         "Resume",
-        "Pause",
+        "Keep paused",
       ]);
       const dialog = page.getByRole("dialog");
       for (const [verb, effect] of [

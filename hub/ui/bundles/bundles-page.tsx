@@ -22,7 +22,7 @@ export function BundlesPage() {
         </p>
       )}
       {data !== null && data.bundles.length > 0 && (
-        <ListTable columns={["Bundle", "Newest", "Versions", "Runs at"]}>
+        <ListTable columns={["Bundle", "Newest", "Versions", "Running"]}>
           {data.bundles.map(({ bundle, newest, versions, running }) => (
             <tr key={bundle}>
               <th scope="row">
@@ -52,7 +52,7 @@ function Running({ bundle, running }: Pick<BundleList["bundles"][number], "bundl
         const name = version ?? digest.slice(0, 8);
         return (
           <a key={digest} href={sitesHref({ find: `${bundle}@${name}` })}>
-            <code>{name}</code> {formatCount(sites, "site")}
+            <code>{name}</code> at {formatCount(sites, "site")}
           </a>
         );
       })}

@@ -13,7 +13,7 @@ export function RunActions({ run }: { run: RunView }) {
   const others = run.verbs.filter((verb) => !first.includes(verb));
   const button = (verb: Verb, look: string) => (
     <button key={verb} type="button" class={`verb ${look}`} onClick={() => openRunVerb(run, verb)}>
-      {VERB[verb]}
+      {verb === "pause" && run.phase === "paused" ? "Keep paused" : VERB[verb]}
     </button>
   );
   return (
