@@ -38,6 +38,15 @@ export class CommitTree {
     return tree;
   }
 
+  /** Presents files that are already on this machine as a tree. Their sizes count as 0. */
+  static ofFiles(paths: readonly string[], read: (path: string) => Buffer): CommitTree {
+    const kinds = new Map<string, TreeEntry["kind"]>(paths.map((path) => [path, "file"]));
+    // The loop also visits the folders that it adds, and so reaches their parents.
+    for (const path of kinds.keys()) if (path.includes("/")) kinds.set(posix.dirname(path), "folder");
+    const entries = [...kinds].map(([path, kind]): TreeEntry => ({ kind, path, oid: path, size: 0 }));
+    return new CommitTree(entries, async (ids) => ids.map(read));
+  }
+
   private constructor(entries: readonly TreeEntry[], readBlobs: ReadBlobs) {
     this.#entries = new Map([TOP, ...entries].map((entry) => [entry.path, entry]));
     this.#children = Map.groupBy(entries, ({ path }) => posix.dirname(path));

@@ -2,17 +2,11 @@
  * This file renders a Helm release from the old tool's own inputs, as the reference of the proof.
  */
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { dirname, join, posix } from "node:path";
+import { dirname, join } from "node:path";
 import satisfies from "semver/functions/satisfies.js";
 import { validate } from "../../../shared/documents/validate.ts";
 import { type AppError, messageOf } from "../../../shared/errors.ts";
-import {
-  formatRef,
-  type JsonObject,
-  type KubeObject,
-  objectsAt,
-  refOf,
-} from "../../../shared/kubernetes/kube-object.ts";
+import { formatRef, type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type ChartFiles, mappingIn, textsIn, withChangedTemplates } from "../../build/content/chart-files.ts";
 import { type RepositoryChart, repositoryChart } from "../../build/content/chart-source.ts";
@@ -26,10 +20,13 @@ import type { LockedChart } from "../../build/images/lock-file.ts";
 import type { CliContext } from "../../context.ts";
 import { withDetails } from "../../error-details.ts";
 import { pullChart } from "../../release/pull-chart.ts";
+import { CommitTree } from "../../repositories/commit-tree.ts";
+import { selectChart } from "../../repositories/select-chart.ts";
+import { Selection } from "../../repositories/selection.ts";
 import { formatPlace, type Place, type Release } from "../application.ts";
 import { finding } from "../findings.ts";
 import { mentionedApis, presentApis, usedApis } from "./cluster-apis.ts";
-import { type OldFiles, parseObjects, pathOf } from "./files.ts";
+import { isWithin, type OldFiles, OTHER_REPOSITORIES, parseObjects, pathOf } from "./files.ts";
 import type { Variables } from "./variables.ts";
 
 interface Chart {
@@ -155,7 +152,7 @@ export class Charts {
     const { chart, name } = release;
     if (typeof chart === "string") {
       const path = `charts/${name}`;
-      const files = await this.#copy(chart, path, release, []);
+      const files = await this.#copy(chart, path, release);
       return {
         path,
         files: files.filter(([file]) => !release.withoutDefaults || file !== `${path}/values.yaml`),
@@ -168,43 +165,21 @@ export class Charts {
   }
 
   /** Adds the dependencies that the old tool downloads, because a build uses no network. */
-  async #copy(folder: string, to: string, place: Place, parents: readonly string[]): Promise<Chart["files"]> {
+  async #copy(folder: string, to: string, place: Place): Promise<Chart["files"]> {
     const files = this.#files;
     files.original(pathOf(folder, "Chart.yaml"), place);
-    const dependenciesIn = (...names: string[]): JsonObject[] =>
-      names.flatMap((name) =>
-        files.has(pathOf(folder, name))
-          ? objectsAt(mappingIn(String(files.bytes(pathOf(folder, name)))), "dependencies")
-          : [],
-      );
-    const own = files
-      .below(folder)
-      .map((file): [string, Buffer] => [pathOf(to, posix.relative(folder, file)), files.bytes(file)]);
-    // The chart's .gitignore would keep these dependencies out of the fleet repository.
-    const copied = own.filter(([path]) => !posix.basename(path).startsWith(".git"));
-    for (const dependency of dependenciesIn("Chart.yaml", "requirements.yaml")) {
-      const locked = dependenciesIn("Chart.lock", "requirements.lock").find(
-        (each) => each["name"] === dependency["name"],
-      );
-      const [name = "", repository = "", version] = ["name", "repository", "version"].map((key) =>
-        String((locked ?? dependency)[key] ?? ""),
-      );
-      const target = `${to}/charts/${posix.basename(name)}`;
-      if (copied.some(([path]) => path.startsWith(target) && /^(?:\/|-v?\d.*\.tgz$)/.test(path.slice(target.length))))
-        continue;
-      if (repository.startsWith("file://") && !parents.includes(folder)) {
-        copied.push(
-          ...(await this.#copy(pathOf(folder, repository.slice("file://".length)), target, place, [
-            ...parents,
-            folder,
-          ])),
-        );
-      } else {
-        const pulled = await this.#pull(chartAt(repository, name, version, place), place);
-        copied.push([`${target}-${pulled.version}.tgz`, pulled.archive]);
-      }
+    const paths = files.below(isWithin(folder, ".") ? "." : OTHER_REPOSITORIES);
+    const selection = new Selection(
+      CommitTree.ofFiles(paths, (path) => files.bytes(path)),
+      ".",
+    );
+    const missing = await selectChart(selection, folder, to);
+    const copied = new Map(await selection.read());
+    for (const dependency of missing) {
+      const { version, archive } = await this.#pull(dependency.chart, place);
+      copied.set(`${dependency.folder}/${dependency.chart.name}-${version}.tgz`, archive);
     }
-    return copied;
+    return [...copied];
   }
 
   #pull(chart: RepositoryChart, place: Place): ReturnType<typeof pullChart> {
