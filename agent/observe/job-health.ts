@@ -17,7 +17,7 @@ export function recordedJobHealth(
 ): Map<string, HealthVerdict> {
   const verdicts = new Map<string, HealthVerdict>();
   for (const { ref } of rendered.objects) {
-    if (groupKindOf(ref) !== "Job.batch") continue;
+    if (ref.kind !== "Job" || groupKindOf(ref) !== "Job.batch") continue;
     const name = formatRef(ref);
     const record = jobs.records.find(({ object, digest }) => digest === rendered.digest && formatRef(object) === name);
     if (record === undefined && !jobs.run && jobs.reruns?.includes(name) !== true) verdicts.set(name, HEALTHY);

@@ -134,7 +134,7 @@ export function healthOfObjects(
 ): (readonly [string, HealthVerdict])[] {
   return rendered.objects.map(({ ref }): [string, HealthVerdict] => {
     const name = formatRef(ref);
-    return [name, jobs.get(name) ?? verdictOf(ref, live, now)];
+    return [name, jobs.get(name) ?? verdictOf(ref, name, live, now)];
   });
 }
 
@@ -150,10 +150,10 @@ export function summariseHealth(verdicts: readonly (readonly [string, HealthVerd
   return { total: verdicts.length, healthy, verdict: failed ?? progressing ?? HEALTHY };
 }
 
-function verdictOf(ref: ObjectRef, live: LiveView, now: number | null): HealthVerdict {
+function verdictOf(ref: ObjectRef, name: string, live: LiveView, now: number | null): HealthVerdict {
   const unseen = unseenReason(live, ref);
   if (unseen !== undefined) return { health: "progressing", reason: `is in an unknown state: ${unseen}` };
-  const observed = live.objects.get(formatRef(ref));
+  const observed = live.objects.get(name);
   if (observed === undefined) return { health: "progressing", reason: "does not exist" };
   const { verdict, graceEnds, helmJob } = observed;
   if (verdict.health !== "healthy") return verdict;

@@ -1,4 +1,4 @@
-import { type ObservedObject, objectAt, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { type ObservedObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { ApplyPlan, ApplyReason, PlanInput, Step, ToleratedDrift, WaitingObject } from "./apply-plan.ts";
 import { immutableRemedy } from "./committed-objects.ts";
@@ -11,10 +11,9 @@ import { stageOf } from "./stages.ts";
  * state.
  */
 export function applyStep(context: ObjectContext, input: PlanInput): Step | WaitingObject | null {
+  if (context.because === null) return null;
   const { desired, toleratedDrift, now } = input;
-  const { wanted, name, row, observed } = context;
-  const because = applyReason(context, input);
-  if (because === null) return null;
+  const { wanted, name, row, observed, because } = context;
   const isDrifted = isDrift(because, row);
   const isTolerated = toleratedMessage(observed, toleratedDrift.get(name), now) !== null;
   if (isDrifted && (desired.drift === "ignore" || isTolerated)) return null;
@@ -72,20 +71,6 @@ function hasForeignFields({ wanted, row, observed }: ObjectContext, hasIgnoredFi
 }
 
 /**
- * Returns null if nothing needs to be applied. An object that the watches have not listed is
- * compared only with the inventory.
- */
-function applyReason({ wanted: { ref, hash }, row, observed }: ObjectContext, { live }: PlanInput): ApplyReason | null {
-  if (row === undefined) return observed === undefined ? "absent" : "changed";
-  if (row.desired !== hash) return "changed";
-  if (row.state === "intended") return "unsettled";
-  if (unseenReason(live, ref) !== undefined || observed?.stale === true) return null;
-  if (observed === undefined) return "absent";
-  if (observed.uid !== row.uid) return "drift";
-  return observed.fields === row.fields && observed.live === row.live ? null : "drift";
-}
-
-/**
  * An object can drift only after a successful apply. An interrupted heal is `unsettled`, and its
  * row still has the hashes of that apply.
  */
@@ -105,8 +90,7 @@ function toleratedMessage(
 }
 
 export function findDrift(context: ObjectContext, input: PlanInput): ApplyPlan["drifted"][number] | null {
-  const { name, row, observed } = context;
-  const because = applyReason(context, input);
+  const { name, row, observed, because } = context;
   if (because === null || !isDrift(because, row) || input.desired.drift === "ignore") return null;
   return { object: name, message: toleratedMessage(observed, input.toleratedDrift.get(name), input.now) ?? "" };
 }

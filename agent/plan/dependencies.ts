@@ -18,16 +18,16 @@ type Wanted = RenderedBundle["objects"][number];
 export function dependenciesOf(desired: Pick<RenderedBundle, "objects">): (wanted: Wanted) => readonly number[] {
   const namespaces = new Map<string, number>();
   const definitions = new Map<string, number[]>();
-  for (const [index, { ref }] of desired.objects.entries()) {
-    if (!isNamespaceOrDefinition(ref)) continue;
+  desired.objects.forEach(({ ref }, index) => {
+    if (!isNamespaceOrDefinition(ref)) return;
     if (ref.kind === "Namespace") {
       namespaces.set(ref.name, index);
-      continue;
+      return;
     }
     // The name of a CRD is always `<plural>.<group>`.
     const group = ref.name.slice(ref.name.indexOf(".") + 1);
     definitions.set(group, [...(definitions.get(group) ?? []), index]);
-  }
+  });
   return ({ ref, object }) => {
     const namespace = namespaces.get(ref.namespace);
     const [group = ""] = ref.apiVersion.split("/");

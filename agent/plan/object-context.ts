@@ -1,8 +1,8 @@
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
-import type { ObservedObject } from "../../shared/kubernetes/kube-object.ts";
+import { type LiveView, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { InventoryRow } from "../store/store.ts";
-import type { PlanInput } from "./apply-plan.ts";
+import type { ApplyReason, PlanInput } from "./apply-plan.ts";
 
 /**
  * A desired object with everything that is known about it. It is looked up only once, because
@@ -14,6 +14,8 @@ export interface ObjectContext {
   row: InventoryRow | undefined;
   observed: ObservedObject | undefined;
   verdict: HealthVerdict;
+  /** Why the object must be applied, or null if it is as desired. */
+  because: ApplyReason | null;
 }
 
 /** The result is in the order of the bundle's objects. */
@@ -23,6 +25,24 @@ export function objectContexts(
 ): ObjectContext[] {
   return desired.objects.map((wanted, index) => {
     const [name, verdict] = health[index] as PlanInput["health"][number];
-    return { wanted, name, row: rows.get(name), observed: live.objects.get(name), verdict };
+    const row = rows.get(name);
+    const observed = live.objects.get(name);
+    return { wanted, name, row, observed, verdict, because: applyReason(wanted, row, observed, live) };
   });
+}
+
+/** An object that the watches have not listed is compared only with the inventory. */
+function applyReason(
+  { ref, hash }: ObjectContext["wanted"],
+  row: InventoryRow | undefined,
+  observed: ObservedObject | undefined,
+  live: LiveView,
+): ApplyReason | null {
+  if (row === undefined) return observed === undefined ? "absent" : "changed";
+  if (row.desired !== hash) return "changed";
+  if (row.state === "intended") return "unsettled";
+  if (unseenReason(live, ref) !== undefined || observed?.stale === true) return null;
+  if (observed === undefined) return "absent";
+  if (observed.uid !== row.uid) return "drift";
+  return observed.fields === row.fields && observed.live === row.live ? null : "drift";
 }

@@ -24,7 +24,8 @@ export function plan(input: PlanInput): ApplyPlan {
   const steps: Step[] = [];
   const waiting: WaitingObject[] = [];
   const inTheWay = new Set<string>();
-  for (const [index, step] of objectSteps.entries()) {
+  for (let index = 0; index < objectSteps.length; index += 1) {
+    const step = objectSteps[index] ?? null;
     if (step === null) continue;
     if (!("do" in step)) {
       waiting.push(step);
@@ -64,7 +65,7 @@ export function plan(input: PlanInput): ApplyPlan {
     irreversiblePhase: phases.irreversiblePhase,
     openJob: phases.openJob,
     failedPhase: phases.failedPhase,
-    drifted: contexts.flatMap((context) => findDrift(context, input) ?? []),
+    drifted: contexts.filter(({ because }) => because !== null).flatMap((context) => findDrift(context, input) ?? []),
   };
 }
 

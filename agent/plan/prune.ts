@@ -45,6 +45,7 @@ export function prune(
   reached: Milestone,
   inTheWay: ReadonlySet<string> = new Set(),
 ): PrunePlan {
+  if (rows.size === 0) return { steps: [], waiting: [], leftOver: [] };
   const successors = successorsOf(input, rows);
   const objects = [...rows].map(([name, row]): PrunedObject => {
     const ref = row.object;

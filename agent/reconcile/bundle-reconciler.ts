@@ -9,7 +9,7 @@ import { waitingReason } from "../hub-link/waiting-on.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
 import { recentlyPruned, returnedObjects } from "../plan/pruned-objects.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";
-import type { BundleState } from "../store/store.ts";
+import type { BundleState, InventoryRow } from "../store/store.ts";
 import type { Decision, DecisionInput } from "../target/decide.ts";
 import { BundleImages } from "./bundle-images.ts";
 import { BundleResolver, type DecisionContext } from "./bundle-resolver.ts";
@@ -65,6 +65,8 @@ export class BundleReconciler {
   private readonly applier: PlanApplier;
   private readonly causes: CauseTracker;
   private readonly handover: Handover;
+  /** The kinds in these immutable lists are already watched, and a watch never ends. */
+  private readonly watched = new WeakSet<RenderedBundle | readonly InventoryRow[]>();
 
   /** `onChange` is called when the result of a check has changed. */
   constructor(bundle: string, deps: BundleReconcilerDeps, onChange: () => void = () => {}) {
@@ -171,8 +173,13 @@ export class BundleReconciler {
     const pruned = recentlyPruned(state, clock.now());
     const stored = store.inventory(this.bundle);
     live.setRules(this.bundle, rendered);
-    live.watchPods(rendered.objects);
-    live.watchKinds([...rendered.objects.map(({ ref }) => ref), ...[...stored, ...pruned].map(({ object }) => object)]);
+    if (!this.watched.has(rendered)) {
+      live.watchPods(rendered.objects);
+      live.watchKinds(rendered.objects.map(({ ref }) => ref));
+    }
+    if (!this.watched.has(stored)) live.watchKinds(stored.map(({ object }) => object));
+    this.watched.add(rendered).add(stored);
+    live.watchKinds(pruned.map(({ object }) => object));
     const view = live.view();
     const now = clock.monotonic();
     const ofObjects = evaluate(state, content, {

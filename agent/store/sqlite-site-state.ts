@@ -131,6 +131,7 @@ function marksOf(row: MarksRow): VersionMarks {
   return { pair: [row.epoch, row.seq], floor: [row.floor_epoch, row.floor_seq] };
 }
 
-function inventoryRowOf({ api_version: apiVersion, kind, namespace, name, ...rest }: ObjectRow): InventoryRow {
-  return { object: { apiVersion, kind, namespace, name }, ...rest };
+function inventoryRowOf(row: ObjectRow): InventoryRow {
+  const { api_version: apiVersion, kind, namespace, name, uid, desired, fields, live, state } = row;
+  return { object: Object.freeze({ apiVersion, kind, namespace, name }), uid, desired, fields, live, state };
 }

@@ -1,6 +1,7 @@
 import { openDatabase, openReadOnly } from "../../shared/database/open-database.ts";
 import type { Database } from "../../shared/database/sqlite.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { withInventoryCache } from "./inventory-cache.ts";
 import { type AgentDatabase, withMemoryTables } from "./memory-tables.ts";
 import { SCHEMA } from "./schema.ts";
 import { contentStore } from "./sqlite-content.ts";
@@ -31,7 +32,7 @@ export function readOnlySqliteStore(file: string): AgentStore {
 export const MIGRATIONS: readonly string[] = [SCHEMA];
 
 function storeOver(database: Database, file: string): AgentStore {
-  return tablesOver(withMemoryTables(database, file));
+  return withInventoryCache(tablesOver(withMemoryTables(database, file)), database);
 }
 
 function tablesOver(database: AgentDatabase): AgentStore {

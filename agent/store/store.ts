@@ -81,7 +81,7 @@ export interface AgentStore {
   /** Ignores a time that is before the stored time. */
   raiseMinimumTime(at: number): void;
 
-  inventory(bundle: string): InventoryRow[];
+  inventory(bundle: string): readonly Readonly<InventoryRow>[];
   /** Inserts or replaces rows, by object name. */
   saveInventory(bundle: string, rows: readonly InventoryRow[]): void;
   deleteFromInventory(bundle: string, objects: readonly ObjectRef[]): void;

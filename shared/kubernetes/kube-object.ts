@@ -13,10 +13,10 @@ export const FIELD_MANAGER = "skerry";
 
 /** Identifies an object in a cluster. `namespace` is empty for cluster-scoped objects. */
 export interface ObjectRef {
-  apiVersion: string;
-  kind: string;
-  namespace: string;
-  name: string;
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
 }
 
 /** An object of any kind. Only the fields that identify it are certain to exist. */
@@ -29,12 +29,12 @@ export interface KubeObject {
 
 export function refOf(object: KubeObject): ObjectRef {
   const namespace = object.metadata["namespace"];
-  return {
+  return Object.freeze({
     apiVersion: object.apiVersion,
     kind: object.kind,
     namespace: typeof namespace === "string" ? namespace : "",
     name: object.metadata.name,
-  };
+  });
 }
 
 /** Returns the kind as kubectl writes it, such as `Deployment.apps` or `ConfigMap`. */
@@ -66,9 +66,20 @@ export function objectsAt(parent: JsonObject, key: string): JsonObject[] {
   return Array.isArray(value) ? value.filter(isJsonObject) : [];
 }
 
+/**
+ * The agent looks up each object by its name several times in every cycle, and a map is much slower
+ * with a newly built string. Only frozen references are remembered, because they cannot change.
+ */
+const NAMES = new WeakMap<ObjectRef, string>();
+
 /** Returns a text such as `apps/v1 Deployment shop/till`, for messages and as a map key. */
 export function formatRef(ref: ObjectRef): string {
-  return `${ref.apiVersion} ${ref.kind} ${ref.namespace === "" ? "" : `${ref.namespace}/`}${ref.name}`;
+  const known = NAMES.get(ref);
+  if (known !== undefined) return known;
+  // `join` builds one compact string, whereas a template would keep all of its parts in memory.
+  const name = [ref.apiVersion, ref.kind, ref.namespace === "" ? ref.name : `${ref.namespace}/${ref.name}`].join(" ");
+  if (Object.isFrozen(ref)) NAMES.set(ref, name);
+  return name;
 }
 
 /**
