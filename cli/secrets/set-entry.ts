@@ -3,7 +3,7 @@
  * new.
  */
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { encryptEntry, type OpenEntry, valueAt } from "./entry-content.ts";
+import { type EntryContent, encryptEntry, type OpenEntry, valueAt } from "./entry-content.ts";
 import {
   type Entry,
   entriesFor,
@@ -14,6 +14,9 @@ import {
   withEntry,
   withKnownTo,
 } from "./values-file.ts";
+
+/** An entry of more than 16 KiB cannot be decrypted. The rest is room for later readers. */
+const LIST_MAX_LENGTH = 12 * 1024;
 
 export interface SetResult {
   /** This is the given file itself if nothing is new. */
@@ -42,17 +45,23 @@ export function setEntry(
   const same = sitesOf(entry, sites).filter(sameAt);
   // Only a new entry raises the floor of a site.
   const canStay = (present: Entry): boolean => entry.noReturn === undefined || present.noReturn === true;
-  const encrypted = (each: Entry): Entry =>
-    encryptEntry(withKnownTo(each, formerReaders(opened, { entry: each, content }, sites)), content, file.readers);
+  const encrypted = (each: Entry, part: EntryContent = content): Entry =>
+    encryptEntry(withKnownTo(each, formerReaders(opened, { entry: each, content }, sites)), part, file.readers);
   if (entry.kind === "list") {
     const changing = entry.sites.filter((id) => {
       const present = sameAt(id);
       return present?.kind !== "list" || !canStay(present);
     });
-    return {
-      file: changing.length === 0 ? file : withEntry(file, encrypted({ ...entry, sites: changing }), sites),
-      same,
+    /** Halves a long list until each part fits into an entry. */
+    const partsOf = (id: string, ids: string[]): Entry[] => {
+      const values = Object.fromEntries(ids.map((site) => [site, valueAt(entry, content, site)]));
+      const part = encrypted({ ...entry, id, sites: ids }, { ...content, values });
+      if (part.encrypted.length <= LIST_MAX_LENGTH || ids.length === 1) return [part];
+      const half = Math.ceil(ids.length / 2);
+      return [...partsOf(`${id}0`, ids.slice(0, half)), ...partsOf(`${id}1`, ids.slice(half))];
     };
+    const parts = changing.length === 0 ? [] : partsOf(entry.id, changing);
+    return { file: parts.reduce((next, part) => withEntry(next, part, sites), file), same };
   }
   const twin = opened.find(
     (each) =>

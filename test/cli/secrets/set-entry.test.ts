@@ -49,6 +49,16 @@ test("a list changes only the sites whose value differs", () => {
   expect(idsAtSites(set(file, "b", { "s-1": "one", "s-2": "new" }).file)).toEqual(["a", "b"]);
 });
 
+test("a list with passwords for a thousand sites can be decrypted again", () => {
+  const values = Object.fromEntries(
+    Array.from({ length: 1000 }, (_, index) => [`s-${index}`, `${index}`.padEnd(36, "x")]),
+  );
+  const { file } = set(EMPTY, "a", values);
+  expect(Object.assign({}, ...file.entries.map((entry) => decryptEntry(entry, [KEY]).values))).toEqual(values);
+  expect(new Set(file.entries.map(({ id }) => id)).size).toBe(file.entries.length);
+  expect(set(file, "b", values).file).toBe(file);
+});
+
 test("a former reader still knows a value that is set again in another way", () => {
   const { file } = set(EMPTY, "a", "one", { knownTo: ["bob"] });
   const knownTo = (...args: [string | Record<string, string>, object?]) =>
