@@ -6,8 +6,8 @@ import { combineErrors } from "../build/error-list.ts";
 import { isFormula, readSheet, type SheetRow } from "../join/spreadsheet.ts";
 import { asText } from "../sops/decrypt.ts";
 
-/** This is enough for a private key with its certificate chain. */
-const VALUE_MAX_BYTES = 16 * 1024;
+/** A site decrypts at most 16 KiB of base64, which holds a header and the value as JSON. */
+const VALUE_MAX_BYTES = 11_600;
 const SITE_COLUMN = /^(?:site|site[ _-]?id|id)$/i;
 /** Matches a rounded number such as `1.23457E+15`. */
 const ROUNDED_NUMBER = /^-?\d(?:[.,]\d+)?E[+-]\d+$/;
@@ -16,7 +16,8 @@ export function problemOf(value: string): string | null {
   if (value === "") return "the value is empty";
   const count = (word: string): number => value.split(`-----${word} `).length;
   if (/^\s*-----BEGIN /.test(value) && count("BEGIN") > count("END")) return "the key or certificate is cut off";
-  return Buffer.byteLength(value) > VALUE_MAX_BYTES ? `the value has more than ${VALUE_MAX_BYTES} bytes` : null;
+  if (Buffer.byteLength(JSON.stringify(value)) <= VALUE_MAX_BYTES) return null;
+  return `the value has more than ${VALUE_MAX_BYTES} bytes as JSON, which a site cannot decrypt`;
 }
 
 /**

@@ -1,15 +1,17 @@
 import type { AgeIdentity } from "../../shared/crypto/age-key.ts";
 import { sealValue } from "../../shared/crypto/sealed-value.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import { NO_SECRETS, type SiteSecrets, secretsOf } from "../../shared/documents/site-secrets.ts";
+import { SITE_MAX_BYTES, type SiteRecord } from "../../shared/documents/site-record.ts";
+import { NO_SECRETS, type SiteSecrets, secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { decryptEntry, type EntryContent, type OpenEntry, valueAt } from "./entry-content.ts";
 import { type Entry, entriesFor, type SelectedSite, selects, VALUES_PATH, type ValuesFile } from "./values-file.ts";
 
-/** This leaves space for the rest of the record, which may have 64 KiB in total. */
-const SECRETS_MAX_BYTES = 48 * 1024;
+/** This leaves space for what a record has in addition to its draft, such as group keys. */
+const RECORD_MAX_BYTES = SITE_MAX_BYTES - 2048;
+
+type SealedSite = SelectedSite & Pick<SiteRecord, "box"> & { values?: SiteRecord["values"] | undefined };
 
 /** Gives sites the values that a verified file has for them. */
 export class Sealer {
@@ -52,11 +54,7 @@ export class Sealer {
    * Returns the secrets for the record that follows `before`, which must be signed. Values that
    * still apply are kept, unless `checksAll` is set. A site without a box key gets no values.
    */
-  async secretsFor(
-    site: SelectedSite & Pick<SiteRecord, "box">,
-    before: SiteRecord | null,
-    checksAll = false,
-  ): Promise<SiteSecrets> {
+  async secretsFor(site: SealedSite, before: SiteRecord | null, checksAll = false): Promise<SiteSecrets> {
     const { id, box } = site;
     const { number } = this.#file;
     const had = before === null ? NO_SECRETS : secretsOf(before);
@@ -90,10 +88,19 @@ export class Sealer {
       if (entry.noReturn && isNew && before?.box === box && selects(entry, before)) part.floor = before.number + 1;
     }
     const next = Object.fromEntries(bundles);
-    if (equalJson(next, had.bundles)) return had;
-    if (JSON.stringify(next).length <= SECRETS_MAX_BYTES) return { number, bundles: next };
-    throw new AppError("too-large", `the encrypted values of ${id} have more than ${SECRETS_MAX_BYTES} bytes`, {
-      fix: "remove values with `skerry secret unset`, or put large ones into a file that SOPS encrypts",
-    });
+    const secrets = equalJson(next, had.bundles) ? had : { number, bundles: next };
+    requireRoom({ ...site, values: withSecrets(site.values ?? {}, secrets) }, before);
+    return secrets;
   }
+}
+
+/** A record that does not grow is always allowed, so that people can remove values from it. */
+function requireRoom(site: SealedSite, before: SiteRecord | null): void {
+  const [size = 0, sizeBefore = 0] = [site, before].map((each) => Buffer.byteLength(JSON.stringify(each)));
+  if (size <= Math.max(RECORD_MAX_BYTES, sizeBefore)) return;
+  const message = `with its secret values, the record would have ${size} bytes, but there is room for only ${RECORD_MAX_BYTES}`;
+  throw new AppError("too-large", message, {
+    where: `sites/${site.id}.json`,
+    fix: "a password takes about 650 bytes; remove values with `skerry secret unset`, or keep some Secrets as files that SOPS encrypted, as docs/bundles/secrets.md shows",
+  });
 }

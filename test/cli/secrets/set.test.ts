@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { recordFloor } from "../../../shared/documents/site-secrets.ts";
 import { memberOf } from "../../hub/rollout/samples.ts";
-import { ROOT_YAML } from "../fleet-fixture.ts";
+import { BUNDLE_YAML, ROOT_YAML } from "../fleet-fixture.ts";
 import { ADA, BOB } from "../release/release-fleet.ts";
 import { boxOf, hubOf, operator, SET, secretFleet } from "./secret-fleet.ts";
 
@@ -83,7 +83,7 @@ test("mistakes are refused before anything is signed", async () => {
   const { fleet, ada } = await secretFleet();
   expect(await ada.refused(["secret", "set", "pos", "DB_PASWORD", "--random", ...ADA])).toContain("no secret variable");
   expect(await ada.refused([...SET, ...ADA], "\n")).toContain("the value is empty");
-  expect(await ada.refused([...SET, ...ADA], "x".repeat(20_000))).toContain("more than 16384 bytes");
+  expect(await ada.refused([...SET, ...ADA], "x".repeat(11_599))).toContain("more than 11600 bytes");
   expect(await ada.refused([...SET, "--random", "-l", "region=west", ...ADA])).toContain("selects no site");
   expect(await ada.refused([...SET, "--random", "--site", "s-9", ...ADA])).toContain("no site s-9");
   await fleet.write("../list.csv", "site,value\ns-1,a,b\ns-2,\ns-3,#N/A\ns-3,x\n");
@@ -104,6 +104,24 @@ test("selected sites whose agent is too old are named before anything is signed"
   const ada = operator(fleet, "ada", { SKERRY_HUB: url });
   const { err } = await ada.run([...SET, "--random", "-l", "region=south", "--dry-run"]);
   expect(err).toMatch(/an agent before 0\.4\.0, .*: s-1 \(0\.3\.0\); upgrade/);
+});
+
+test("values may fill a record, and a change that would overfill it is refused", async () => {
+  const { fleet, ada, recordOf, valueAt } = await secretFleet();
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}secretVariables: [DB_PASSWORD, A, B, C]\n`);
+  fleet.commit("more variables");
+  const value = "x".repeat(11_598);
+  for (const name of ["A", "B", "DB_PASSWORD"])
+    await ada.ok(["secret", "set", "pos", name, "--site", "s-1", ...ADA], value);
+  expect(valueAt("s-1")).toBe(value);
+  const refusal = /there is room for only 63488 \(sites\/s-1\.json\).*secret unset/;
+  const setLast = ["secret", "set", "pos", "C", "--site", "s-1", ...ADA];
+  expect(await ada.refused(setLast, value)).toMatch(refusal);
+  await ada.ok(setLast, value.slice(0, 7000));
+  expect(JSON.stringify(recordOf("s-1")).length).toBeGreaterThan(60_000);
+  const labels = Array.from({ length: 30 }, (_, index) => `${"k".repeat(60)}${index}=${"v".repeat(60)}`);
+  expect(await ada.refused(["site", "label", "s-1", ...labels, ...ADA])).toMatch(refusal);
+  expect(fleet.git("status", "--porcelain")).toBe("");
 });
 
 test("values follow the labels, and stay through other changes of a record", async () => {
