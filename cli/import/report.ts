@@ -7,7 +7,9 @@ import { NeedsDecision } from "./findings.ts";
 import { DRAFTS_FOLDER, SECRETS_FILE } from "./write-files.ts";
 
 /** About this many passwords fit into a site record. */
-const MAX_SECRET_VALUES = 80;
+const MAX_SECRET_VALUES = 95;
+/** An agent reads at most this many bundles from a source. */
+const MAX_BUNDLES = 256;
 
 export function report(
   applications: readonly Application[],
@@ -96,6 +98,12 @@ function listed(findings: readonly AppError[]): string[] {
   ]);
 }
 
+export function limitWarnings(bundles: number, secretValues: number): string[] {
+  const ofBundles = `These are ${bundles} bundles, and a site reads at most ${MAX_BUNDLES}. Merge some of them, or give them to different sites with \`bundle add --selector\`.`;
+  const ofValues = `These bundles have ${secretValues} secret values, and a site has room for about ${MAX_SECRET_VALUES}. If \`secret set\` refuses them, keep some Secrets as files that SOPS encrypted, as docs/bundles/secrets.md shows.`;
+  return [...(bundles > MAX_BUNDLES ? [ofBundles] : []), ...(secretValues > MAX_SECRET_VALUES ? [ofValues] : [])];
+}
+
 function nextSteps(done: readonly Converted[]): string[] {
   if (done.length === 0) return [];
   const names = done.map(({ draft }) => draft.name).join(" ");
@@ -104,9 +112,8 @@ function nextSteps(done: readonly Converted[]): string[] {
   );
   const delegate = done.some(({ rights }) => rights.needsDelegate) ? " --delegate" : "";
   const secondKey = done.some(({ rights }) => rights.delegation.threshold > 1) ? " --second-key FILE" : "";
-  const tooMany = `These bundles have ${secrets.length} secret values, and a site has room for about ${MAX_SECRET_VALUES}. See the limits in docs/start/import.md.`;
   return [
-    ...(secrets.length > MAX_SECRET_VALUES ? [tooMany] : []),
+    ...limitWarnings(done.length, secrets.length),
     "",
     `Next, stop ${done[0]?.application.tool} for these applications, as docs/start/migrate.md shows. Then start their dry run:`,
     `  skerry bundle add ${names}`,

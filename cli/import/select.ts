@@ -105,6 +105,9 @@ export function requirementsOf(
         );
       } else requires.set(name, [...(requires.get(name) ?? []), other]);
     }
+    const message = "the dependencies are commented out in the first version, because they would block its dry run";
+    if (requires.has(name))
+      notes.push(finding(application, message, "after the takeover, uncomment `requires` in bundle.yaml"));
   }
   return requires;
 }

@@ -178,6 +178,10 @@ function withoutEmpty(settings: object): object {
 
 const TAKEOVER_COMMENT = ` The rules from here on prevent a restart at the takeover. Remove them in the next version,
  because no version can change these fields until then.`;
+const REQUIRES_COMMENT = `## Uncomment these lines after the takeover. With them, a site would refuse the dry run until it
+## has taken over the required bundles.
+# requires:
+`;
 
 interface Additions {
   requires?: readonly string[];
@@ -192,7 +196,6 @@ export function filesOf(draft: Draft, { requires = [], takeover = [], images = {
     name: draft.name,
     version: FIRST_VERSION,
     ...draft.settings,
-    requires: requires.map((bundle) => ({ bundle, atLeast: FIRST_VERSION })),
     drift: withoutEmpty({ ignore: [...draft.ignored, ...takeover] }),
   });
   const text = yamlText(settings, (document) => {
@@ -202,9 +205,10 @@ export function filesOf(draft: Draft, { requires = [], takeover = [], images = {
     const first = document.getIn(["drift", "ignore", draft.ignored.length]);
     if (isMap(first)) first.commentBefore = TAKEOVER_COMMENT;
   });
+  const required = requires.map((bundle) => `#   - { bundle: "${bundle}", atLeast: ${FIRST_VERSION} }\n`).join("");
   const hasLock = Object.keys({ ...images, ...draft.charts }).length > 0;
   return new Map([
-    ["bundle.yaml", text],
+    ["bundle.yaml", required === "" ? text : text + REQUIRES_COMMENT + required],
     ...(hasLock ? [["lock.yaml", formatLock({ images, charts: draft.charts })] as const] : []),
     ...draft.files,
   ]);

@@ -26,7 +26,7 @@ kind: Job
 metadata: { generateName: ${hook.toLowerCase()}-, annotations: { argocd.argoproj.io/hook: ${hook} } }
 spec: { template: { spec: { restartPolicy: Never, containers: [{ name: a, image: "job:1@${DIGEST}" }] } } }
 `;
-  const { ada, sh, follow, atSite, settings, fleet } = await oldFleet({
+  const { ada, sh, follow, atSite, laterSettings, fleet } = await oldFleet({
     "root.yaml": application("root", `source: { ${OWN_REPOSITORY}, path: apps }`),
     "apps/all.yaml":
       application(
@@ -56,15 +56,18 @@ spec: { template: { spec: { restartPolicy: Never, containers: [{ name: a, image:
     "hooks.yaml:12: batch/v1 Job shop/syncfail is left out",
     "`..|.a` of ignoreDifferences is not converted",
     "managedFieldsManagers",
+    "after the takeover, uncomment `requires`",
     "apps/unused/old.yaml:2: the Application is left out",
   ]) {
     expect(output).toContain(text);
   }
-  expect(settings("till")).toMatchObject({
+  expect(laterSettings("till")).toMatchObject({
     requires: [{ bundle: "base" }],
     drift: { ignore: [{ name: "till", paths: ["/spec/replicas", "/spec/template/spec/containers/0/env"] }] },
   });
   await follow(output);
+  // A site refuses even the dry run of a version whose required bundles it has not taken over.
+  expect(fleet.newest("till").requires ?? []).toEqual([]);
   const phases = Object.values(await atSite("till")).map((each) => [
     each.metadata.name,
     phaseOf(refOf(each), fleet.newest("till").phases ?? []),

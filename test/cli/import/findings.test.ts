@@ -1,6 +1,7 @@
 /** In these cases, a bundle could differ from the cluster although both renderings are the same. */
 import { expect, test } from "vitest";
 import { parse } from "yaml";
+import { limitWarnings } from "../../../cli/import/report.ts";
 import { chartYaml } from "../build/chart-fleet.ts";
 import {
   application,
@@ -159,4 +160,9 @@ test("Argo CD: no Application or object is lost, or gets into two bundles", asyn
   });
   write({ "argo/all.yaml": from("b") });
   expect((await ada.run(IMPORT)).out).toContain("bundles/a/bundle.yaml:1: an earlier import wrote this bundle");
+});
+
+test("the import warns of more bundles or secret values than a site has room for", () => {
+  expect(limitWarnings(256, 90)).toEqual([]);
+  expect(limitWarnings(257, 96).join("\n")).toMatch(/at most 256\. Merge.*\n.*96 secret values.* keep some Secrets/);
 });

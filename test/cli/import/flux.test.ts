@@ -79,7 +79,7 @@ test("a site gets what `flux build` renders, and the variables stay variables", 
 });
 
 test("a site gets what Helm renders for a HelmRelease, and each folder becomes a bundle", async () => {
-  const { ada, sh, write, follow, atSite, settings, fleet } = await oldFleet({});
+  const { ada, sh, write, follow, atSite, settings, laterSettings, fleet } = await oldFleet({});
   const server = await startChartServer(join(fleet.base, "charts"));
   const data = 'data: { all: {{ toJson .Values | quote }}, loud: "{{ upper .Values.region }}" }';
   const hook = object("ConfigMap", "farewell", "", "annotations: { helm.sh/hook: pre-delete }");
@@ -131,7 +131,7 @@ configMapGenerator: [{ name: values, files: [values.yaml], literals: [size=7] }]
   ]) {
     expect(output).toContain(text);
   }
-  expect(settings("till")).toMatchObject({
+  expect(laterSettings("till")).toMatchObject({
     requires: [{ bundle: "db" }, { bundle: "shop-namespace" }],
     drift: { ignore: [{ name: "shop-till", paths: ["/data/loud"] }] },
   });
@@ -252,7 +252,7 @@ test("encrypted values reach the sites by one command, and no file or output has
 
 test("lists each problem with its file and line, and imports the other applications", async () => {
   const names = ["good", "changed", "inside", "broken", "outside", "missing", "random"];
-  const { ada, withoutKey, sh, settings, fleet } = await oldFleet({
+  const { ada, withoutKey, sh, laterSettings, fleet } = await oldFleet({
     "cluster/all.yaml": names
       .map((name) => kustomization(name, name, `${FROM_SECRET}\n  dependsOn: [{ name: broken }]`))
       .join(""),
@@ -268,7 +268,7 @@ test("lists each problem with its file and line, and imports the other applicati
   });
   sh(`for file in cluster/secrets good/all inside/all; do ${ENCRYPT_SECRET} $file.yaml; done`);
   const { code, out } = await ada.run(IMPORT);
-  expect([code, readdirSync(join(fleet.folder, "rollouts")), settings("good").requires]).toEqual([
+  expect([code, readdirSync(join(fleet.folder, "rollouts")), laterSettings("good").requires]).toEqual([
     1,
     ["good.yaml"],
     undefined,

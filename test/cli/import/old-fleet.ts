@@ -99,6 +99,8 @@ export async function oldFleet(files: Record<string, string>) {
     ada,
     withoutKey: operator(fleet, "bob", { PATH: env.PATH }),
     settings: (bundle: string) => parse(fleet.read(`bundles/${bundle}/bundle.yaml`)),
+    /** Returns the settings after the user has uncommented `requires`. */
+    laterSettings: (bundle: string) => parse(fleet.read(`bundles/${bundle}/bundle.yaml`).replaceAll(/^# /gm, "")),
     /** Runs the commands that an import has printed. */
     follow: async (output: string) => {
       for (const line of output.match(/(?<=^ {2}skerry ).*/gm) ?? [])
