@@ -147,10 +147,6 @@ export async function printNextRoot(
   const rights = `namespaces ${namespaces.join(", ") || "none"}; kinds ${kinds.join(", ")}${level}`;
   context.print(`sign root ${next.number}: ${pattern} is signed by ${threshold} of ${keys.join(", ")}; ${rights}`);
   context.print(newKeys(newest.document, next).map(([name, line]) => `  new key ${name}: ${line}`));
-  if (threshold > (delegationFor(newest.document, pattern)?.threshold ?? threshold)) {
-    const note = `sites keep the version of ${pattern} that they run, but accept no other with fewer than ${threshold} signatures`;
-    context.printNotes("warning", [note]);
-  }
   context.print((await rightsNotes(checkout.repository.folder, chain, next)).map((note) => `  ${note}`));
 }
 

@@ -73,6 +73,12 @@ export async function release(
   }
   const sites = await countSites(signing, plan);
   if (newDelegation !== null) await printNextRoot(signing, roots, root, newDelegation);
+  const threshold = newDelegation?.threshold ?? 0;
+  const hasVersions = plan.isPublished || plan.before !== null;
+  if (hasVersions && threshold > (delegationFor(roots.newest.document, name)?.threshold ?? threshold)) {
+    const note = `sites keep the version of ${name} that they run, but accept no other with fewer than ${threshold} signatures`;
+    context.printNotes("warning", [note]);
+  }
   await warnOfLostEffects(signing, plan);
   await printPlan(signing, plan);
   await printRollouts(signing, plan, toSign, sites);
