@@ -10,18 +10,12 @@ import {
   returnView,
   rolloutList,
 } from "../hub/common/contract/fleet.ts";
-import { type FleetExport, fleetExport } from "../hub/common/contract/fleet-export.ts";
-import {
-  type JoinBatchView,
-  type JoinList,
-  joinBatchView,
-  joinList,
-  type NewJoinBatch,
-} from "../hub/common/contract/joins.ts";
-import { type LoginAnswer, loginAnswer, type loginCode } from "../hub/common/contract/login.ts";
-import { type LogList, type LogRequest, logList } from "../hub/common/contract/logs.ts";
-import { type AuditList, auditList } from "../hub/common/contract/people.ts";
-import { type RepairAnswer, type RepairBody, repairAnswer } from "../hub/common/contract/repair.ts";
+import type { FleetExport } from "../hub/common/contract/fleet-export.ts";
+import type { JoinBatchView, JoinList, NewJoinBatch } from "../hub/common/contract/joins.ts";
+import type { LoginAnswer, loginCode } from "../hub/common/contract/login.ts";
+import type { LogList, LogRequest } from "../hub/common/contract/logs.ts";
+import type { AuditList } from "../hub/common/contract/people.ts";
+import type { RepairAnswer, RepairBody } from "../hub/common/contract/repair.ts";
 import {
   type FleetVerbAnswer,
   fleetVerbAnswer,
@@ -76,7 +70,8 @@ interface Connection {
 
 /**
  * Calls the API of the hub that `--hub` or SKERRY_HUB names, or else of the hub in the fleet
- * repository's root. The client trusts the certificate that this root pins.
+ * repository's root. The client trusts the certificate that this root pins. The schemas of less
+ * common routes are loaded on demand, because building them would slow the start of every command.
  */
 export class HubClient {
   readonly #context: CliContext;
@@ -141,7 +136,8 @@ export class HubClient {
     throw this.#refusal({ status, text, where }, login);
   }
 
-  fleet(): Promise<FleetExport> {
+  async fleet(): Promise<FleetExport> {
+    const { fleetExport } = await import("../hub/common/contract/fleet-export.ts");
     return this.#request(fleetExport, "/api/v1/fleet/export?with=scope");
   }
 
@@ -159,7 +155,8 @@ export class HubClient {
   }
 
   /** Returns audit entries, newest first. `before` is `next` from the previous page. */
-  audit(before?: number): Promise<AuditList> {
+  async audit(before?: number): Promise<AuditList> {
+    const { auditList } = await import("../hub/common/contract/people.ts");
     const query = before === undefined ? "" : `&before=${before}`;
     return this.#request(auditList, `/api/v1/audit?limit=1000${query}`);
   }
@@ -192,11 +189,13 @@ export class HubClient {
     return this.#post(siteVerbAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 
-  logs(site: string, request: LogRequest): Promise<LogList> {
+  async logs(site: string, request: LogRequest): Promise<LogList> {
+    const { logList } = await import("../hub/common/contract/logs.ts");
     return this.#post(logList, `/api/v1/sites/${encodeURIComponent(site)}/logs`, request);
   }
 
-  repair(site: string, verb: RepairAnswer["verb"], body: RepairBody): Promise<RepairAnswer> {
+  async repair(site: string, verb: RepairAnswer["verb"], body: RepairBody): Promise<RepairAnswer> {
+    const { repairAnswer } = await import("../hub/common/contract/repair.ts");
     return this.#post(repairAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 
@@ -210,15 +209,18 @@ export class HubClient {
     return status === 200 ? text : "";
   }
 
-  joins(): Promise<JoinList> {
+  async joins(): Promise<JoinList> {
+    const { joinList } = await import("../hub/common/contract/joins.ts");
     return this.#request(joinList, "/api/v1/joins");
   }
 
-  createJoinBatch(batch: NewJoinBatch): Promise<JoinBatchView> {
+  async createJoinBatch(batch: NewJoinBatch): Promise<JoinBatchView> {
+    const { joinBatchView } = await import("../hub/common/contract/joins.ts");
     return this.#post(joinBatchView, "/api/v1/joins", batch);
   }
 
   async revokeJoinBatch(name: string, named: string | undefined): Promise<JoinBatchView> {
+    const { joinBatchView } = await import("../hub/common/contract/joins.ts");
     const who = named ?? (await this.#ownName());
     const query = who === undefined ? "" : `?who=${encodeURIComponent(who)}`;
     return this.#request(joinBatchView, `/api/v1/joins/${encodeURIComponent(name)}${query}`, { method: "DELETE" });
@@ -232,7 +234,8 @@ export class HubClient {
     return answer.where + path;
   }
 
-  startSession(code: z.infer<typeof loginCode>): Promise<LoginAnswer> {
+  async startSession(code: z.infer<typeof loginCode>): Promise<LoginAnswer> {
+    const { loginAnswer } = await import("../hub/common/contract/login.ts");
     return this.#request(loginAnswer, "/login/command/session", jsonRequest(code));
   }
 

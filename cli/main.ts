@@ -33,7 +33,7 @@ process.exitCode = await runSkerry(process.argv.slice(2), {
   env,
   ...(process.stderr.isTTY && { writeStatus: (text: string) => void process.stderr.write(text) }),
   readLine,
-  isInteractive: process.stdin.isTTY && process.stderr.isTTY,
+  isInteractive: process.stderr.isTTY && process.stdin.isTTY,
   readHidden,
   isOutputClosed: () => stdout.destroyed,
   ...(stdout.isTTY && { terminal: { columns: stdout.columns || 80, hasColour } }),

@@ -1,7 +1,5 @@
 import { Command } from "commander";
 import { CONDITIONS, type Condition } from "../../../hub/common/contract/fleet.ts";
-import type { JoinList } from "../../../hub/common/contract/joins.ts";
-import { parseStatement } from "../../../shared/crypto/join-secret.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { parseBundleVersion } from "../../bundle-version.ts";
@@ -9,7 +7,7 @@ import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { querySites } from "../../inspect/site-query.ts";
 import { printSites } from "../../inspect/site-table.ts";
-import { type OutputOption, outputOption, wantsData, withHubAddress } from "../options.ts";
+import { type OutputOption, outputOption, withHubAddress } from "../options.ts";
 
 interface ListOptions extends HubOptions, OutputOption {
   selector?: string;
@@ -31,10 +29,9 @@ export function siteLsCommand(context: CliContext): Command {
       const { selector, state: conditions, image } = options;
       const hub = new HubClient(context, options);
       if (options.waiting) {
-        const { requests } = await hub.joins();
-        if (wantsData(options.output)) context.printData(requests.map(readable));
-        else context.printTable(await waitingRows(requests));
-        return;
+        // This module includes a list of 2,048 words, which an ordinary `site ls` should not load.
+        const { printWaiting } = await import("./ls-waiting.ts");
+        return printWaiting(context, await hub.joins(), options);
       }
       const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
       printSites(context, await querySites(hub, { selector, conditions, bundle, version, image }), options.output);
@@ -52,24 +49,4 @@ function parseConditions(text: string): Condition[] {
     if (condition !== undefined) return condition;
     throw new AppError("usage", `--state ${word} is not a condition`, { fix: `use ${CONDITIONS.join(", ")}` });
   });
-}
-
-/**
- * Returns the hub's unverified copy of what a machine said. Only `skerry site accept` checks it.
- */
-function readable({ request, ...rest }: JoinList["requests"][number]) {
-  return { ...rest, machine: parseStatement(request) };
-}
-
-async function waitingRows(requests: JoinList["requests"]): Promise<string[][]> {
-  // These modules include a list of 2,048 words, which an ordinary `site ls` should not load.
-  const { joinWords } = await import("../../../shared/crypto/join-words.ts");
-  const { describeMachine } = await import("../../join/accept-plan.ts");
-  const rows = requests.map((request) => {
-    const { batch, machine, firstSeen, lastSeen, address } = readable(request);
-    const { site = "-" } = machine;
-    const words = batch === null && machine.site !== undefined ? joinWords({ ...machine, site }) : "-";
-    return [describeMachine(machine), site, batch ?? "-", firstSeen, lastSeen, address, words];
-  });
-  return [["MACHINE", "SITE", "BATCH", "SINCE", "LAST ASKED", "FROM", "WORDS"], ...rows];
 }
