@@ -178,10 +178,14 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     const request = session.hasTls && session.connection ? readFileRequest(messageOf(packet).frame) : null;
     const payload = encodeFileAnswer((request && options.readFile?.(request)) ?? USE_HTTPS);
     session.waitingFiles += 1;
+    // The acknowledgement and the file leave in one TLS record. aedes writes the acknowledgement at
+    // once, and the file in the next iteration of the event loop.
+    session.socket.cork();
     deliveries.sendOnce(client, { topic: topicOf(fleet, session.client, "down/file"), payload }, () => {
       session.waitingFiles -= 1;
-      done();
     });
+    setImmediate(() => session.socket.uncork());
+    done();
   }
 
   const broker = new UnroutedAedes({

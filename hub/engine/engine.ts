@@ -16,8 +16,7 @@ import { type PolledRepository, RepositoryPoller } from "../repository/repositor
 import type { RepositoryState } from "../repository/repository-state.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
 import type { RollbackPreview } from "../rollout/revert.ts";
-import type { Run } from "../rollout/run.ts";
-import { isFinal } from "../rollout/run.ts";
+import { isFinal, type Run } from "../rollout/run.ts";
 import { connectionOf } from "../rollout/sites/connection.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, Notice, SiteAssignment, Store, Writer } from "../store/store.ts";

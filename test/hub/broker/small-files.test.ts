@@ -1,8 +1,9 @@
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import type { ConnectionProofs } from "../../../hub/broker/bus.ts";
 import { embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
 import { readSmallFile } from "../../../hub/mirror/small-file.ts";
@@ -11,7 +12,7 @@ import { fileId } from "../../../shared/source/mirror-layout.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { waitUntil } from "../../support/wait.ts";
-import { connectPacket, publishPacket, raw, subscribePacket } from "./raw.ts";
+import { connectPacket, PUBACK, publishPacket, raw, subscribePacket } from "./raw.ts";
 
 const SITE = "skerry/1/harbour/pos-1";
 const INDEX = { path: "index.zst" };
@@ -45,6 +46,7 @@ async function connectedSite({ hasTls = true, isProved = true } = {}) {
   const server = createServer((socket) => broker.accept(socket, "a test", hasTls));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   undo.add(() => void server.close());
+  const accepted = once(server, "connection");
   const client = await raw(`mqtt://127.0.0.1:${(server.address() as AddressInfo).port}`);
   client.send(connectPacket("pos-1", { password: "valid" }), subscribePacket(`${SITE}/down/#`));
   await waitUntil(() => client.bytes().includes("identify-"));
@@ -55,7 +57,8 @@ async function connectedSite({ hasTls = true, isProved = true } = {}) {
     await waitUntil(() => client.bytes().includes("/down/file"));
     return client.bytes().toString().split("/down/file")[1];
   };
-  return { client, state, packet, ask };
+  const [hubSocket] = (await accepted) as [Socket];
+  return { client, hubSocket, state, packet, ask };
 }
 
 test.each([
@@ -74,6 +77,15 @@ test.each([
 
 test.each([{ hasTls: false }, { isProved: false }])("a connection with %j gets no file", async (connection) => {
   expect(await (await connectedSite(connection)).ask(INDEX)).toBe(USE_HTTPS);
+});
+
+test("the acknowledgement of a request and the file are sent in one write", async () => {
+  const { client, hubSocket } = await connectedSite();
+  const write = vi.spyOn(hubSocket, "write");
+  client.send(publishPacket(`${SITE}/up/file`, JSON.stringify(INDEX), { id: 7 }));
+  await waitUntil(() => client.bytes().includes("the index"));
+  const written = write.mock.calls.map(([chunk]) => Buffer.from(chunk)).find((chunk) => chunk.includes("the index"));
+  expect(written?.includes(Buffer.of(PUBACK, 2, 0, 7))).toBe(true);
 });
 
 test("a site that is retired while it is connected gets no more files", async () => {
