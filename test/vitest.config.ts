@@ -3,21 +3,30 @@ import { configDefaults, defineConfig, type TestProjectConfiguration } from "vit
 import { longestFirst } from "./support/longest-first.ts";
 
 const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet}.test.ts"];
-/** Long stories with whole programs, Git or servers, and exhaustive runs. `npm run test:stories` runs them. */
+/** These tests try every route, bit, key type or moment of a kill, or thousands of random inputs. */
+const EXHAUSTIVE = [
+  "test/hub/{http/routes-and-roles,http/any-report,rollout/step.property}.test.ts",
+  "test/shared/{crypto/ssh-private-key,crypto/sshsig,verify/garbage}.test.ts",
+  "test/agent/{promises/*sequences,reconcile/recovery.property}.test.ts",
+  "test/bench/fuzz-verify.test.ts",
+];
+/** `npm run test:stories` runs these long stories with whole programs, Git or servers. */
 const STORIES = [
+  ...EXHAUSTIVE,
   "test/{applications,attacks,deploy,e2e,faults,promises,sim}/**/*.test.ts",
   "test/hub/*.test.ts",
   "test/{hub/admin,cli/build,cli/import,cli/publish,cli/release,cli/secrets}/**/*.test.ts",
   "test/{contract/bus,contract/source,shared/source}/**/*.test.ts",
-  "test/{cli/sign/history,hub/rollout/step.property,agent/reconcile/recovery.property}.test.ts",
-  "test/agent/promises/*sequences.test.ts",
+  "test/cli/{documents,init,sign/history,sign/sign-file}.test.ts",
   "test/agent/{adopt/adopt,cli/once,cli/plan,drift/killed,hold/site,status/site}.test.ts",
 ];
 /** It is slow to start processes from one with much memory, so each of these files has its own. */
-const STARTING = ["test/cli/**/*.test.ts", "test/shared/crypto/ssh*.test.ts"];
+const STARTING = ["test/cli/{cli,bundle-inspect,completion}.test.ts", "test/shared/*/*ssh*.test.ts"];
 
 function project(name: string, include: string[], others: string[], isolate: boolean): TestProjectConfiguration {
-  return { extends: true, test: { name, include, exclude: [...NEED_MORE, ...others], isolate } };
+  // Workers that run many files save processor time with fewer garbage collections, in one thread.
+  const execArgv = isolate ? [] : ["--single-threaded-gc", "--min-semi-space-size=32"];
+  return { extends: true, test: { name, include, exclude: [...NEED_MORE, ...others], isolate, execArgv } };
 }
 
 // oxlint-disable-next-line import/no-default-export, no-default-export -- vitest needs a default export

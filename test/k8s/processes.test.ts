@@ -5,6 +5,7 @@ import os from "node:os";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test, vi } from "vitest";
+import { waitUntil } from "../support/wait.ts";
 import { Processes } from "./processes.ts";
 
 const folders: string[] = [];
@@ -46,7 +47,8 @@ test("no process survives a parent that is killed", async () => {
     stdio: ["ignore", "pipe", "inherit"],
   });
   const [pid] = await once(parent.stdout, "data");
-  expect(commandOf(Number(pid))).toContain("sleep");
+  // The command line is empty for a moment while the process replaces its program.
+  await waitUntil(() => commandOf(Number(pid)).includes("sleep"));
   parent.kill("SIGKILL");
   while (commandOf(Number(pid)) !== "" || existsSync(folder)) await sleep(20);
 });

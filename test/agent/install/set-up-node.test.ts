@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { Command } from "commander";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { installCommand } from "../../../agent/cli/install.ts";
 import { MIRROR_ANNOTATION } from "../../../agent/images/nodes.ts";
@@ -152,6 +152,8 @@ it("changes nothing where registries.yaml is broken", async () => {
 
 it("gives the Job of `install --k3s` the folders of the node only with --images", async () => {
   const { folder, read } = nodeWith({ "join.yaml": "" });
+  const output = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => output.mockRestore());
   const podOf = async (...more: string[]) => {
     const args = [
       "--k3s",
