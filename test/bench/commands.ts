@@ -1,8 +1,8 @@
-import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { parseArgs, promisify } from "node:util";
+import { parseArgs } from "node:util";
 import { dailyFleet } from "../cli/daily-fleet.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
+import { processorMs } from "./processor-time.ts";
 
 const SKERRY = join(import.meta.dirname, "../../dist/skerry.js");
 const GOAL = 3;
@@ -16,6 +16,7 @@ export async function commands(args: string[]): Promise<BenchResult> {
   const { values } = parseArgs({ args, options: { runs: { type: "string", default: "21" } } });
   const [runs, before] = [Number(values.runs), machine()];
   const fleet = await dailyFleet();
+  const env = { ...process.env, SKERRY_HUB: fleet.url };
   const programs = {
     "node -e 0": ["-e", "0"],
     "Node with one request to the hub": ["-e", ONE_REQUEST],
@@ -28,7 +29,7 @@ export async function commands(args: string[]): Promise<BenchResult> {
   try {
     for (let run = 0; run < runs; run += 1) {
       for (const [name, program] of Object.entries(programs))
-        samples.get(name)?.push(await processorMs(program, fleet.url));
+        samples.get(name)?.push(await processorMs([process.execPath, ...program], { env }));
     }
   } finally {
     await fleet.end();
@@ -40,11 +41,4 @@ export async function commands(args: string[]): Promise<BenchResult> {
       figureOf(name, "ms", ms, { limit, ...(index > 0 && { goal: { of: "median", atMost: GOAL * limit.value } }) }),
     );
   return { name: "commands", machine: before, runs, figures };
-}
-
-async function processorMs(args: readonly string[], hub: string): Promise<number> {
-  const timed = ["-c", 'TIMEFORMAT="%3U %3S"; time "$@" >/dev/null', "bash", process.execPath, ...args];
-  const { stderr } = await promisify(execFile)("bash", timed, { env: { ...process.env, SKERRY_HUB: hub } });
-  const [user = Number.NaN, system = Number.NaN] = stderr.trim().split(" ").map(Number);
-  return 1000 * (user + system);
 }

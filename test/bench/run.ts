@@ -27,12 +27,14 @@ import { secretHistory } from "./secret-history.ts";
 import { secretSet } from "./secret-set.ts";
 import { startup } from "./startup.ts";
 import { storeBench } from "./store.ts";
+import { testSuite } from "./test-suite.ts";
 import { verify } from "./verify.ts";
 import { wireUpdate } from "./wire-update.ts";
 
 const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>> = {
   startup,
   commands,
+  "test-suite": testSuite,
   "agent-memory": agentMemory,
   "copy-memory": copyMemory,
   "git-idle": gitIdle,

@@ -11,8 +11,8 @@ import { type FleetStage, fleetStage, PROCESSES, type RunningHub } from "./stage
 const REPORTS = 3;
 const PATIENCE_MS = 900_000;
 
-export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--rollout | --joined] [--json]   10000 sites and 3 runs by default
-npm run bench -- fleet --simulated [--sites N] [--json]                         100000 sites by default
+export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--rollout | --reports | --joined] [--json]   10000 sites and 3 runs by default
+npm run bench -- fleet --simulated [--sites N] [--json]                                     100000 sites by default
 
 Runs the built hub with a Git server and N sites on this machine. Each site has an MQTT connection and
 a key of its own, signs what it says, and connects and reports as an agent does; it has no cluster, and
@@ -36,6 +36,7 @@ when it is assigned. Their memory is compared with as many connections to a bare
 The last figure is the hub's time for each site, with 1,000 and with 30,000 simulated sites.
 
 --rollout measures only the two rollouts.
+--reports measures only the rollout and the reports of plain sites.
 --joined measures only what compares joined sites with plain ones: rollouts, memory and restarts.
 --simulated measures the hub's engine and database alone, without sockets, so that one machine can play
 a fleet of any size: its network and clock are simulated.
@@ -49,6 +50,7 @@ export async function fleet(args: string[]): Promise<BenchResult> {
       sites: { type: "string" },
       runs: { type: "string", default: "3" },
       rollout: { type: "boolean", default: false },
+      reports: { type: "boolean", default: false },
       joined: { type: "boolean", default: false },
       simulated: { type: "boolean", default: false },
     },
@@ -58,14 +60,16 @@ export async function fleet(args: string[]): Promise<BenchResult> {
   if (values.simulated) return simulated(count);
   const before = machine();
   const samples = new Samples();
+  const kinds: SiteKind[] = values.reports ? ["plain"] : ["plain", "joined"];
   for (let run = 0; run < runs; run += 1) {
-    for (const kind of ["plain", "joined"] as const) {
+    for (const kind of kinds) {
       const stage = await fleetStage(count, kind);
       try {
         const hub = await measureRollout(stage, kind, samples);
         if (values.rollout) continue;
         if (kind === "plain" && !values.joined) {
           await measureReports(stage, hub, count, samples);
+          if (values.reports) continue;
           await measurePages(stage, hub, samples);
           samples.add("late", await begunAfterPause(stage, hub, "pos-2"));
           samples.add("peak", memoryOf(hub.program.pid).peak);
@@ -77,7 +81,7 @@ export async function fleet(args: string[]): Promise<BenchResult> {
       }
     }
   }
-  if (!values.rollout && !values.joined) samples.add("growth", await growth());
+  if (!values.rollout && !values.reports && !values.joined) samples.add("growth", await growth());
   return { name: `fleet (${count} sites)`, machine: before, runs, figures: samples.figures() };
 }
 

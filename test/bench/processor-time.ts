@@ -1,0 +1,10 @@
+import { execFile, type ProcessEnvOptions } from "node:child_process";
+import { promisify } from "node:util";
+
+/** Returns the processor time of a command and its child processes. Throws if the command fails. */
+export async function processorMs(command: readonly string[], options: ProcessEnvOptions): Promise<number> {
+  const timed = ["-c", 'TIMEFORMAT=" %3U %3S"; time "$@" >/dev/null', "bash", ...command];
+  const { stderr } = await promisify(execFile)("bash", timed, options);
+  const [user = Number.NaN, system = Number.NaN] = stderr.split(" ").slice(-2).map(Number);
+  return 1000 * (user + system);
+}
