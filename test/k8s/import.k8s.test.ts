@@ -1,6 +1,8 @@
 /** Follows docs/start/import.md with the built programs, from Flux's files to the takeover. */
 import { execFile } from "node:child_process";
+import { mkdtempSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
@@ -19,7 +21,7 @@ import {
 import type { Cluster } from "../lab/demo/cluster.ts";
 import { realClusters } from "../lab/demo/clusters.ts";
 import { Undo } from "../lab/demo/undo.ts";
-import { cloneOverSsh, joinSite, SLOWLY } from "../lab/git/ssh-fleet.ts";
+import { cloneOverSsh, SLOWLY, type SshFleet } from "../lab/git/ssh-fleet.ts";
 import { LACKS_SSHD } from "../lab/git/sshd.ts";
 import { freePort } from "../support/free-port.ts";
 import { blockOf } from "../support/page-blocks.ts";
@@ -47,27 +49,45 @@ const TEMPLATES =
     "",
   );
 
-test.skipIf(LACKS_SSHD)("an imported application is taken over without a restart or a new UID", async () => {
+const TAKEN_OVER = "deployment.apps/till\nsecret/db\nsecret/till\n";
+
+async function joinAs(site: string, { run, start, clone, sshd }: SshFleet, cluster: Cluster): Promise<void> {
+  await waitFor(() => run(`skerry join create ${site}`), SLOWLY);
+  const kube = { server: cluster.server, tokenFile: cluster.agentTokenFile, caFile: cluster.caFile };
+  const reconnect = { within: "0s", atMost: "1s" };
+  const config = { join: `${clone}/joins/${site}/${site}.yaml`, dataDir: site, kube, reconnect, page: "none" };
+  writeFiles(sshd.folder, { [`${site}.yaml`]: JSON.stringify(config) });
+  start("skerry-agent", join(sshd.folder, `${site}.yaml`));
+  await waitFor(async () => expect(await run(`skerry site accept --batch ${site}`)).toContain("published"), SLOWLY);
+}
+
+/** Installs an application in each cluster as Flux would, imports it, and starts the takeover. */
+async function startTakeover(sites: 1 | 2) {
   const undo = new Undo();
   onTestFinished(() => undo.all());
   const registry = await startFakeRegistry();
   undo.add(() => registry.stop());
   registry.tags.set("till:1", DIGEST);
   // The agent keeps its identity in the cluster, so it cannot share one with other tests.
-  const [cluster] = (await realClusters(1, undo)) as [Cluster];
+  const clusters = await realClusters(sites, undo);
   const fleet = await cloneOverSsh(undo, join(import.meta.dirname, "../../dist"));
   const home = fleet.sshd.folder;
-  const { kubeconfig } = await writeAccess(
-    { ...cluster, caFile: cluster.caFile ?? "", name: "shop", agentToken: "", workloads: true },
-    home,
+  const accesses = await Promise.all(
+    clusters.map((cluster, index) =>
+      writeAccess(
+        { ...cluster, caFile: cluster.caFile ?? "", name: `shop-${index + 1}`, agentToken: "", workloads: true },
+        mkdtempSync(join(home, "access-")),
+      ),
+    ),
   );
   const env = {
     PATH: dirname((await findBinaries()).kubectl) + delimiter + process.env["PATH"],
     HOME: home,
-    KUBECONFIG: kubeconfig,
   };
   const sh = async (script: string) =>
     (await promisify(execFile)("sh", ["-ec", script], { cwd: join(home, "gitops"), env })).stdout;
+  const atEachSite = (script: string): Promise<string[]> =>
+    Promise.all(accesses.map(({ kubeconfig }) => sh(`export KUBECONFIG=${kubeconfig}; ${script}`)));
   const values = `values:\n    image: ${registry.host}/till:1\n    host: till.\${DOMAIN}\n    pin: \${PIN}`;
   writeFiles(home, {
     ".config/sops/age/keys.txt": SOPS_AGE_KEY,
@@ -86,33 +106,55 @@ test.skipIf(LACKS_SSHD)("an imported application is taken over without a restart
     "gitops/chart/Chart.yaml": chartYaml("till", "1.0.0"),
     "gitops/chart/templates/all.yaml": TEMPLATES,
   });
-  await sh(`kubectl create namespace skerry-system
+  await atEachSite(`kubectl create namespace skerry-system
     kubectl apply --server-side --field-manager kustomize-controller -f pos/namespace.yaml -f pos/secret.yaml
     helm install till chart -n shop --set image=${registry.host}/till:1,host=till.shops.example,pin=Winter26
-    kubectl rollout status deployment/till -n shop
-    ${ENCRYPT_SECRET} cluster/secrets.yaml; ${ENCRYPT_SECRET} pos/secret.yaml`);
+    kubectl rollout status deployment/till -n shop`);
+  await sh(`${ENCRYPT_SECRET} cluster/secrets.yaml; ${ENCRYPT_SECRET} pos/secret.yaml`);
   const running = async () => {
-    const items: KubeObject[] = JSON.parse(
-      await sh("kubectl get deployments,replicasets,pods,secrets -n shop -o json"),
-    ).items;
-    return items.map(({ kind, metadata, spec, data }) => ({ kind, uid: metadata["uid"], spec, data }));
+    const lists = await atEachSite("kubectl get deployments,replicasets,pods,secrets -n shop -o json");
+    const items = lists.flatMap((list): KubeObject[] => JSON.parse(list).items);
+    return items.map(({ kind, metadata, spec, data }) => ({
+      kind,
+      uid: metadata["uid"],
+      deleted: metadata["deletionTimestamp"],
+      spec,
+      data,
+    }));
   };
   const before = await running();
 
   fleet.grant(await fleet.run(`skerry init --hub 127.0.0.1:${await freePort()}`));
   await sh(`sed -i 's/poll: 10s/poll: 2s/' ${fleet.config}`);
   await fleet.start("skerry-hub", fleet.config).line(({ msg }) => msg === "ready", PATIENCE_MS);
-  await joinSite(fleet, cluster);
+  for (const [index, cluster] of clusters.entries()) await joinAs(`shop-${index + 1}`, fleet, cluster);
   await expect(fleet.run("skerry import ../gitops")).rejects.toThrow(blockOf("start/import.md", "Values that need"));
   const output = await fleet.run("skerry import ../gitops --public DOMAIN");
   expect(output).toBe(blockOf("start/import.md", "Imported:"));
   // The test does not wait for the night.
   await sh(`sed -i /^windows/d ${fleet.clone}/rollouts/pos.yaml`);
   for (const line of output.match(/(?<=^ {2})skerry .*/gm) ?? []) await fleet.run(line);
+  const owned = () => atEachSite("kubectl get deployments,secrets -n shop -l skerry.dev/bundle=pos -o name");
+  return { run: fleet.run, before, running, owned };
+}
 
-  await waitFor(() => fleet.run("skerry rollout status pos"), SLOWLY);
-  expect(await sh("kubectl get deployments,secrets -n shop -l skerry.dev/bundle=pos -o name")).toBe(
-    "deployment.apps/till\nsecret/db\nsecret/till\n",
-  );
-  expect(await running()).toEqual(before);
+test.skipIf(LACKS_SSHD)("an imported application is taken over without a restart or a new UID", async () => {
+  const { run, before, running, owned } = await startTakeover(1);
+  await waitFor(() => run("skerry rollout status pos"), SLOWLY);
+  expect([await owned(), await running()]).toEqual([[TAKEN_OVER], before]);
+});
+
+test.skipIf(LACKS_SSHD)("a takeover that is paused and reverted half way deletes and restarts nothing", async () => {
+  const { run, before, running, owned } = await startTakeover(2);
+  const expectHalfWay = async (status: RegExp): Promise<void> => {
+    await waitFor(async () => expect(await run("skerry rollout status pos").catch(String)).toMatch(status), SLOWLY);
+    // Nothing is meant to happen, so there is no event to wait for.
+    await setTimeout(3000);
+    expect([(await owned()).toSorted(), await running()]).toEqual([["", TAKEN_OVER], before]);
+  };
+  await expectHalfWay(/1 succeeded/);
+  await run("skerry rollout pause pos --reason doubts");
+  await expectHalfWay(/paused/i);
+  await run("skerry rollout revert pos --reason doubts");
+  await expectHalfWay(/reverted/i);
 });
