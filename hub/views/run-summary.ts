@@ -38,7 +38,8 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
   const compute = (member: FleetMember | undefined) => {
     if (member === undefined) return null;
     const { isStale: stale, ...condition } = siteCondition(member, context);
-    return healthOf({ ...condition, stale }, member.site.report?.body.items ?? []);
+    const hasAssignment = Object.keys(member.assigned).length > 0;
+    return healthOf({ ...condition, stale }, member.site.report?.body.items ?? [], hasAssignment);
   };
   return {
     members,

@@ -9,7 +9,7 @@ export type Health = "healthy" | "updating" | "unhealthy" | "silent";
 
 type SiteFacts = Pick<SiteView, "condition" | "cause" | "connection" | "stale">;
 
-interface RunningBundle extends Partial<Pick<BundleView, "healthyFor">> {
+interface RunningBundle extends Partial<Pick<BundleView, "healthyFor" | "wanted">> {
   state: BundleState;
   objects?: BundleView["objects"] | undefined;
 }
@@ -17,14 +17,18 @@ interface RunningBundle extends Partial<Pick<BundleView, "healthyFor">> {
 /** With these causes, the reports of a site do not prove that anything works there. */
 const AGENT_PROBLEMS: ReadonlySet<string | undefined> = new Set(["cloned", "storage", "cycle"]);
 
-/** Returns null for a retired site, which is not counted. */
-export function healthOf(site: SiteFacts, bundles: readonly RunningBundle[]): Health | null {
+/** Returns null for a retired site, which is not counted. A dry run is not an assignment. */
+export function healthOf(
+  site: SiteFacts,
+  bundles: readonly RunningBundle[],
+  hasAssignment: boolean = bundles.some(({ wanted }) => wanted != null),
+): Health | null {
   const { condition, cause, connection, stale } = site;
   if (condition === "retired") return null;
   if (stale || connection === "offline" || connection === "never" || condition === "unknown") return "silent";
   if (condition === "unhealthy" || AGENT_PROBLEMS.has(cause?.code) || bundles.some(isBroken)) return "unhealthy";
   // The site has refused its first version, so no application runs there.
-  if (condition === "failed" && bundles.every(({ state }) => state === "none")) return "unhealthy";
+  if (condition === "failed" && hasAssignment && bundles.every(({ state }) => state === "none")) return "unhealthy";
   return bundles.some(isUpdating) ? "updating" : "healthy";
 }
 

@@ -6,6 +6,7 @@ import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-heal
 import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
 import { revertEffect } from "../../../hub/common/texts/verb-effect.ts";
 import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { HubLab, rollout } from "../engine/hub-lab.ts";
 
 /** What people read first in an incident. s-1 and s-2 are the first wave, and all run 1.0.0. */
@@ -106,6 +107,25 @@ test("a held site that waits for its first version of a bundle is not moving", a
   await lab.site("s-5").hello();
   await lab.pass(15);
   expect(fleet().sites.at(-1)).toMatchObject({ id: "s-5", connection: "online", condition: "empty" });
+});
+
+test.each([
+  ["its first version", "", "1 of 1 sites is unhealthy, and none is silent."],
+  ["only the dry run of its first version", "prepare: { ready: 100% }", "No site is unhealthy, and none is silent."],
+])("the health of a site that refuses %s", async (_what, prepare, expected) => {
+  await lab.end();
+  lab = new HubLab();
+  lab.addSite("s-1", { ring: "lab" });
+  lab.publish(1);
+  await lab.start();
+  const site = Object.assign(lab.site("s-1"), { waits: true });
+  lab.deploy(rollout("1.0.0", prepare));
+  await lab.pass(8);
+  const refused = [{ bundle: "pos", digest: shortenDigest(lab.run("pos-1").run.target.digest), code: "requires" }];
+  const head = { number: site.number + 1, boot: site.boot, ...site.holds, at: formatTimestamp(lab.clock.now()) };
+  await Promise.all([site.say("up/report", { ...head, synced: true, items: [], refused }), lab.settle()]);
+  expect(fleet().sites).toMatchObject([{ condition: "failed" }]);
+  expect([describeHealth(fleetHealth(fleet().sites)), lastRun().health]).toEqual([expected, expected]);
 });
 
 test("an old run says how it had ended before a newer one superseded it", async () => {
