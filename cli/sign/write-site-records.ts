@@ -130,7 +130,13 @@ export async function draftRecord(
   };
   const isUnchanged = equalJson(record, present, ["number", "createdAt", "root"]);
   if (isUnchanged && present !== null && present.number >= minNumber) return { file, content: null, next: present };
-  return { file, content: canonicalJson(validate(siteRecord, record, from)), next: record };
+  const content = canonicalJson(validate(siteRecord, record, from));
+  const size = Buffer.byteLength(content);
+  if (size <= SITE_MAX_BYTES) return { file, content, next: record };
+  throw new AppError("too-large", `the record would have ${size} bytes, and a site accepts at most ${SITE_MAX_BYTES}`, {
+    where: from,
+    fix: "remove some of the site's values, secret values or groups",
+  });
 }
 
 /** `fileNames` lists the files in the folder of the records. */

@@ -59,3 +59,11 @@ test("a name adds no key to the signed record, because agents before 0.3.0 would
   expect(signed.values).toEqual({ "skerry-site": { NAME: "Köln Süd", ADDRESS: "Ring 1" } });
   expect(draftOf(signed)).toEqual(draft);
 });
+
+test("a record that is too large for a site is refused before it is written", async () => {
+  const pos = Object.fromEntries(Array.from({ length: 70 }, (_, index) => [`TEXT_${index}`, "x".repeat(1000)]));
+  const draft = { ...draftOf(record), reportKeys: [line(keys.stranger)], values: { pos } };
+  const options = { root: rootDocument(), createdAt: CREATED, minNumber: 1, groupKeys: new Map() };
+  const drafting = draftRecord(import.meta.dirname, "s-1.yaml", draft, options);
+  await expect(drafting).rejects.toMatchObject({ code: "too-large", where: "s-1.yaml" });
+});
