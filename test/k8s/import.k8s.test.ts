@@ -18,10 +18,9 @@ import {
   useImportTools,
   writeFiles,
 } from "../cli/import/old-fleet.ts";
-import type { Cluster } from "../lab/demo/cluster.ts";
 import { realClusters } from "../lab/demo/clusters.ts";
 import { Undo } from "../lab/demo/undo.ts";
-import { cloneOverSsh, SLOWLY, type SshFleet } from "../lab/git/ssh-fleet.ts";
+import { cloneOverSsh, joinSite, SLOWLY } from "../lab/git/ssh-fleet.ts";
 import { LACKS_SSHD } from "../lab/git/sshd.ts";
 import { freePort } from "../support/free-port.ts";
 import { blockOf } from "../support/page-blocks.ts";
@@ -50,16 +49,6 @@ const TEMPLATES =
   );
 
 const TAKEN_OVER = "deployment.apps/till\nsecret/db\nsecret/till\n";
-
-async function joinAs(site: string, { run, start, clone, sshd }: SshFleet, cluster: Cluster): Promise<void> {
-  await waitFor(() => run(`skerry join create ${site}`), SLOWLY);
-  const kube = { server: cluster.server, tokenFile: cluster.agentTokenFile, caFile: cluster.caFile };
-  const reconnect = { within: "0s", atMost: "1s" };
-  const config = { join: `${clone}/joins/${site}/${site}.yaml`, dataDir: site, kube, reconnect, page: "none" };
-  writeFiles(sshd.folder, { [`${site}.yaml`]: JSON.stringify(config) });
-  start("skerry-agent", join(sshd.folder, `${site}.yaml`));
-  await waitFor(async () => expect(await run(`skerry site accept --batch ${site}`)).toContain("published"), SLOWLY);
-}
 
 /** Installs an application in each cluster as Flux would, imports it, and starts the takeover. */
 async function startTakeover(sites: 1 | 2) {
@@ -127,7 +116,7 @@ async function startTakeover(sites: 1 | 2) {
   fleet.grant(await fleet.run(`skerry init --hub 127.0.0.1:${await freePort()}`));
   await sh(`sed -i 's/poll: 10s/poll: 2s/' ${fleet.config}`);
   await fleet.start("skerry-hub", fleet.config).line(({ msg }) => msg === "ready", PATIENCE_MS);
-  for (const [index, cluster] of clusters.entries()) await joinAs(`shop-${index + 1}`, fleet, cluster);
+  for (const [index, cluster] of clusters.entries()) await joinSite(fleet, cluster, `shop-${index + 1}`);
   await expect(fleet.run("skerry import ../gitops")).rejects.toThrow(blockOf("start/import.md", "Values that need"));
   const output = await fleet.run("skerry import ../gitops --public DOMAIN");
   expect(output).toBe(blockOf("start/import.md", "Imported:"));

@@ -117,22 +117,22 @@ export async function releaseOverSsh(undo: Undo, fleet: SshFleet): Promise<void>
   await hub.stop();
 }
 
-/** Starts an agent for the cluster, and accepts it as the site shop-1. */
-export async function joinSite(fleet: SshFleet, cluster: Cluster): Promise<Program> {
+/** Starts an agent for the cluster, and accepts it as a site. */
+export async function joinSite(fleet: SshFleet, cluster: Cluster, site = "shop-1"): Promise<Program> {
   const { clone, run } = fleet;
-  await waitFor(() => run("skerry join create shop-1"), SLOWLY);
-  const agentConfig = join(fleet.sshd.folder, "agent.yaml");
+  await waitFor(() => run(`skerry join create ${site}`), SLOWLY);
+  const agentConfig = join(fleet.sshd.folder, `${site}.yaml`);
   writeFileSync(
     agentConfig,
-    `join: ${clone}/joins/shop-1/shop-1.yaml
-dataDir: agent
+    `join: ${clone}/joins/${site}/${site}.yaml
+dataDir: ${site}
 kube: { server: "${cluster.server}", tokenFile: ${cluster.agentTokenFile}${cluster.caFile === null ? "" : `, caFile: ${cluster.caFile}`} }
 reconnect: { within: 0s, atMost: 1s }
 page: none
 `,
   );
   const agent = fleet.start("skerry-agent", agentConfig);
-  await waitFor(async () => expect(await run("skerry site accept --batch shop-1")).toContain("published"), SLOWLY);
+  await waitFor(async () => expect(await run(`skerry site accept --batch ${site}`)).toContain("published"), SLOWLY);
   return agent;
 }
 
