@@ -6,9 +6,9 @@ const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet}.tes
 /** These tests try every route, bit, key type or moment of a kill, or thousands of random inputs. */
 const EXHAUSTIVE = [
   "test/hub/{http/routes-and-roles,http/any-report,rollout/step.property}.test.ts",
-  "test/shared/{crypto/ssh-private-key,crypto/sshsig,verify/garbage}.test.ts",
-  "test/agent/{promises/*sequences,reconcile/recovery.property}.test.ts",
-  "test/bench/fuzz-verify.test.ts",
+  "test/shared/{*/*ssh*,verify/garbage,yaml/yaml-kubectl}.test.ts",
+  "test/agent/{failover/failover-lease,promises/*sequences,reconcile/killed,reconcile/recovery.property}.test.ts",
+  "test/{bench/fuzz-verify,contract/store/property}.test.ts",
 ];
 /** `npm run test:stories` runs these long stories with whole programs, Git or servers. */
 const STORIES = [
@@ -17,11 +17,12 @@ const STORIES = [
   "test/hub/*.test.ts",
   "test/{hub/admin,cli/build,cli/import,cli/publish,cli/release,cli/secrets}/**/*.test.ts",
   "test/{contract/bus,contract/source,shared/source}/**/*.test.ts",
-  "test/cli/{documents,init,sign/history,sign/sign-file}.test.ts",
+  "test/cli/{bundle-inspect,documents,init,revert,sign/history,sign/sign-file}.test.ts",
+  "test/agent/{images/download-image,reconcile/*-trouble,reconcile/ownership}.test.ts",
   "test/agent/{adopt/adopt,cli/once,cli/plan,drift/killed,hold/site,status/site}.test.ts",
 ];
 /** It is slow to start processes from one with much memory, so each of these files has its own. */
-const STARTING = ["test/cli/{cli,bundle-inspect,completion}.test.ts", "test/shared/*/*ssh*.test.ts"];
+const STARTING = ["test/cli/{cli,completion,doctor}.test.ts"];
 
 function project(name: string, include: string[], others: string[], isolate: boolean): TestProjectConfiguration {
   // Workers that run many files save processor time with fewer garbage collections, in one thread.
