@@ -1,6 +1,6 @@
 import { percentToFraction } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import { formatRef, type LiveView } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, isJob, type LiveView } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import type { Kube } from "../kube/kube.ts";
 import type { PlanInput } from "../plan/apply-plan.ts";
@@ -9,7 +9,6 @@ import { isJobDue } from "../plan/job-reruns.ts";
 import { isJobOfVersion } from "../plan/jobs.ts";
 import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { prune } from "../plan/prune.ts";
-import { isJob } from "../plan/stages.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { InventoryRow } from "../store/store.ts";
 import { isPrerequisite, isWebhookConfiguration, providedBy } from "./bundle-provides.ts";

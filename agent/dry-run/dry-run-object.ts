@@ -2,6 +2,7 @@ import { AppError } from "../../shared/errors.ts";
 import {
   FIELD_MANAGER,
   formatRef,
+  isJob,
   isSecret,
   type KubeObject,
   type LiveView,
@@ -23,7 +24,6 @@ import { storedVersions } from "../apply/stored-versions.ts";
 import { takeOwnership } from "../apply/take-ownership.ts";
 import { type Applied, type Kube, KubeError } from "../kube/kube.ts";
 import { isOwnedBy, type OwnershipByBundle } from "../plan/ownership.ts";
-import { isJob } from "../plan/stages.ts";
 import { type BundleProvides, isCheckedBy } from "./bundle-provides.ts";
 import { changedFields, type DisplayedObject, declaredFields } from "./changed-fields.ts";
 import { schemaProblem } from "./crd-schemas.ts";

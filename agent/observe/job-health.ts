@@ -1,5 +1,5 @@
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
-import { formatRef, groupKindOf } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, isJob } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { JobRecord } from "../store/store.ts";
 import { failed } from "./conditions.ts";
@@ -17,7 +17,7 @@ export function recordedJobHealth(
 ): Map<string, HealthVerdict> {
   const verdicts = new Map<string, HealthVerdict>();
   for (const { ref } of rendered.objects) {
-    if (ref.kind !== "Job" || groupKindOf(ref) !== "Job.batch") continue;
+    if (!isJob(ref)) continue;
     const name = formatRef(ref);
     const record = jobs.records.find(({ object, digest }) => digest === rendered.digest && formatRef(object) === name);
     if (record === undefined && !jobs.run && jobs.reruns?.includes(name) !== true) verdicts.set(name, HEALTHY);

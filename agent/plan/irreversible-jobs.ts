@@ -1,10 +1,9 @@
-import { type ObservedPod, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { isJob, type ObservedPod, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../shared/kubernetes/object-selector.ts";
 import type { JobRecord } from "../store/store.ts";
 import type { OpenJob, PlanInput } from "./apply-plan.ts";
 import { jobRecordOf, podsOfJob } from "./jobs.ts";
 import type { ObjectContext } from "./object-context.ts";
-import { isJob } from "./stages.ts";
 
 export interface IrreversibleJobs {
   /**

@@ -1,4 +1,4 @@
-import { formatRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, isJob, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import { servicesInTheWay } from "../../shared/kubernetes/service-reservations.ts";
 import { type ApplyPlan, describeWaiting, type PlanInput, type Step, type WaitingObject } from "./apply-plan.ts";
 import { applyStep, findDrift } from "./apply-step.ts";
@@ -8,7 +8,7 @@ import { isJobOfVersion, jobStep } from "./jobs.ts";
 import { type ObjectContext, objectContexts } from "./object-context.ts";
 import { incompleteMessage, type ObjectSteps, phaseProgress } from "./phases.ts";
 import { type Milestone, prune } from "./prune.ts";
-import { isJob, isNamespaceOrDefinition } from "./stages.ts";
+import { isNamespaceOrDefinition } from "./stages.ts";
 
 export function plan(input: PlanInput): ApplyPlan {
   const { bundle, digest } = input.desired;

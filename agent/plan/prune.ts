@@ -1,12 +1,12 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
-import { formatRef, groupKindOf, type ObjectRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, groupKindOf, isJob, type ObjectRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import { scaleTargetOf } from "../../shared/kubernetes/replicas.ts";
 import { isProtected, mayDelete } from "../../shared/render/data-protection.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
 import { owningBundle, pendingBundle } from "./ownership.ts";
-import { isCustomResource, isJob, isUsedByPods, stageOf } from "./stages.ts";
+import { isCustomResource, isUsedByPods, stageOf } from "./stages.ts";
 
 const PRUNE_STAGE = 100;
 const BEFORE_ALL_STAGES = -1;

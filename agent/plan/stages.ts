@@ -68,7 +68,3 @@ export function isNamespaceOrDefinition(ref: ObjectRef): boolean {
     ref.kind === "CustomResourceDefinition" && groupKindOf(ref) === "CustomResourceDefinition.apiextensions.k8s.io"
   );
 }
-
-export function isJob(ref: ObjectRef): boolean {
-  return ref.kind === "Job" && groupKindOf(ref) === "Job.batch";
-}

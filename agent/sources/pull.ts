@@ -1,7 +1,7 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import { recordBranch, type Source } from "../../shared/source/source.ts";
+import { MAX_BUNDLES, recordBranch, type Source } from "../../shared/source/source.ts";
 import type { AgentStore } from "../store/store.ts";
 import { missingDigests } from "./accept-version.ts";
 import { ProcessedRefs } from "./processed-refs.ts";
@@ -38,9 +38,6 @@ interface Pull extends PullInput {
   refs: ProcessedRefs;
   refusals: RefusalSink;
 }
-
-/** The number is limited, because anybody who can write to a source can add bundles. */
-const MAX_BUNDLES = 256;
 
 /**
  * Fetches what is new in one source, which includes the roots, the record of this site, and the

@@ -1,5 +1,6 @@
 /** This file says what an import has proved, what it has left out, and what to do next. */
 import type { AppError } from "../../shared/errors.ts";
+import { MAX_BUNDLES } from "../../shared/source/source.ts";
 import type { Application } from "./application.ts";
 import type { Comparison } from "./convert/compare.ts";
 import type { Converted } from "./convert/convert.ts";
@@ -8,8 +9,6 @@ import { DRAFTS_FOLDER, SECRETS_FILE } from "./write-files.ts";
 
 /** About this many passwords fit into a site record. */
 const MAX_SECRET_VALUES = 95;
-/** An agent reads at most this many bundles from a source. */
-const MAX_BUNDLES = 256;
 
 export function report(
   applications: readonly Application[],

@@ -1,8 +1,7 @@
 /** This module derives facts for the hub's lists from the content of published versions. */
 
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import type { LabelSelector } from "../../shared/documents/schema-types.ts";
-import { shortenDigest } from "../../shared/documents/schema-types.ts";
+import { type LabelSelector, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";

@@ -37,6 +37,10 @@ export function refOf(object: KubeObject): ObjectRef {
   });
 }
 
+export function isJob(ref: ObjectRef): boolean {
+  return ref.kind === "Job" && groupKindOf(ref) === "Job.batch";
+}
+
 /** Returns the kind as kubectl writes it, such as `Deployment.apps` or `ConfigMap`. */
 export function groupKindOf({ apiVersion, kind }: { apiVersion: string; kind: string }): string {
   const slash = apiVersion.indexOf("/");

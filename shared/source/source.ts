@@ -70,6 +70,9 @@ export interface BlobChunk {
   last: boolean;
 }
 
+/** A site reads only this many bundles, because anybody who can write to a source can add more. */
+export const MAX_BUNDLES = 256;
+
 /**
  * Returns the branch that holds a site's record. There are 16 such branches, chosen by the first
  * hex digit of the SHA-256 of the site's id.

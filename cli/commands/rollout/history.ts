@@ -74,11 +74,14 @@ function runRows({ id, version, phase, result, since, words, counts, actions }: 
   // Sites that are retired, or cannot run the version, were never meant to get it.
   const sites = Object.values(counts).reduce((sum, count) => sum + count, 0) - (counts.ineligible ?? 0);
   const state = result === undefined ? phase : `${result}, ${phase}`;
-  const withPerson = ({ who, what }: Action) => (what.startsWith(id) ? `${what} by ${who}` : `${who} ${what}`);
+  const withPerson = ({ who, what }: Action) => {
+    if (what.includes(who)) return what;
+    return what.startsWith(id) ? `${what} by ${who}` : `${who} ${what}`;
+  };
   return [
     [toned(id, PHASE[phase].tone), `${version}, ${state} since ${since}, ${counts.succeeded ?? 0} of ${sites} sites`],
     ...(phase === "superseded" || phase === "completed" ? [] : [["", words]]),
-    ...actions.map(({ at, who, what }) => [`  ${at}`, what.includes(who) ? what : withPerson({ at, who, what })]),
+    ...actions.map((action) => [`  ${action.at}`, withPerson(action)]),
   ];
 }
 
