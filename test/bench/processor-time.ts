@@ -8,3 +8,11 @@ export async function processorMs(command: readonly string[], options: ProcessEn
   const [user = Number.NaN, system = Number.NaN] = stderr.split(" ").slice(-2).map(Number);
   return 1000 * (user + system);
 }
+
+/** Processor time of this thread in ms, with garbage collection. */
+export function threadMs(work: () => void): number {
+  const before = process.threadCpuUsage();
+  work();
+  const { user, system } = process.threadCpuUsage(before);
+  return (user + system) / 1000;
+}

@@ -7,6 +7,7 @@ import { changesToStore } from "../../hub/rollout/stored-run.ts";
 import type { SiteAssignment } from "../../hub/store/store.ts";
 import { digestOf, memberOf, NO_FACTS, reportOf, runOf, specOf, withReport } from "../hub/rollout/samples.ts";
 import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";
+import { threadMs } from "./processor-time.ts";
 
 const BATCH = 1_000;
 /** On the machine of `docs/develop/performance.md`, this is about 5 ms. */
@@ -119,7 +120,7 @@ function storm(sites: number, batches: number): Record<"step" | "lookUp" | "turn
   const took = { step: [] as number[], lookUp: [] as number[], turn: [] as number[] };
   for (let batch = 0; batch < batches; batch += 1) {
     const changed = world.report(batch);
-    took.lookUp.push(cost(() => world.lookUp(changed)));
+    took.lookUp.push(threadMs(() => world.lookUp(changed)));
   }
   for (let batch = batches; batch < 2 * batches; batch += 1) {
     const changed = world.report(batch);
@@ -128,7 +129,7 @@ function storm(sites: number, batches: number): Record<"step" | "lookUp" | "turn
     const { fleet, now, run } = world;
     const input = { bundle: "pos", runs: [run], hub: last.facts.hub, fleet, reconnecting: null, now };
     took.step.push(
-      cost(() => {
+      threadMs(() => {
         world.run = step(input, { step: last, changed }).runs[0]?.run ?? run;
       }),
     );
@@ -136,20 +137,12 @@ function storm(sites: number, batches: number): Record<"step" | "lookUp" | "turn
   for (let batch = 2 * batches; batch < 3 * batches; batch += 1) {
     const changed = world.report(batch);
     took.turn.push(
-      cost(() => {
+      threadMs(() => {
         world.kept = world.decide({ cache: world.kept, changed }).cache;
       }),
     );
   }
   return { step: means(took.step), lookUp: means(took.lookUp), turn: means(took.turn) };
-}
-
-/** Processor time of this thread in ms, with garbage collection. */
-function cost(work: () => void): number {
-  const before = process.threadCpuUsage();
-  work();
-  const { user, system } = process.threadCpuUsage(before);
-  return (user + system) / 1000;
 }
 
 function means(all: readonly number[]): number[] {

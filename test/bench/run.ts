@@ -23,6 +23,7 @@ import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
 import { planWaves } from "./plan-waves.ts";
 import { rolloutStep } from "./rollout-step.ts";
+import { scrape } from "./scrape.ts";
 import { secretHistory } from "./secret-history.ts";
 import { secretSet } from "./secret-set.ts";
 import { startup } from "./startup.ts";
@@ -54,6 +55,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "secret-history": secretHistory,
   store: storeBench,
   page: pageBench,
+  scrape,
   fleet,
   history,
   "image-update": imageUpdate,

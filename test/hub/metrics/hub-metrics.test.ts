@@ -3,7 +3,6 @@ import type { PauseReason } from "../../../hub/common/contract/run-status.ts";
 import { HubCounters } from "../../../hub/metrics/counters.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import { hubMetrics } from "../../../hub/metrics/hub-metrics.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { event, notice } from "../../contract/store/samples.ts";
@@ -125,22 +124,4 @@ test("counts messages, transactions and refusals at the edges of the engine", as
   expect(samples.get('skerry_hub_last_success_timestamp_seconds{of="backup"}')).toBe(NOW / 1000);
   expect(samples.get("skerry_hub_certificate_expiry_timestamp_seconds")).toBe(NOW / 1000 + 86_400);
   expect(samples.get("skerry_hub_process_resident_memory_bytes")).toBeGreaterThan(1e6);
-});
-
-test("a scrape of 10,000 sites costs a small part of what the fleet's view costs", () => {
-  const ids = Array.from({ length: 10_000 }, (_, index) => `s-${index}`);
-  const run = runOf(Object.fromEntries(ids.map((id) => [id, [0, "applying"] as const])));
-  const members = ids.map((id) => siteOf(id, {}, { assigned: 2 }));
-  const snapshot = snapshotOf({ members, runs: [seen(run, MOVING)] });
-  const fastest = (work: () => unknown) => {
-    const times = Array.from({ length: 7 }, () => {
-      const startedAt = process.cpuUsage();
-      work();
-      const { user, system } = process.cpuUsage(startedAt);
-      return user + system;
-    });
-    return Math.min(...times);
-  };
-  const view = fastest(() => JSON.stringify(fleetView(snapshot)));
-  expect(fastest(() => fleetMetrics(snapshot)) / view).toBeLessThan(0.3);
 });

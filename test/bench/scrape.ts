@@ -1,0 +1,31 @@
+import { fleetMetrics } from "../../hub/metrics/fleet-metrics.ts";
+import { fleetView } from "../../hub/views/fleet-view.ts";
+import { ALL_COUNTED, sampleOf } from "../hub/rollout/samples.ts";
+import { runOf, seen, siteOf, snapshotOf } from "../hub/views/sample.ts";
+import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
+import { threadMs } from "./processor-time.ts";
+
+const SITES = 10_000;
+const RUNS = 21;
+const GOAL = 0.3;
+
+/** The processor time for the fleet's metrics in a rollout, against that for the list of its sites. */
+export async function scrape(): Promise<BenchResult> {
+  const before = machine();
+  const ids = Array.from({ length: SITES }, (_, index) => `s-${index}`);
+  const run = runOf(Object.fromEntries(ids.map((id) => [id, [0, "applying"] as const])));
+  const progress = { wave: "lab", healthy: 0, of: SITES, needed: SITES, waitingFor: sampleOf("applying", "s-1") };
+  const snapshot = snapshotOf({
+    members: ids.map((id) => siteOf(id, {}, { assigned: 2 })),
+    runs: [seen(run, { kind: "moving", ...progress, ...ALL_COUNTED })],
+  });
+  const samples = { metrics: [] as number[], view: [] as number[] };
+  for (let index = 0; index < RUNS; index += 1) {
+    samples.view.push(threadMs(() => JSON.stringify(fleetView(snapshot))));
+    samples.metrics.push(threadMs(() => fleetMetrics(snapshot)));
+  }
+  const peer = { name: "the list of all sites as JSON", value: percentile(samples.view, 0.5) };
+  const goal = { of: "median", atMost: GOAL * peer.value } as const;
+  const figures = [figureOf(`the metrics of ${SITES} sites`, "ms", samples.metrics, { peer, goal })];
+  return { name: "scrape", machine: before, runs: RUNS, figures };
+}
