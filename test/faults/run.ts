@@ -3,8 +3,8 @@
  * S]`. `kill`: each program is killed at each of its effects, started again, and must lose nothing.
  * `field`: a site that has joined survives faults of disks and clocks, and power cuts.
  */
-import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { MEMORY_FOLDER } from "../support/memory-folder.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { neverTried } from "./effects.ts";
 import { playField } from "./field/play.ts";
@@ -27,8 +27,6 @@ import { FIELD_STORIES, STORIES } from "./stories.ts";
 import { bundleVictims } from "./victims.ts";
 
 const AT_ONCE = 8;
-/** Files in memory survive a killed process, and are faster than a disk. */
-const MEMORY = "/dev/shm";
 
 const { values, positionals } = parseArgs({
   options: {
@@ -54,7 +52,7 @@ if (scenarios.length + fieldStories.length === 0) {
   );
   process.exit(2);
 }
-if (existsSync(MEMORY)) process.env["TMPDIR"] = MEMORY;
+process.env["TMPDIR"] = MEMORY_FOLDER;
 const victims = await bundleVictims();
 try {
   const counts = await playField(fieldStories, victims);

@@ -6,4 +6,14 @@ import * as fc from "fast-check";
  */
 fc.configureGlobal({ seed: Number(process.env["SKERRY_SEED"] ?? 1) });
 
+const SURROGATES = { first: 0xd800, count: 0x800 };
+
+/**
+ * Any Unicode character, like the unit "binary" of `fc.string`. For that unit, fast-check takes
+ * seconds to build a map of all characters, and keeps it in memory.
+ */
+export const anyCharacter: fc.Arbitrary<string> = fc
+  .nat(0x10ffff - SURROGATES.count)
+  .map((index) => String.fromCodePoint(index < SURROGATES.first ? index : index + SURROGATES.count));
+
 export { fc };

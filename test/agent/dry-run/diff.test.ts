@@ -3,7 +3,7 @@ import { buildDiff, type ObjectChange } from "../../../agent/dry-run/diff.ts";
 import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
 import { CHANGE_KINDS, DIFF_MAX_BYTES } from "../../../shared/messages/diff.ts";
 import { hashDiff, verifyDiff } from "../../../shared/verify/diff.ts";
-import { fc } from "../../support/property.ts";
+import { anyCharacter, fc } from "../../support/property.ts";
 import { thrownCode } from "../../support/thrown.ts";
 
 const change = (object: string, more: Partial<ObjectChange> = {}): ObjectChange => ({
@@ -34,7 +34,7 @@ it("starts with refusals and deletions, and counts unchanged objects", () => {
   expect(diff.unchanged).toBe(1);
 });
 
-const text = fc.string({ maxLength: 60, unit: "binary" });
+const text = fc.string({ maxLength: 60, unit: anyCharacter });
 const changes = fc.array(
   fc.record({
     object: text,

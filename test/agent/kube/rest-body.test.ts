@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { applyBody, asKubeObject } from "../../../agent/kube/rest-body.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
-import { fc } from "../../support/property.ts";
+import { anyCharacter, fc } from "../../support/property.ts";
 
 const object = (data: Record<string, string>): KubeObject => ({
   apiVersion: "v1",
@@ -13,7 +13,7 @@ const object = (data: Record<string, string>): KubeObject => ({
 describe("the body of an apply", () => {
   test("is JSON that YAML reads in the same way", () => {
     fc.assert(
-      fc.property(fc.dictionary(fc.string({ unit: "binary" }), fc.string({ unit: "binary" })), (data) => {
+      fc.property(fc.dictionary(fc.string({ unit: anyCharacter }), fc.string({ unit: anyCharacter })), (data) => {
         const body = applyBody(object(data));
         expect(JSON.parse(body)).toEqual(object(data));
         expect(body).not.toMatch(/[\u007f-\u009f\u2028\u2029\ufffe\uffff]/);

@@ -3,10 +3,10 @@ import { expect, test } from "vitest";
 import { dataFormat, formatCsv } from "../../../cli/output/formats.ts";
 import { displayWidth, formatDetails, formatTable } from "../../../cli/output/table.ts";
 import { plainJson, plainText } from "../../../shared/plain-text.ts";
-import { fc } from "../../support/property.ts";
+import { anyCharacter, fc } from "../../support/property.ts";
 
 const HOSTILE = "ok\u001b]0;owned\u0007\u009b2J\u202egnp\r\nroot";
-const row = fc.array(fc.string({ unit: "binary", maxLength: 20 }), { minLength: 3, maxLength: 3 });
+const row = fc.array(fc.string({ unit: anyCharacter, maxLength: 20 }), { minLength: 3, maxLength: 3 });
 const rows = fc.array(row, { minLength: 1, maxLength: 6 });
 
 test("no text controls the terminal", () => {

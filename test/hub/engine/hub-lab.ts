@@ -1,5 +1,4 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import Sqlite from "better-sqlite3";
@@ -35,12 +34,14 @@ import {
   signedSite,
   trustedRoot,
 } from "../../support/fleet.ts";
+import { MEMORY_FOLDER } from "../../support/memory-folder.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { writerOf } from "../../support/writer.ts";
 import { type FleetMemory, fleetMemory } from "../repository/memory.ts";
 import { FakeSite, FLEET } from "./fake-site.ts";
 
 const ROOT = signedRoot();
+const TRUSTED_ROOT = trustedRoot();
 
 /** A hub with its real engine and store. The repository, the broker and the sites are in memory. */
 export class HubLab {
@@ -64,7 +65,7 @@ export class HubLab {
   /** Null: sites have another source. */
   mirror: RepositoryMirror | null = null;
   private polled: Promise<unknown> = Promise.resolve();
-  private readonly dir = mkdtempSync(join(tmpdir(), "skerry-hub-loop-"));
+  private readonly dir = mkdtempSync(join(MEMORY_FOLDER, "skerry-hub-loop-"));
   private running: { hub: Engine; store: Store; life: { alive: boolean } } | null = null;
 
   constructor() {
@@ -172,7 +173,7 @@ export class HubLab {
       if (this.running === null) throw new AppError("unreachable", "no hub");
       await this.running.hub.onMessage(message);
     };
-    const site = new FakeSite({ id, key, root: trustedRoot(), clock: this.clock, send });
+    const site = new FakeSite({ id, key, root: TRUSTED_ROOT, clock: this.clock, send });
     this.sites.set(id, site);
     return site;
   }

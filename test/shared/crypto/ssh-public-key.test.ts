@@ -8,7 +8,7 @@ import {
   publicKeyOf,
 } from "../../../shared/crypto/ssh-public-key.ts";
 import { sshMpint, sshString } from "../../../shared/crypto/ssh-wire.ts";
-import { fc } from "../../support/property.ts";
+import { anyCharacter, fc } from "../../support/property.ts";
 import { ACCEPTED_KINDS, Keygen, refusal } from "./ssh-keygen.ts";
 
 const keygen = new Keygen();
@@ -162,7 +162,7 @@ it("returns a key or throws an AppError for any input", () => {
     { numRuns: 3000 },
   );
   fc.assert(
-    fc.property(fc.oneof(fc.string(), fc.string({ unit: "binary" })), (line) => {
+    fc.property(fc.oneof(fc.string(), fc.string({ unit: anyCharacter })), (line) => {
       expect(refusal(() => parsePublicKey(line))).not.toBe("accepted");
     }),
     { numRuns: 2000 },
