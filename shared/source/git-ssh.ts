@@ -205,10 +205,10 @@ class UploadPack {
       hasOutput = true;
     });
     channel.on("close", (code?: number | null) => {
-      const words = stderr.trim() || `exit code ${code}`;
+      const reason = stderr.trim() || `exit code ${code}`;
       const fix = `check the path, and that the repository has the deploy key ${this.#login.key.publicKey}`;
-      if (code && hasOutput) this.#exitError = new AppError("unreachable", `the Git server reports: ${words}`);
-      else if (code) this.#exitError = new AppError("not-found", `the Git server reports: ${words}`, { fix });
+      if (code && hasOutput) this.#exitError = new AppError("unreachable", `the Git server reports: ${reason}`);
+      else if (code) this.#exitError = new AppError("not-found", `the Git server reports: ${reason}`, { fix });
       this.#output.end();
     });
     this.input.pipe(channel).pipe(this.#output, { end: false });

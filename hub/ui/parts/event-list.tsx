@@ -39,7 +39,7 @@ export function EventList({ events, ofSite = false }: { events: readonly EventVi
 function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
   const [tone, icon] = EVENT_STYLE[event.kind];
   const version = event.version ?? event.digest?.slice(0, 8) ?? "";
-  const words = eventText(event) ?? (event.code && CODE_TEXT[event.code]);
+  const text = eventText(event) ?? (event.code && CODE_TEXT[event.code]);
   return (
     <li>
       <span class="event-when">
@@ -60,7 +60,7 @@ function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
           </>
         )}
         {event.object !== null && <code> {event.object}</code>}
-        {words !== null && <span class="event-words"> {words}</span>}
+        {text !== null && <span class="event-words"> {text}</span>}
         {event.code !== null && <span class="event-words"> (code {event.code})</span>}
         {event.who != null && !event.words?.includes(event.who) && <span class="event-words"> by {event.who}</span>}
       </span>
