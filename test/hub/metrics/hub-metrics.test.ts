@@ -3,6 +3,7 @@ import type { PauseReason } from "../../../hub/common/contract/run-status.ts";
 import { HubCounters } from "../../../hub/metrics/counters.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import { hubMetrics } from "../../../hub/metrics/hub-metrics.ts";
+import { fleetView } from "../../../hub/views/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { event, notice } from "../../contract/store/samples.ts";
