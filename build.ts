@@ -34,6 +34,8 @@ const lean: Plugin = {
       const isOfMqtt = /node_modules\/mqtt\//.test(importer);
       if (isOfMqtt && ["ws", "socks", "worker-timers"].includes(path)) return { path, namespace: "left-out" };
       if (!builtins.has(path)) return undefined;
+      // A bundled `import()` of such a module would have only a default export.
+      if (kind === "dynamic-import") return { path, external: true };
       return { path, namespace: kind === "import-statement" && namespace === "file" ? "imported" : "builtin" };
     });
     // Each import of a CommonJS module creates a getter for every export. With this ES module in
