@@ -3,10 +3,12 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { AGENT_NAMESPACE, type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { refuseFutureEpoch } from "../../shared/verify/bundle.ts";
 import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
 import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { requireDelegation } from "../build/history-position.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory } from "../git/bundle-history.ts";
@@ -114,6 +116,7 @@ export async function planRelease(
     errors.add(faults.filter((fault) => isLocked || !(fault instanceof MissingDigest)));
     throw combineErrors(errors.sorted());
   }
+  refuseFutureEpoch(built.manifest, requireDelegation(root, name, file), file);
   const { signed, all } = await readSignedHistory(repository, name, roots.chain);
   const published = signed.versions.map(({ manifest }) => manifest.version);
   if (request.remove && published.length === 0) {

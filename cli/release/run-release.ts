@@ -69,6 +69,12 @@ export async function release(
   }
   if (plan.isPublished && toSign.length === 0) {
     context.print(`${name}@${version}: nothing is new`);
+    // Some settings, such as `cosign`, are not part of a version, but other clones need them too.
+    const uncommitted = await checkout.changedFiles([`${draft.path}/bundle.yaml`]);
+    context.printNotes(
+      "warning",
+      uncommitted.map((file) => `${file} has changes that need no new version; commit and push them yourself`),
+    );
     return plan;
   }
   const sites = await countSites(signing, plan);
@@ -127,8 +133,9 @@ async function printPlan({ context }: SigningContext, plan: ReleasePlan): Promis
   }
   for (const line of commitChanges(before?.manifest.source.inputs ?? {}, manifest.source.inputs))
     context.print(`  ${line}`);
-  // The floor rises with every version, and is not final here.
-  const base = { manifest: { ...(before ?? built).manifest, floor: manifest.floor }, files: before?.files ?? [] };
+  // The version's place in the history is not final here, so the diff leaves it out.
+  const { epoch, seq, prev, floor } = manifest;
+  const base = { manifest: { ...(before ?? built).manifest, epoch, seq, prev, floor }, files: before?.files ?? [] };
   const lines = diffBundles(base, built);
   context.print((lines.length > 0 ? lines : ["the same content"]).map((line) => `  ${line}`));
   if (manifest.remove === true) context.print(`  ${removalEffect([base], built)}`);

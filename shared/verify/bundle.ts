@@ -216,7 +216,7 @@ function refuseOldEpoch(manifest: BundleManifest, delegation: Delegation, where:
  * Otherwise somebody with a stolen key could sign a very high epoch, which would make all later
  * versions from the owners count as too old.
  */
-function refuseFutureEpoch(manifest: BundleManifest, delegation: Delegation, where: string): void {
+export function refuseFutureEpoch(manifest: BundleManifest, delegation: Delegation, where: string): void {
   if (manifest.epoch <= delegation.epoch) return;
   const message = `epoch ${manifest.epoch} is above epoch ${delegation.epoch} of the root`;
   throw new AppError("undelegated", message, { where: `${where} /epoch`, fix: "raise the epoch in the root first" });

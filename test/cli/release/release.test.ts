@@ -85,6 +85,35 @@ test("a release after a new epoch says why it signs the same content again", asy
   expect(fleet.newest()).toMatchObject({ version: "1.4.3", epoch: 2 });
 });
 
+test("a release in an epoch that the root does not have yet commits and pushes nothing", async () => {
+  const fleet = await released();
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}epoch: 2\n`);
+  const before = [fleet.refs(), fleet.git("rev-parse", "HEAD")];
+  const { code, err } = await fleet.skerry("release", "pos", ...ADA);
+  expect([code, err.join()]).toEqual([1, expect.stringMatching(/epoch 2 is above epoch 1 .*pos\/bundle\.yaml/)]);
+  expect([fleet.refs(), fleet.git("rev-parse", "HEAD")]).toEqual(before);
+});
+
+test("a release that needs no new version says that it leaves bundle.yaml uncommitted", async () => {
+  const fleet = await released();
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}# Ask Ada.\n`);
+  expect(await fleet.skerry("release", "pos")).toMatchObject({
+    code: 0,
+    out: ["pos@1.4.2: nothing is new"],
+    err: [expect.stringMatching(/^warning: bundles\/pos\/bundle\.yaml .* commit and push/)],
+  });
+});
+
+test("a release after a reverted one shows no change of the floor", async () => {
+  const fleet = await released();
+  for (const replicas of [3, 4]) {
+    await scale(fleet, replicas);
+    expect((await fleet.ok("release", "pos", ...ADA)).join()).not.toContain("floor");
+    fleet.git("revert", "--no-edit", "HEAD");
+    fleet.git("push", "--quiet");
+  }
+});
+
 test("a shallow clone continues the history, by a release and by the single steps", async () => {
   const fleet = await released();
   const ci = fleet.clone("ci", "--depth=1");
