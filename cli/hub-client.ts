@@ -279,7 +279,7 @@ export class HubClient {
     const command = `\`skerry login${hub === undefined ? "" : ` --hub ${hub}`}\``;
     if (login === "session") return new AppError(code, "your session has ended", { fix: `run ${command}` });
     return new AppError(code, "you are not signed in", {
-      fix: `run ${command}, or set --token-file, SKERRY_TOKEN_FILE or SKERRY_TOKEN`,
+      fix: `run ${command}, or set SKERRY_TOKEN_FILE or SKERRY_TOKEN`,
     });
   }
 

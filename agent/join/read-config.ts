@@ -4,6 +4,7 @@ import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { readConfigFile } from "../../shared/yaml/config-file.ts";
+import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
 import { type AgentConfig, config, configWithJoinFile, readConfig, resolvePaths } from "../config.ts";
 import { type AcceptedSite, readAcceptedSite } from "./accepted-site.ts";
@@ -61,7 +62,8 @@ export function readAcceptedConfig(file: string): AgentConfig {
 }
 
 export function readJoinFile(file: string): JoinFile {
-  return readConfigFile(file, joinFile);
+  const fix = "copy the file of `skerry join create` to this path, or correct `join` in the configuration";
+  return readYaml(readTextFile(file, "the join file cannot be read", fix), file, joinFile);
 }
 
 /** Returns null if the configuration names no join file. */

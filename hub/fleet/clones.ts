@@ -34,7 +34,7 @@ export function recordBoot(site: Site, boot: string, now: number): Site {
 /** Explains the problem and its fix, or returns null if the site is not cloned. */
 export function cloneProblem({ id, cloned }: Site): string | null {
   if (cloned === undefined) return null;
-  return `two machines connect as this site, because a disk was copied; switch the copy off, then run \`skerry site release ${id}\``;
+  return `two machines connect as this site, because a disk was copied; switch the copy off, then run \`skerry site release ${id} --reason TEXT\``;
 }
 
 /**

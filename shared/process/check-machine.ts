@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { formatTimestamp } from "../documents/schema-types.ts";
-import { formatError } from "../errors.ts";
+import { messageOf } from "../errors.ts";
 import { freeDiskSpace } from "../files/free-disk-space.ts";
 import { bad, type Finding, ok } from "../finding.ts";
 import { kernelSaysSynced } from "./clock-sync.ts";
@@ -24,7 +24,7 @@ export function checkDisk(folder: string, ifMissing: string): Finding {
   try {
     accessSync(folder, constants.W_OK);
   } catch (error) {
-    return bad("disk", formatError(error), ifMissing);
+    return bad("disk", messageOf(error), ifMissing);
   }
   const free = freeDiskSpace(folder) ?? 0;
   const message = `${Math.floor(free / MIB)} MiB free in ${folder}`;

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { readConfig } from "../../agent/config.ts";
+import { readJoinFile } from "../../agent/join/read-config.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "skerry-config-"));
@@ -156,5 +157,6 @@ describe("the configuration of the agent", () => {
 
   it("reports a file that cannot be read", () => {
     expect(() => readConfig(join(folder, "nowhere.yaml"))).toThrow("the configuration file cannot be read");
+    expect(() => readJoinFile(join(folder, "nowhere.yaml"))).toThrow("the join file cannot be read");
   });
 });

@@ -290,7 +290,7 @@ test("start creates a new run of the same version", async () => {
 test.each<[string[], number, RegExp]>([
   [["pause", "pos"], 2, /--reason/],
   [["skip", "pos", "--reason", "x", "--token-file", "token"], 2, /--site/],
-  [["pause", "pos", "--reason", "x"], 2, /^usage: you are not signed in; run `skerry login`, or set --token-file/],
+  [["pause", "pos", "--reason", "x"], 2, /^usage: you are not signed in; run `skerry login`, or set SKERRY_TOKEN_FILE/],
   [["pause", "pos", "--reason", "x", "--token-file", "none"], 1, /^not-found: the file does not exist \(.*none\)/],
   [
     ["pause", "kiosk", "--reason", "x", "--token-file", "token"],

@@ -165,7 +165,9 @@ test("a site that is two machines counts for no wave until a person releases it,
     void site.hello({ boot });
     await lab.pass(1);
   }
-  expect(await lab.notices()).toContainEqual(expect.stringMatching(/^s-1: two machines .* `skerry site release s-1`$/));
+  expect(await lab.notices()).toContainEqual(
+    expect.stringMatching(/^s-1: two machines .* `skerry site release s-1 --reason TEXT`$/),
+  );
   expect([lab.hub.mustWait("s-1"), lab.hub.mustWait("s-2")]).toEqual([true, false]);
   expect(lab.run("pos-1").run.sites.get("s-1")?.outcome).toBe("held");
 

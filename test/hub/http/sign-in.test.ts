@@ -1,4 +1,6 @@
+import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,6 +14,8 @@ import { validate } from "../../../shared/documents/validate.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { freePort } from "../../support/free-port.ts";
 import { quiet } from "../../support/quiet-log.ts";
+import { temporaryFile } from "../../support/temporary-file.ts";
+import { waitUntil } from "../../support/wait.ts";
 import { Browser } from "../people/browser.ts";
 import { TestProvider } from "../people/provider.ts";
 import { rollingHub, type ScriptedHub } from "./hub.ts";
@@ -102,13 +106,15 @@ it("a token in the form signs in, and the cookie is for this hub's pages only", 
   );
 });
 
+/** Opens the page that `skerry login` has printed, allows the command, and returns the code. */
+async function allow(printed: string): Promise<string> {
+  const [page = ""] = /http\S+/.exec(printed) ?? [];
+  await browser.visit(`${api.url}/login`, { token: TOKEN });
+  return /login-code">(\w+)</.exec((await browser.visit(page, {})).text)?.[1] ?? "";
+}
+
 it("`skerry login` on a machine without a browser takes the code that a browser elsewhere shows", async () => {
   const home = mkdtempSync(join(tmpdir(), "skerry-home-"));
-  const allow = async (printed: string) => {
-    const [page = ""] = /http\S+/.exec(printed) ?? [];
-    await browser.visit(`${api.url}/login`, { token: TOKEN });
-    return /login-code">(\w+)</.exec((await browser.visit(page, {})).text)?.[1] ?? "";
-  };
   const skerry = async (...args: string[]) => {
     const lines: string[] = [];
     const print = (line: string) => void lines.push(line);
@@ -124,6 +130,18 @@ it("`skerry login` on a machine without a browser takes the code that a browser 
   hub.people.clear();
   expect(await skerry(...pauseRun)).toMatchObject({ code: 1, words: expect.stringContaining("`skerry login`") });
   rmSync(home, { recursive: true });
+});
+
+it("the built `skerry login` reads the code from its standard input", async () => {
+  const env = { HOME: temporaryFile("home"), SKERRY_HUB: api.url, SSH_CONNECTION: "10.0.0.1 1 10.0.0.2 22" };
+  const child = spawn(process.execPath, [join(import.meta.dirname, "../../../dist/skerry.js"), "login"], { env });
+  const closed = once(child, "close");
+  let printed = "";
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (text: Buffer) => (printed += text));
+  await waitUntil(() => /http\S+\s/.test(printed), "the address of the page is printed");
+  child.stdin.end(`${await allow(printed)}\n`);
+  await closed;
+  expect(printed).toContain(`signed in to ${api.url} as bea`);
 });
 
 it("a code for `skerry login` needs a click on the hub's page, and works once, for the command that asked", async () => {
