@@ -6,6 +6,7 @@ import { nullIfMissing } from "../../shared/files/list-folder.ts";
 import { isUnfinished } from "../../shared/files/unfinished-path.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
+import { nameInYaml } from "./name-in-yaml.ts";
 
 /** Returns the paths of the new files. An interrupted call can be repeated. */
 export async function createBundle(
@@ -42,21 +43,21 @@ async function filesBelow(folder: string): Promise<string[]> {
 function configMapYaml(name: string, namespace: string): string {
   return `apiVersion: v1
 kind: ConfigMap
-metadata: { name: ${name}, namespace: ${namespace} }
+metadata: { name: ${nameInYaml(name)}, namespace: ${nameInYaml(namespace)} }
 data: { greeting: hello }
 `;
 }
 
 function bundleYaml(name: string, repairLines: string): string {
   return `kind: BundleSource/v1
-name: ${name}
+name: ${nameInYaml(name)}
 # Raise the version with every release. A published version is never replaced.
 version: 0.1.0
 
 # Source of the objects: one of these folders, relative to this file.
 content: { manifests: manifests }
 # content: { kustomize: . }
-# content: { helm: chart, values: values.yaml, namespace: ${name} }
+# content: { helm: chart, values: values.yaml, namespace: ${nameInYaml(name)} }
 
 # Sites that may run the bundle, by their labels. The first match counts. {} matches every site.
 scope: [{ sites: {} }]

@@ -4,6 +4,7 @@
 import { parseAllDocuments } from "yaml";
 import { variableName } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { nameInYaml } from "../build/name-in-yaml.ts";
 import { versionInYaml } from "./edit-yaml.ts";
 
 /** In a smaller fleet, people try things out and do not want to wait. */
@@ -12,7 +13,7 @@ const SOAK_FROM_SITES = 10;
 /** `files` lists the files in the bundle's folder `path`, relative to that folder. */
 export function firstBundleYaml(name: string, path: string, files: readonly string[]): string {
   return `kind: BundleSource/v1
-name: ${name}
+name: ${nameInYaml(name)}
 version: 0.1.0 # \`skerry release\` raises it
 content: ${contentOf(name, path, files)}
 scope: [{ sites: {} }] # the sites that may run it; {} matches all
@@ -35,7 +36,7 @@ function contentOf(name: string, path: string, files: readonly string[]): string
   if (files.some((file) => /(?:^|\/)Chart\.yaml$/.test(file))) {
     throw new AppError("config", "a chart needs a bundle.yaml that names its namespace and values", {
       where: path,
-      fix: `write one with \`content: { helm: chart, values: values.yaml, namespace: ${name} }\``,
+      fix: `write one with \`content: { helm: chart, values: values.yaml, namespace: ${nameInYaml(name)} }\``,
     });
   }
   const folder = files.every((file) => file.startsWith("manifests/") || !/\.(?:ya?ml|json)$/.test(file))
@@ -49,7 +50,7 @@ function contentOf(name: string, path: string, files: readonly string[]): string
 /** The waves fit a fleet of any size, because the file stays while the fleet grows. */
 export function firstRolloutYaml(bundle: string, version: string, sites: number): string {
   return `kind: Rollout/v1
-bundle: ${bundle}
+bundle: ${nameInYaml(bundle)}
 version: ${versionInYaml(version)}
 sites: {} # all sites in the scope of the bundle that have it in their record
 waves: # the remaining sites form the last wave; the first failure pauses the run

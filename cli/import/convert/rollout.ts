@@ -1,6 +1,6 @@
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { nameInYaml } from "../../build/name-in-yaml.ts";
 import { FIRST_VERSION } from "./draft.ts";
-import { yamlText } from "./yaml-text.ts";
 
 /**
  * Returns the rollout file of the takeover. The hub refuses a wave that matches no site, so a fleet
@@ -10,7 +10,7 @@ export function rolloutYaml(bundle: string, sites: readonly SiteRecord[]): strin
   const labSites = sites.filter(({ labels }) => labels["ring"] === "lab").length;
   const approval = sites.length === Math.max(labSites, 1) ? "" : ", approve: 1";
   return `kind: Rollout/v1
-bundle: ${yamlText(bundle).trim()}
+bundle: ${nameInYaml(bundle)}
 version: ${FIRST_VERSION}
 sites: {}
 prepare: { ready: 100% }
