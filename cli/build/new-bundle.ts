@@ -6,7 +6,7 @@ import { nullIfMissing } from "../../shared/files/list-folder.ts";
 import { isUnfinished } from "../../shared/files/unfinished-path.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
-import { nameInYaml } from "./name-in-yaml.ts";
+import { nameInYaml } from "./yaml-text.ts";
 
 /** Returns the paths of the new files. An interrupted call can be repeated. */
 export async function createBundle(

@@ -9,11 +9,11 @@ import { listFolder } from "../../shared/files/list-folder.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
 import { STAGING_FOLDER } from "../build/staged-bundle.ts";
+import { yamlText } from "../build/yaml-text.ts";
 import { readBytesOrNull, readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 import type { SecretSource } from "../sops/secret-sources.ts";
 import type { Files } from "./convert/draft.ts";
 import type { Owners } from "./convert/owners.ts";
-import { yamlText } from "./convert/yaml-text.ts";
 
 /** Git ignores this folder. The dot keeps its name apart from those of the built bundles. */
 const FOLDER = `${STAGING_FOLDER}/import.d`;

@@ -4,7 +4,7 @@
 import { parseAllDocuments } from "yaml";
 import { variableName } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import { nameInYaml } from "../build/name-in-yaml.ts";
+import { nameInYaml } from "../build/yaml-text.ts";
 import { versionInYaml } from "./edit-yaml.ts";
 
 /** In a smaller fleet, people try things out and do not want to wait. */

@@ -6,6 +6,7 @@ import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { isSecret, type Json, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { KUBE_VERSION } from "../../build/content/helm.ts";
 import { formatLock, type LockedChart } from "../../build/images/lock-file.ts";
+import { yamlText } from "../../build/yaml-text.ts";
 import { type Application, dnsName, takeName, type Variable } from "../application.ts";
 import { mapTexts } from "../json-leaves.ts";
 import { mergedValues } from "../old/helm-values.ts";
@@ -14,7 +15,7 @@ import { typed } from "../old/variables.ts";
 import { type BundleChart, type Installed, nameOf } from "./installed.ts";
 import { patchFor } from "./patches.ts";
 import { clusterScopedKinds } from "./scope.ts";
-import { yamlText, yamlTextLike } from "./yaml-text.ts";
+import { yamlTextLike } from "./yaml-text-like.ts";
 
 export const FIRST_VERSION = "1.0.0";
 

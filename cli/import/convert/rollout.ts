@@ -1,5 +1,5 @@
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import { nameInYaml } from "../../build/name-in-yaml.ts";
+import { nameInYaml } from "../../build/yaml-text.ts";
 import { FIRST_VERSION } from "./draft.ts";
 
 /**

@@ -1,17 +1,11 @@
-import { Document, isMap, isNode, isSeq, type Pair, parseDocument } from "yaml";
+import { isMap, isNode, isSeq, type Pair, parseDocument } from "yaml";
 import { parseJsonPointer } from "../../../shared/documents/validate.ts";
+import { yamlText } from "../../build/yaml-text.ts";
 import type { Place } from "../application.ts";
 import type { OldFiles } from "../old/files.ts";
 
 /** Larger documents are generated ones, such as CRDs, and are slow to parse. */
 const MODEL_MAX_LENGTH = 100_000;
-
-/** Helm and kubectl read YAML 1.1, in which more strings need quotes, such as `yes` and `0644`. */
-export function yamlText(value: unknown, edit: (document: Document) => void = () => {}): string {
-  const document = new Document(value, { compat: "yaml-1.1", aliasDuplicateObjects: false });
-  edit(document);
-  return document.toString({ lineWidth: 0 });
-}
 
 /** Keeps the comments and the order of the keys that people gave the values in the old files. */
 export function yamlTextLike(
