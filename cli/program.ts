@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import { Command, CommanderError } from "commander";
 import { AppError, allErrorsIn, formatError } from "../shared/errors.ts";
 import { looksLikeAddress } from "../shared/http/source-address.ts";
+import { dataFormat, JSON_FORMAT, type OutputFormat } from "../shared/output/formats.ts";
 import { plainText } from "../shared/plain-text.ts";
 import { noJournal } from "../shared/ports.ts";
 import { VERSION } from "../shared/version.ts";
@@ -10,7 +11,6 @@ import type { CliContext, CliEnvironment } from "./context.ts";
 import { EXAMPLES } from "./help/examples.ts";
 import { GUIDES } from "./help/guides.ts";
 import { fromKubectlWords } from "./help/kubectl-words.ts";
-import { dataFormat, JSON_FORMAT, type OutputFormat } from "./output/formats.ts";
 import { Progress } from "./output/progress.ts";
 import { formatDetails, formatTable } from "./output/table.ts";
 

@@ -8,6 +8,7 @@ import { SITE_MAX_BYTES, siteRecord } from "../../shared/documents/site-record.t
 import { validate } from "../../shared/documents/validate.ts";
 import { type Finding, findingLines } from "../../shared/finding.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
+import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { AgentConfig } from "../config.ts";
 import { followOwnCa, hubAddress, hubWebAddresses } from "../hub-link/open-connection.ts";
@@ -20,7 +21,7 @@ import { readOnlySqliteStore } from "../store/sqlite.ts";
 import { checkApiServer, checkCredentials, checkRights, checkStatus, hasPolled } from "./doctor-checks.ts";
 import { checkFailover } from "./doctor-failover.ts";
 import { checkImages } from "./doctor-images.ts";
-import { configOption, outputOption, print } from "./options.ts";
+import { configOption } from "./options.ts";
 
 const POLL_WAIT_MS = 30_000;
 
@@ -31,9 +32,9 @@ export function doctorCommand(program: Command): Command {
     .description("check what the agent needs, and say what to do about it")
     .addOption(configOption())
     .addOption(outputOption())
-    .action(async (options: { config: string; output?: "json" }) => {
+    .action(async (options: OutputOption & { config: string }) => {
       const findings = await examine(readSiteConfig(options.config));
-      print(options.output, findings, () => `${findingLines(findings).join("\n")}\n`);
+      await printAnswer(options, findings, () => findingLines(findings));
       process.exitCode = findings.every(({ isOk }) => isOk) ? 0 : 1;
     });
 }

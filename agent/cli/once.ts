@@ -1,14 +1,14 @@
 import { type Command, Option } from "commander";
+import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import type { AgentConfig } from "../config.ts";
 import { fetchStatus, requestPull } from "../status/client.ts";
 import { hasFailed, isAtRest, isCurrentWithHub, type Status } from "../status/status.ts";
 import { statusText } from "../status/text.ts";
-import { configOption, outputOption, parseDuration, print } from "./options.ts";
+import { configOption, parseDuration } from "./options.ts";
 
-interface Options {
+interface Options extends OutputOption {
   config: string;
   within: number;
-  output?: "json";
 }
 
 /** An agent that runs only during one command. */
@@ -47,7 +47,7 @@ export function onceCommand(
       try {
         const poll = async () => agent?.status() ?? (await fetchStatus(config.dataDir));
         const { code, status } = await waitUntilDone(poll, startedAt, options.within);
-        if (status !== null) print(options.output, status, () => statusText(status));
+        if (status !== null) await printAnswer(options, status, () => [statusText(status).trimEnd()]);
         process.exitCode = code;
       } finally {
         await agent?.stop();

@@ -5,17 +5,9 @@ export function configOption(): Option {
   return new Option("--config <file>", "configuration file of the agent (YAML)").makeOptionMandatory();
 }
 
-export function outputOption(): Option {
-  return new Option("-o, --output <format>", "print JSON for programs").choices(["json"]);
-}
-
 /** Returns the duration in ms. */
 export function parseDuration(text: string): number {
   const ms = duration.safeParse(text).success ? durationMs(text) : 0;
   if (ms > 0) return ms;
   throw new InvalidArgumentError("Use a duration such as 90s, 15m, 2h or 1d12h.");
-}
-
-export function print(output: "json" | undefined, value: object, text: () => string): void {
-  process.stdout.write(output === "json" ? `${JSON.stringify(value, null, 2)}\n` : text());
 }

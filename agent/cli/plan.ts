@@ -4,13 +4,14 @@ import type { Command } from "commander";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import { diffLines } from "../../shared/messages/diff.ts";
+import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import type { Log } from "../../shared/ports.ts";
 import type { AgentConfig } from "../config.ts";
 import { buildDiff } from "../dry-run/diff.ts";
 import { connect } from "../kube/connect.ts";
 import { printable } from "../status/status.ts";
 import { readOnlySqliteStore } from "../store/sqlite.ts";
-import { configOption, outputOption, print } from "./options.ts";
+import { configOption } from "./options.ts";
 import { type PlannedBundle, planSite } from "./plan-site.ts";
 
 const QUIET: Log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -37,10 +38,9 @@ function planCommand(program: Command, view: View, readConfig: (file: string) =>
     .description(view.description)
     .addOption(configOption())
     .addOption(outputOption())
-    .action(async (bundle: string | undefined, options: { config: string; output?: "json" }) => {
+    .action(async (bundle: string | undefined, options: OutputOption & { config: string }) => {
       const planned = await plan(readConfig(options.config), bundle ?? null);
-      const lines = () => planned.flatMap(view.lines).map((line) => `${printable(line)}\n`);
-      print(options.output, planned.map(view.data), () => lines().join(""));
+      await printAnswer(options, planned.map(view.data), () => planned.flatMap(view.lines).map(printable));
       process.exitCode = exitCodeOf(planned);
     });
 }

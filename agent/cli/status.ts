@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import type { AgentConfig } from "../config.ts";
 import { holdFiles, readHoldRequests } from "../hold/hold-files.ts";
 import { holdStatus } from "../hold/hold-tracker.ts";
@@ -15,7 +16,7 @@ import type { Status } from "../status/status.ts";
 import { causeText, statusText } from "../status/text.ts";
 import { readOnlySqliteStore } from "../store/sqlite.ts";
 import type { FailureCause } from "../store/store.ts";
-import { configOption, outputOption, print } from "./options.ts";
+import { configOption } from "./options.ts";
 
 /**
  * `skerry-agent status` asks the running agent, or reads its database. The exit code is 3 if no
@@ -27,12 +28,13 @@ export function statusCommand(program: Command): Command {
     .description("show what runs at this site, what should run, and why it does not")
     .addOption(configOption())
     .addOption(outputOption())
-    .action(async (options: { config: string; output?: "json" }) => {
+    .action(async (options: OutputOption & { config: string }) => {
       const config = readSiteConfig(options.config);
       const status =
         (await fetchStatus(config.dataDir)) ?? (await statusOfPage(config)) ?? statusOnDisk(config, Date.now());
       const causes = status.bundles.some(({ failed }) => failed.length > 0) ? causesOnDisk(config.dataDir) : [];
-      print(options.output, { ...status, causes }, () => statusText(status) + causes.map(causeText).join(""));
+      const text = () => statusText(status) + causes.map(causeText).join("");
+      await printAnswer(options, { ...status, causes }, () => [text().trimEnd()]);
       process.exitCode = status.running === null ? 3 : 0;
     });
 }

@@ -4,11 +4,10 @@ import { type AuditRow, auditRow } from "../../hub/common/audit/entry.ts";
 import { auditChanges } from "../../hub/common/texts/audit-text.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
-import { plainJson } from "../../shared/plain-text.ts";
+import { type OutputOption, outputOption, wantsData } from "../../shared/output/option.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { readText } from "../sign/signed-files.ts";
-import { type OutputOption, outputOption, wantsData } from "./options.ts";
 
 /** `skerry audit ls|export|verify` shows who changed what. */
 export function auditCommand(context: CliContext): Command {
@@ -28,12 +27,13 @@ export function auditCommand(context: CliContext): Command {
     });
   withTokenOptions(command.command("export"))
     .description("print the whole log, one JSON object in each line, the oldest first")
+    .addOption(outputOption())
     .action(async (options: HubOptions) => {
-      for (const row of await readAll(context, options)) context.print(plainJson(JSON.stringify(row)));
+      for (const row of await readAll(context, options)) context.printRecord(row);
     });
   withTokenOptions(command.command("verify"))
     .description("prove that no row was changed or removed, and name the first one that was")
-    .argument("[file]", "an export; left out: the log of the hub")
+    .argument("[file]", "an export in JSON (default: the log of the hub)")
     .option("--known <number:hash>", "a row that you know from before, as the hub's own log shows it", collect, [])
     .addHelpText("after", "\nExample:\n  skerry audit verify --known 57:3fa9c1...")
     .action(async (file: string | undefined, options: HubOptions & { known: readonly string[] }) => {

@@ -5,6 +5,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, findingLines, ok } from "../../shared/finding.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
+import { wantsData } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { CliContext } from "../context.ts";
 import { fetchOrigin, openRepository } from "../git/repository.ts";
@@ -13,7 +14,7 @@ import { RENEW, SOON_MS } from "../inspect/ends-soon.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
 import { runProcess } from "../run-process.ts";
 import { readRootChain } from "../sign/root-chain.ts";
-import { type PersonOptions, wantsData, withPersonOptions } from "./options.ts";
+import { type PersonOptions, withPersonOptions } from "./options.ts";
 
 /** A hub of version 0.1.0 sends only these fields. */
 const ME = z.pick(meView, { name: true, roles: true });

@@ -5,6 +5,7 @@ import { joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
 import { webAddressOf } from "../../shared/documents/root.ts";
 import { dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { type OutputOption, wantsData } from "../../shared/output/option.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import type { CliContext } from "../context.ts";
 import { openRepository } from "../git/repository.ts";
@@ -17,7 +18,7 @@ import { readNewestRoots } from "../sign/lost-documents.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readText } from "../sign/signed-files.ts";
 import { readFleetLabels } from "../sign/write-site-records.ts";
-import { type OutputOption, type PersonOptions, wantsData, withHubOptions, withPersonOptions } from "./options.ts";
+import { type PersonOptions, withHubOptions, withPersonOptions } from "./options.ts";
 
 interface CreateOptions extends PersonOptions {
   from?: string;

@@ -1,21 +1,8 @@
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
+import { type OutputOption, outputOption } from "../../shared/output/option.ts";
 import type { HubOptions } from "../hub-client.ts";
-import { OUTPUT_FORMATS, type OutputFormat } from "../output/formats.ts";
 
 /** This file has the options that several commands share. */
-
-export interface OutputOption {
-  output?: OutputFormat;
-}
-
-export function outputOption(): Option {
-  return new Option("-o, --output <format>", "output format; wide cuts no text").choices(OUTPUT_FORMATS);
-}
-
-/** Returns true if the output is for a program, in which case the command calls `printData`. */
-export function wantsData(output: OutputFormat | undefined): boolean {
-  return output !== undefined && output !== "wide";
-}
 
 export function withHubAddress(command: Command): Command {
   return command.option("--hub <url>", "address of the hub (default: $SKERRY_HUB, or the one in the root)");

@@ -2,11 +2,12 @@ import { Argument, Command } from "commander";
 import { type PeopleList, peopleList } from "../../hub/common/contract/people.ts";
 import { coversBundle, coversLabels, type Grant, grantsFor, isLimited } from "../../hub/common/grants/grant.ts";
 import type { Labels } from "../../shared/documents/schema-types.ts";
+import { wantsData } from "../../shared/output/option.ts";
 import { SITE_VERBS, VERBS } from "../../shared/run-verbs.ts";
 import type { Action } from "../../shared/user-roles.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
-import { type PersonOptions, wantsData, withPersonOptions } from "./options.ts";
+import { type PersonOptions, withPersonOptions } from "./options.ts";
 import { findRun } from "./rollout/status.ts";
 import { findSite } from "./site/show.ts";
 

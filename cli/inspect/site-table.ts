@@ -4,10 +4,10 @@ import { CONDITION, CONNECTION } from "../../hub/common/texts/labels.ts";
 import { ownCause } from "../../hub/common/texts/site-reason.ts";
 import { shownCondition } from "../../hub/common/texts/site-warnings.ts";
 import { describeSuspension } from "../../shared/messages/suspension.ts";
+import { formatCsv, type OutputFormat } from "../../shared/output/formats.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { CliContext } from "../context.ts";
 import { CSV_FACTS, factColumns, WIDE_FACTS } from "../output/fact-columns.ts";
-import { formatCsv, type OutputFormat } from "../output/formats.ts";
 import type { Cell } from "../output/table.ts";
 import { toned } from "../output/tone.ts";
 

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { type Finding, findingLines } from "../../shared/finding.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
+import { OUTPUT_FORMATS } from "../../shared/output/formats.ts";
+import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { Source } from "../../shared/source/source.ts";
 import { type HubConfig, plainPorts, readConfig } from "../config.ts";
@@ -25,20 +27,21 @@ export type OpenSource = (config: HubConfig, folder: string) => Source;
 
 /** Adds `skerry-hub doctor`, which exits with 0 if all checks pass, and with 1 otherwise. */
 export function doctorCommand(program: Command, server: ServerStore, openSource: OpenSource): Command {
+  // Released hubs print the usual text for an unknown format, so scripts may pass `-o text`.
+  const output = outputOption().argParser((text) => OUTPUT_FORMATS.find((format) => format === text) ?? "wide");
   return program
     .command("doctor")
     .description("check what the hub needs, and say what to do; the hub may be running")
     .option("--config <file>", "the configuration file (YAML)", "hub.yaml")
-    .option("-o, --output <format>", "json: for programs")
-    .action(async ({ config, output }: { config: string; output?: string }) => {
-      const hub = readConfig(config);
+    .addOption(output)
+    .action(async (options: OutputOption & { config: string }) => {
+      const hub = readConfig(options.config);
       // A temporary folder is used, because a running hub may be writing to its data folder.
       const folder = mkdtempSync(join(tmpdir(), "skerry-doctor-"));
       const findings = await examine(hub, server, openSource, folder).finally(() =>
         rmSync(folder, { recursive: true, force: true }),
       );
-      const text = output === "json" ? JSON.stringify(findings, null, 2) : findingLines(findings).join("\n");
-      process.stdout.write(`${text}\n`);
+      await printAnswer(options, findings, () => findingLines(findings));
       process.exitCode = findings.every(({ isOk }) => isOk) ? 0 : 1;
     });
 }

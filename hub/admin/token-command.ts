@@ -1,13 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { Command } from "commander";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { formatSelector } from "../../shared/documents/format-selector.ts";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
 import { bundlePattern, dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { USER_ROLES, type UserRole } from "../../shared/user-roles.ts";
 import { describeLimits } from "../common/grants/grant.ts";
 import { notice } from "../store/notice.ts";
-import type { Store } from "../store/store.ts";
+import type { Person, Store } from "../store/store.ts";
 import { commandEntry } from "./command-entry.ts";
 
 interface CreateOptions {
@@ -70,18 +72,10 @@ export function tokenCommand(program: Command, open: OpenStore): Command {
     .command("ls")
     .description("list people who have a token, with its last use and its end")
     .requiredOption(...config)
-    .action(async (options: { config: string }) => {
+    .addOption(outputOption())
+    .action(async (options: OutputOption & { config: string }) => {
       const people = await withStore(open(options.config), (store) => store.listPeople());
-      for (const { name, roles, bundles, sites, emails, createdAt, until, usedAt } of people) {
-        const limits = describeLimits({ bundles, sites });
-        const times = [
-          ...(usedAt === undefined ? [] : [`last used ${formatTimestamp(usedAt)}`]),
-          ...(until === undefined ? [] : [`${until > Date.now() ? "ends" : "ended"} ${formatTimestamp(until)}`]),
-        ];
-        process.stdout.write(
-          `${[name, roles.join(","), formatTimestamp(createdAt), ...limits, ...emails, ...times].join("  ")}\n`,
-        );
-      }
+      await printAnswer(options, people.map(tokenData), () => people.map(tokenLine));
     });
   command
     .command("revoke")
@@ -99,6 +93,29 @@ export function tokenCommand(program: Command, open: OpenStore): Command {
       process.stdout.write(`${message}\n`);
     });
   return command;
+}
+
+/** The hash of the token is left out. */
+function tokenData({ name, roles, bundles, sites, emails, createdAt, until, usedAt }: Person): object {
+  return {
+    name,
+    roles,
+    bundles: bundles ?? null,
+    sites: sites === undefined ? null : formatSelector(sites),
+    emails,
+    createdAt: formatTimestamp(createdAt),
+    until: until === undefined ? null : formatTimestamp(until),
+    usedAt: usedAt === undefined ? null : formatTimestamp(usedAt),
+  };
+}
+
+function tokenLine({ name, roles, bundles, sites, emails, createdAt, until, usedAt }: Person): string {
+  const limits = describeLimits({ bundles, sites });
+  const times = [
+    ...(usedAt === undefined ? [] : [`last used ${formatTimestamp(usedAt)}`]),
+    ...(until === undefined ? [] : [`${until > Date.now() ? "ends" : "ended"} ${formatTimestamp(until)}`]),
+  ];
+  return [name, roles.join(","), formatTimestamp(createdAt), ...limits, ...emails, ...times].join("  ");
 }
 
 async function withStore<T>(opening: Store | Promise<Store>, work: (store: Store) => Promise<T>): Promise<T> {

@@ -1,6 +1,8 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { parse as parseCsv } from "csv-parse/sync";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
 import { BUNDLE_YAML, buildAndSign, type FleetFixture, fleetFixture, TILL_YAML } from "./fleet-fixture.ts";
 
 let fleet: FleetFixture;
@@ -80,6 +82,14 @@ test("render prints the objects of a site, with the values of its record", async
   ];
   const out = objects.map((object) => JSON.stringify(object));
   expect(await fleet.skerry("bundle", "render", "pos@1.4.2", "--site", "s-0017")).toEqual({ code: 0, out, err: [] });
+  const render = async (format: string) =>
+    (await fleet.skerry("bundle", "render", "pos@1.4.2", "--site", "s-0017", "-o", format)).out.join("\n");
+  // kubectl reads YAML 1.1, in which `yes` without quotes is a boolean.
+  expect(parseAllDocuments(await render("yaml"), { version: "1.1" }).map((each) => each.toJS())).toEqual(objects);
+  expect(parseCsv(await render("csv"), { columns: true })).toMatchObject([
+    { kind: "Deployment", data: "" },
+    { kind: "ConfigMap", data: '{"greeting":"yes"}' },
+  ]);
   // A built version needs no valid signatures yet.
   const next = await fleet.skerry("bundle", "render", "pos@1.5.0", "--site", "s-0017");
   expect(next).toMatchObject({ code: 0, err: [] });

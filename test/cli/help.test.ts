@@ -92,6 +92,12 @@ test("all commands with -o take the same formats, and each --for is also --timeo
   expect(options.filter(({ long, short }) => long === "--for" && short !== "--timeout")).toEqual([]);
 });
 
+test("each command that lists, shows or exports something has -o", () => {
+  const printing = leaves.filter(({ path }) => / (ls|show|status|get|export|history|events|diff|plan)$/.test(path));
+  const without = printing.filter(({ command }) => !command.options.some(({ short }) => short === "-o"));
+  expect(without.map(({ path }) => path)).toEqual([]);
+});
+
 test.each([
   ["get sites", "site ls"],
   ["get sites -o wide", "site ls"],

@@ -12,7 +12,8 @@ it with \`--repo\`.
 
 Every command with \`-o\` takes the same four formats. \`wide\` is the usual output with no text cut
 off, and \`site ls\` adds columns to it. \`json\` and \`yaml\` have all fields. \`csv\` has one column
-for each field, and \`site ls\` has one for each label and bundle.
+for each field, and \`site ls\` has one for each label and bundle. A command that keeps running,
+such as \`rollout watch\`, repeats the header if it adds columns.
 
 The words of kubectl work too: \`skerry get sites\`, \`describe site s-0017\`, \`site list\`, \`status\`,
 \`logs\` and \`rollout undo\` run the matching command below.`;

@@ -115,6 +115,13 @@ test("a person who signed in at the provider stays signed in after a restart of 
   expect(lines.map((line) => JSON.parse(line) as object)).toMatchObject([
     { who: "ada@example.com", by: "session", address: "127.0.0.1", action: "sign-in" },
   ]);
+  const exported = async (format: string) => (await skerry(["audit", "export", "-o", format], env)).lines;
+  expect(await exported("json")).toEqual(lines);
+  expect(await exported("yaml")).toContain("who: ada@example.com");
+  expect(await exported("csv")).toEqual([
+    expect.stringMatching(/^number,at,who,/),
+    expect.stringMatching(/^1,\S+Z,ada@example.com,/),
+  ]);
   const verified = await skerry(["audit", "verify"], env);
   expect(verified).toMatchObject({
     code: 0,

@@ -31,9 +31,10 @@ export const WHY = {
  * that is listed counts as a module.
  */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
-  shared: "files documents process database yaml kubernetes messages http crypto verify source images render".split(
-    " ",
-  ),
+  shared:
+    "files documents process output database yaml kubernetes messages http crypto verify source images render".split(
+      " ",
+    ),
   agent: (
     "kube rights secrets store adopt observe checks logs images sources plan hold identity apply target dry-run hub-link status " +
     "join repair reconcile process failover upgrade install cli"

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { parseVersion } from "../../bundle-version.ts";
@@ -9,7 +10,6 @@ import { openRepository } from "../../git/repository.ts";
 import { changesBetween, diffBundles } from "../../inspect/diff-bundles.ts";
 import { renderForSite } from "../../inspect/render-for-site.ts";
 import { findVersion, listVersions, readSigners, type VersionContent } from "../../inspect/versions.ts";
-import { type OutputOption, outputOption, wantsData } from "../options.ts";
 import { openFleet } from "../signing.ts";
 
 /** These commands only read the local repository, and do not fetch. */
@@ -54,7 +54,9 @@ export function addInspectCommands(command: Command, context: CliContext): void 
       const { repository, newest } = await openFleet(context);
       const version = await findVersion(repository, ...parseVersion(reference));
       const objects = await renderForSite(repository.folder, version, site, newest);
-      if (wantsData(options.output)) for (const object of objects) context.printRecord(object);
+      // Objects of different kinds have different fields, and a CSV header needs all of them.
+      if (options.output === "csv") context.printData(objects);
+      else if (wantsData(options.output)) for (const object of objects) context.printRecord(object);
       else context.print(objects.map((object) => plainJson(canonicalJson(object).trimEnd())));
     });
   command

@@ -3,11 +3,12 @@ import { Command } from "commander";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
 import { duration, durationMs, formatTimestamp, timestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { readEvents } from "../../inspect/read-events.ts";
 import { eventRow } from "../../output/event-row.ts";
-import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+import { withHubOptions } from "../options.ts";
 
 const POLL_MS = 2_000;
 

@@ -3,10 +3,11 @@ import type { FleetVerbAnswer } from "../../../hub/common/contract/verb.ts";
 import { freezesEndedByResume, freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
 import { REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { wantsData } from "../../../shared/output/option.ts";
 import type { FleetVerb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
-import { type VerbOptions, wantsData, withVerbOptions } from "../options.ts";
+import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { freezeTime } from "./freeze-time.ts";
 
 const TIME_FLAGS = ["from", "until", "freeze"] as const;

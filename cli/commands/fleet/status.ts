@@ -14,12 +14,13 @@ import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-heal
 import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
 import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { endingSoon } from "../../inspect/ends-soon.ts";
 import type { Cell } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
-import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+import { withHubOptions } from "../options.ts";
 
 export function fleetStatusCommand(context: CliContext): Command {
   const command = new Command("status").description(

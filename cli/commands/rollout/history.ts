@@ -4,12 +4,13 @@ import { type RolloutDetails, rolloutDetails } from "../../../hub/common/contrac
 import { PHASE } from "../../../hub/common/texts/labels.ts";
 import { positiveInteger } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { readEvents } from "../../inspect/read-events.ts";
 import type { Cell } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
-import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+import { withHubOptions } from "../options.ts";
 
 type Run = RolloutDetails["runs"][number];
 

@@ -13,13 +13,13 @@ import type { Rollout } from "../../../shared/documents/rollout.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
+import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { plannedChanges } from "../../inspect/planned-changes.ts";
 import { readBytes, readText } from "../../sign/signed-files.ts";
-import { type OutputOption, outputOption, wantsData } from "../options.ts";
 
 const MAX_SITES_SHOWN = 12;
 

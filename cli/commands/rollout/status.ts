@@ -4,11 +4,12 @@ import type { RolloutList, RunView } from "../../../hub/common/contract/fleet.ts
 import { failedFirst } from "../../../hub/common/texts/labels.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { RunPhase } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
-import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+import { withHubOptions } from "../options.ts";
 import { runDetails, runLine } from "./output.ts";
 import { findRunOfCommit, findRunOfVersion, isWaiting, type PushedOptions, withPushedOptions } from "./pushed.ts";
 

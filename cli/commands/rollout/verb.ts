@@ -1,10 +1,11 @@
 import { Command } from "commander";
 import { migrationWarning, REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
+import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { waitForRecords } from "../../inspect/wait-for-records.ts";
-import { type VerbOptions, wantsData, withVerbOptions } from "../options.ts";
+import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { runLine } from "./output.ts";
 import { findRun } from "./status.ts";
 

@@ -6,6 +6,7 @@ import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
+import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
 import { parseRoot } from "../../../shared/verify/root.ts";
 import type { CliContext } from "../../context.ts";
@@ -17,7 +18,6 @@ import { readRootChain } from "../../sign/root-chain.ts";
 import { roleKeys } from "../../sign/sign-file.ts";
 import { readBytes, readSignedDocument } from "../../sign/signed-files.ts";
 import { writeRoot } from "../../sign/write-root.ts";
-import { type OutputOption, outputOption, wantsData } from "../options.ts";
 import { type SigningOptions, signAndPrint, withSigningOptions } from "../signing.ts";
 import { rootLines } from "./output.ts";
 

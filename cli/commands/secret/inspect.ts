@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError, formatError } from "../../../shared/errors.ts";
+import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import type { HubOptions } from "../../hub-client.ts";
 import { readSites } from "../../release/change-records.ts";
@@ -20,10 +21,10 @@ import {
 } from "../../secrets/values-file.ts";
 import type { RootChain } from "../../sign/root-chain.ts";
 import { readSiteRecords } from "../../sign/write-site-records.ts";
-import { type OutputOption, outputOption, wantsData, withHubAddress } from "../options.ts";
+import { withHubOptions } from "../options.ts";
 import { openFleet } from "../signing.ts";
 
-interface GetOptions extends SiteOption, HubOptions {
+interface GetOptions extends SiteOption, HubOptions, OutputOption {
   running?: true;
 }
 
@@ -55,7 +56,7 @@ export function addSecretInspectCommands(command: Command, context: CliContext):
     .description("print the values of a secret variable in plain text, as CSV")
     .option("--site <id>", "print only the value of this site")
     .option("--running", "the values that the sites run now, as they have told the hub (default: those in Git)");
-  withHubAddress(get).action((bundle: string, name: string, options: GetOptions) =>
+  withHubOptions(get).action((bundle: string, name: string, options: GetOptions) =>
     printValues(context, { bundle, name }, options),
   );
 }
@@ -204,7 +205,7 @@ async function findRunning(
 }
 
 async function printValues(context: CliContext, variable: Variable, options: GetOptions): Promise<void> {
-  const { site } = options;
+  const { site, output } = options;
   const fleet = await readFleet(context, site);
   const entries = options.running
     ? await findRunning(context, fleet, variable, options)
@@ -220,7 +221,11 @@ async function printValues(context: CliContext, variable: Variable, options: Get
       fix: "see `skerry secret ls`",
     });
   }
-  if (site !== undefined) return context.printAsIs(first[1].replace(/\n$/, ""));
-  const rows = values.map(([id, value]) => `${id},"${value.replaceAll('"', '""')}"`).toSorted();
+  values.sort(([a], [b]) => (a < b ? -1 : 1));
+  if (output === "json" || output === "yaml")
+    return context.printData(values.map(([site, value]) => ({ site, value })));
+  if (site !== undefined && output !== "csv") return context.printAsIs(first[1].replace(/\n$/, ""));
+  // The usual CSV would change a password that begins with `=` or has a line break.
+  const rows = values.map(([id, value]) => `${id},"${value.replaceAll('"', '""')}"`);
   context.printAsIs([`site,${variable.name}`, ...rows].join("\n"));
 }

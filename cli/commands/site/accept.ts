@@ -5,6 +5,7 @@ import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { secretsOf } from "../../../shared/documents/site-secrets.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
+import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { combineErrors } from "../../build/error-list.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
@@ -29,7 +30,7 @@ import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../../si
 import { type RootChain, readRootChain } from "../../sign/root-chain.ts";
 import { readText } from "../../sign/signed-files.ts";
 import { readFleetLabels, readSiteRecord } from "../../sign/write-site-records.ts";
-import { type OutputOption, wantsData, withPersonOptions } from "../options.ts";
+import { withPersonOptions } from "../options.ts";
 import { withCommitOptions } from "../release.ts";
 
 interface RecordOptions extends CommitOptions {

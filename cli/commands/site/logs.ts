@@ -1,9 +1,10 @@
 import { Command, Option } from "commander";
 import { AppError } from "../../../shared/errors.ts";
 import { DEFAULT_LOG_LINES, describeLog, MAX_LOG_LINES } from "../../../shared/messages/site-logs.ts";
+import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
-import { type PersonOptions, wantsData, withPersonOptions } from "../options.ts";
+import { type PersonOptions, withPersonOptions } from "../options.ts";
 
 interface LogOptions extends PersonOptions {
   namespace?: string;

@@ -1,9 +1,9 @@
 import type { JoinList } from "../../../hub/common/contract/joins.ts";
 import { parseStatement } from "../../../shared/crypto/join-secret.ts";
 import { joinWords } from "../../../shared/crypto/join-words.ts";
+import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { describeMachine } from "../../join/accept-plan.ts";
-import { type OutputOption, wantsData } from "../options.ts";
 
 /** Prints the hub's unverified copy of what each machine said. Only `site accept` verifies it. */
 export function printWaiting(context: CliContext, { requests }: JoinList, { output }: OutputOption): void {

@@ -2,12 +2,13 @@ import { Command } from "commander";
 import { CONDITIONS, type Condition } from "../../../hub/common/contract/fleet.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
+import { type OutputOption, outputOption } from "../../../shared/output/option.ts";
 import { parseBundleVersion } from "../../bundle-version.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { querySites } from "../../inspect/site-query.ts";
 import { printSites } from "../../inspect/site-table.ts";
-import { type OutputOption, outputOption, withHubAddress } from "../options.ts";
+import { withHubAddress } from "../options.ts";
 
 interface ListOptions extends HubOptions, OutputOption {
   selector?: string;

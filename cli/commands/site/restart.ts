@@ -4,10 +4,11 @@ import { siteObjectList } from "../../../hub/common/contract/site.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../../shared/errors.ts";
 import { positiveDuration, type RestartedWorkload } from "../../../shared/messages/site-repair.ts";
+import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { querySites } from "../../inspect/site-query.ts";
-import { type VerbOptions, wantsData, withVerbOptions } from "../options.ts";
+import { type VerbOptions, withVerbOptions } from "../options.ts";
 
 /** The hub asks a site for its objects at most every 10 s. */
 const POLL_MS = 5_000;

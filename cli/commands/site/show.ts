@@ -14,6 +14,7 @@ import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { describeImages } from "../../../shared/messages/report.ts";
 import { describeSuspension } from "../../../shared/messages/suspension.ts";
+import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { querySites } from "../../inspect/site-query.ts";
@@ -21,7 +22,7 @@ import { bundleText, causeOf, conditionOf, labelsOf } from "../../inspect/site-t
 import { eventRow } from "../../output/event-row.ts";
 import type { Cell } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
-import { type OutputOption, wantsData, withHubOptions } from "../options.ts";
+import { withHubOptions } from "../options.ts";
 
 const SHOWN_EVENTS = 10;
 /** This many objects of each bundle are shown. `-o json` shows all of them. */

@@ -1,8 +1,9 @@
 import { Command } from "commander";
 import type { RepairBody } from "../../../hub/common/contract/repair.ts";
+import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
-import { type VerbOptions, wantsData, withVerbOptions } from "../options.ts";
+import { type VerbOptions, withVerbOptions } from "../options.ts";
 
 export function siteSuspendCommand(context: CliContext): Command {
   const command = new Command("suspend")

@@ -1,8 +1,9 @@
 import { Command } from "commander";
+import { wantsData } from "../../../shared/output/option.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
-import { type VerbOptions, wantsData, withVerbOptions } from "../options.ts";
+import { type VerbOptions, withVerbOptions } from "../options.ts";
 
 const VERB_DESCRIPTIONS: Readonly<Record<SiteVerb, string>> = {
   sync: "make a site check its sources now",

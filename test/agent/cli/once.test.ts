@@ -8,13 +8,13 @@ import { configMap, signedBundle } from "../../support/fleet.ts";
 /** Only the built program finds the script of its Git process. */
 const program = join(import.meta.dirname, "../../../dist/skerry-agent.js");
 
-function once(
-  site: AttackedSite,
-  within: string,
-  flag = "--within",
-): Promise<{ code: number; out: string; err: string }> {
+function once(site: AttackedSite, within: string, flag = "--within") {
+  return run(site, "once", flag, within);
+}
+
+function run(site: AttackedSite, ...args: string[]): Promise<{ code: number; out: string; err: string }> {
   return new Promise((resolve) => {
-    execFile(process.execPath, [program, "once", flag, within, "--config", site.config], (error, out, err) =>
+    execFile(process.execPath, [program, ...args, "--config", site.config], (error, out, err) =>
       resolve({ code: error === null ? 0 : Number(error.code), out, err }),
     );
   });
@@ -37,6 +37,15 @@ describe("once", () => {
     site.owner.publish(v(1));
     const { code, out } = await once(site, "60s");
     expect([code, out.includes("pos 1.0.0: committed")]).toEqual([0, true]);
+  });
+
+  it("takes the output formats of skerry, as the agent's other commands do", async () => {
+    const site = await attackedSite({ more: ["adopt: always"] });
+    site.owner.publish(v(1));
+    expect((await run(site, "once", "-o", "yaml")).out).toMatch(/^bundles:\n {2}- bundle: pos$/m);
+    expect((await run(site, "status", "-o", "wide")).out).toContain("\npos 1.0.0: committed since");
+    expect((await run(site, "plan", "-o", "csv")).out).toMatch(/^bundle,.*\npos,.*\n$/);
+    expect((await run(site, "doctor", "-o", "csv")).out).toMatch(/^check,isOk,message,fix\n/);
   });
 
   it("exits with 3 where updates are on hold, or no source can be read", async () => {

@@ -1,7 +1,8 @@
 import { parse } from "csv-parse/sync";
 import { expect, test } from "vitest";
-import { dataFormat, formatCsv } from "../../../cli/output/formats.ts";
+import { parse as parseYaml } from "yaml";
 import { displayWidth, formatDetails, formatTable } from "../../../cli/output/table.ts";
+import { dataFormat, formatCsv } from "../../../shared/output/formats.ts";
 import { plainJson, plainText } from "../../../shared/plain-text.ts";
 import { anyCharacter, fc } from "../../support/property.ts";
 
@@ -85,4 +86,23 @@ test("records in CSV share one header, and in YAML each is a document", async ()
   const csv = await dataFormat("csv");
   expect([...csv.record(first), ...csv.record(second)]).toEqual(["site,labels", 's-1,"{""ring"":""lab""}"', "'=s-2,"]);
   expect((await dataFormat("yaml")).record(first)).toEqual(["---", "site: s-1", "labels:", "  ring: lab"]);
+});
+
+test("CSV loses no field that only a later record has", async () => {
+  const csv = await dataFormat("csv");
+  const lines = [{ words: "no run yet" }, { state: "running" }, { state: "completed" }].flatMap(csv.record);
+  expect(lines).toEqual(["words", "no run yet", "words,state", ",running", ",completed"]);
+});
+
+test.each(["1.1", "1.2"] as const)("YAML %s reads back each text, and none controls the terminal", async (version) => {
+  const { data } = await dataFormat("yaml");
+  const check = (text: string) => {
+    const lines = data({ text });
+    expect(lines.map(plainText)).toEqual(lines);
+    expect(parseYaml(`${lines.join("\n")}\n`, { version })).toEqual({ text });
+  };
+  for (const text of ["no", "1:30", "0644", "0o7", "2026-01-01", "all:\n\tmake\n", "a\n\n", "a\nb ", HOSTILE])
+    check(text);
+  const unit = fc.oneof(anyCharacter, fc.constantFrom(..." \t\n\r#:-'\"\\\u0085\u2028"));
+  fc.assert(fc.property(fc.string({ unit }), check));
 });

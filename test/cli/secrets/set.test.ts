@@ -1,7 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parse as parseCsv } from "csv-parse/sync";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { parse as parseYaml } from "yaml";
 import { recordFloor } from "../../../shared/documents/site-secrets.ts";
 import { memberOf } from "../../hub/rollout/samples.ts";
 import { BUNDLE_YAML, ROOT_YAML } from "../fleet-fixture.ts";
@@ -37,6 +39,19 @@ test("one command sets a value for all sites, a selector, a list, or a random on
 
   await ada.ok(["secret", "unset", "pos", "DB_PASSWORD", ...ADA]);
   expect([values(), fleet.git("status", "--porcelain")]).toEqual([[null, null, null], ""]);
+});
+
+test("secret get prints the exact values in each format", async () => {
+  const { ada } = await secretFleet();
+  const value = '=007,\t"x"\nsecond line\n';
+  await ada.ok([...SET, ...ADA], value);
+  const get = async (...options: string[]) => (await ada.run(["secret", "get", "pos", "DB_PASSWORD", ...options])).out;
+  expect(JSON.parse(await get("-o", "json"))).toEqual(["s-1", "s-2", "s-3"].map((site) => ({ site, value })));
+  expect(parseYaml(await get("-o", "yaml", "--site", "s-2"))).toEqual([{ site: "s-2", value }]);
+  expect(parseCsv(await get("-o", "csv", "--site", "s-2"), { columns: true })).toEqual([
+    { site: "s-2", DB_PASSWORD: value },
+  ]);
+  expect(`${await get("-o", "wide", "--site", "s-2")}\n`).toBe(value);
 });
 
 test("no plaintext gets into Git, a mirror, the output or the arguments of a process", async () => {

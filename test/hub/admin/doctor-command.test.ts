@@ -52,8 +52,7 @@ afterEach(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** Without the clock, which is that of the machine. */
-async function doctor(changes: Record<string, string> = {}): Promise<Finding[]> {
+async function printed(format: string, changes: Record<string, string> = {}): Promise<string> {
   const file = join(dir, "hub.yaml");
   const lines = Object.entries({ ...settings, ...changes }).map(([key, value]) => `${key}: ${value}\n`);
   writeFileSync(file, lines.join(""));
@@ -67,12 +66,17 @@ async function doctor(changes: Record<string, string> = {}): Promise<Finding[]> 
     return true;
   });
   try {
-    await program.parseAsync(["doctor", "--config", file, "-o", "json"], { from: "user" });
+    await program.parseAsync(["doctor", "--config", file, "-o", format], { from: "user" });
   } finally {
     write.mockRestore();
     process.exitCode = 0;
   }
-  return (JSON.parse(out) as Finding[]).filter(({ check }) => check !== "clock");
+  return out;
+}
+
+/** Leaves out the check of the clock, which depends on the machine. */
+async function doctor(changes: Record<string, string> = {}): Promise<Finding[]> {
+  return (JSON.parse(await printed("json", changes)) as Finding[]).filter(({ check }) => check !== "clock");
 }
 
 const wrong = (findings: readonly Finding[]) => findings.filter(({ isOk }) => !isOk);
@@ -169,4 +173,12 @@ test("a damaged row of the database, and a PostgreSQL server that is away", asyn
   expect(wrong(await doctor({ store }))).toMatchObject([
     { check: "database", message: expect.stringContaining("ECONNREFUSED") },
   ]);
+});
+
+test.each([
+  ["yaml", /^- check: root\n {2}isOk: true$/m],
+  ["csv", /^root,true,/m],
+  ["text", /^ok +root /m],
+])("the findings can be printed with -o %s", async (format, expected) => {
+  expect(await printed(format)).toMatch(expected);
 });

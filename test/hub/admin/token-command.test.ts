@@ -3,7 +3,9 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, join } from "node:path";
+import { parse as parseCsv } from "csv-parse/sync";
 import { expect, test } from "vitest";
+import { parse as parseYaml } from "yaml";
 import { trackTokens } from "../../../hub/process/track-tokens.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
@@ -96,7 +98,20 @@ test("a role can be limited to bundles and sites", async () => {
   expect(person).toMatchObject({ bundles: ["pos*", "kiosk"], sites });
 });
 
+test("token ls prints each format, and never the hash", () => {
+  const { run } = hubOf();
+  run("create", "--name", "no", "--role", "viewer", "--sites", "team=north", "--for", "2d");
+  const time = expect.stringMatching(/^\d{4}-.*Z$/);
+  const texts = { name: "no", sites: "team=north", createdAt: time, until: time };
+  const tokens = [{ ...texts, roles: ["viewer"], bundles: null, emails: [], usedAt: null }];
+  expect(JSON.parse(run("ls", "-o", "json").out)).toEqual(tokens);
+  expect(parseYaml(run("ls", "-o", "yaml").out, { version: "1.1" })).toEqual(tokens);
+  expect(parseCsv(run("ls", "-o", "csv").out, { columns: true })).toMatchObject([texts]);
+  expect(run("ls", "-o", "wide").out).toMatch(/^no {2}viewer /);
+});
+
 test.each([
+  [["ls", "-o", "xml"], "wide, json, yaml, csv"],
   [["create", "--name", "ada", "--role", "viewer", "--bundles", "*pos"], "--bundles *pos is not valid"],
   [["create", "--name", "ada", "--role", "viewer", "--sites", "a=b=c"], "is not a label selector"],
   [["create", "--name", "Ada Lovelace", "--role", "viewer"], "is not valid"],

@@ -1,4 +1,4 @@
-import { plainJson, plainText } from "../../shared/plain-text.ts";
+import { plainJson, plainText } from "../plain-text.ts";
 
 /** Every `-o` takes these formats. `wide` is the output for people, with nothing cut off. */
 export const OUTPUT_FORMATS = ["wide", "json", "yaml", "csv"] as const;
@@ -22,13 +22,17 @@ export async function dataFormat(format: OutputFormat | undefined): Promise<Data
   return { data: yamlLines, record: (value) => ["---", ...yamlLines(value)] };
 }
 
-/** Each field becomes a column, and a field that has parts is written as JSON. */
+/**
+ * Each field becomes a column, and a field that has parts is written as JSON. If a later record has
+ * new fields, the header is repeated with their columns at its end.
+ */
 function csvFormat(): DataFormat {
-  let columns: string[] | undefined;
+  let columns: string[] = [];
   const lines = (records: readonly Record<string, unknown>[]) => {
-    const header = columns === undefined && records.length > 0 ? [[...new Set(records.flatMap(Object.keys))]] : [];
-    columns ??= header[0];
-    return formatCsv([...header, ...records.map((record) => (columns ?? []).map((name) => cellOf(record[name])))]);
+    const known = columns.length;
+    columns = [...new Set([...columns, ...records.flatMap(Object.keys)])];
+    const rows = records.map((record) => columns.map((name) => cellOf(record[name])));
+    return formatCsv(columns.length > known ? [columns, ...rows] : rows);
   };
   return {
     data: (value) => lines([value].flat() as Record<string, unknown>[]),
