@@ -176,6 +176,8 @@ async function confirmSetUp(context: CliContext, repository: string, options: In
       fix: "edit root.yaml and run `skerry root rotate --from root.yaml`, or edit hub.yaml; for a hub that is lost, add --new-hub",
     });
   }
+  // Somebody who adds a pipeline does not need the first steps again.
+  if (options.pipeline !== undefined) return;
   const hasKeys = (await localKeys(context.env, fleet, keys)).length > 0;
   context.print(
     `the fleet ${fleet} is set up already`,

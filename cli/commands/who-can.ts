@@ -1,6 +1,13 @@
 import { Argument, Command } from "commander";
 import { type PeopleList, peopleList } from "../../hub/common/contract/people.ts";
-import { coversBundle, coversLabels, type Grant, grantsFor, isLimited } from "../../hub/common/grants/grant.ts";
+import {
+  coversBundle,
+  coversLabels,
+  describeLimits,
+  type Grant,
+  grantsFor,
+  isLimited,
+} from "../../hub/common/grants/grant.ts";
 import type { Labels } from "../../shared/documents/schema-types.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { SITE_VERBS, VERBS } from "../../shared/run-verbs.ts";
@@ -47,6 +54,7 @@ export function whoCanCommand(context: CliContext): Command {
       if (found.length === 0) return context.print(`${verb}: only the hub's shared token allows it`);
       const rows = found.map(({ who, grants }) => [who, grants.map(describeGrant).join("; ")]);
       context.printTable([["WHO", "ROLES"], ...rows]);
+      if (verb === "approve") context.print("Nobody can approve a run that they started, or whose commit they wrote.");
     },
   );
 }
@@ -70,11 +78,6 @@ export function whoCan({ people, groups }: PeopleList, verb: Action, { bundle, l
 }
 
 function describeGrant(grant: Grant): string {
-  const { roles, bundles, sites } = grant;
-  if (!isLimited(grant)) return roles.join(", ");
-  const limits = [
-    ...(bundles === undefined ? [] : [`bundles ${bundles.join(", ")}`]),
-    ...(sites === undefined ? [] : [`sites ${JSON.stringify(sites)}`]),
-  ];
-  return `${roles.join(", ")} for ${limits.join(" at ")}`;
+  const roles = grant.roles.join(", ");
+  return isLimited(grant) ? `${roles} for ${describeLimits(grant).join(" at ")}` : roles;
 }

@@ -138,7 +138,10 @@ function reasonsOf(site: SiteRow): string {
   const suspensions = (site.suspended ?? [])
     .map(describeSuspension)
     .filter((text) => !ofBundles.some((reason) => reason.includes(text)));
-  return [causeOf(site), ...ofBundles, ...suspensions].filter((reason) => reason !== null).join("; ");
+  const cause = causeOf(site);
+  // A cause that also blocks the bundles, such as a copied disk, is named only once.
+  const reasons = cause === null ? ofBundles : [cause, ...ofBundles.map((reason) => reason.replace(`: ${cause}`, ""))];
+  return [...reasons, ...suspensions].join("; ");
 }
 
 /**

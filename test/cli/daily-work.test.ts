@@ -166,14 +166,16 @@ test("who committed, approved and pressed?", async () => {
 test("who is allowed to do that?", async () => {
   expect(await answer("who-can approve")).toEqual([
     "WHO                     ROLES",
-    'eve                     operator, approver for bundles pos* at sites {"region":"south"}',
+    "eve                     operator, approver for bundles pos* at sites region=south",
     "kim                     admin",
     "members of night-shift  approver",
+    "Nobody can approve a run that they started, or whose commit they wrote.",
   ]);
   expect(await answer("who-can approve --rollout pos --site s-1")).toEqual([
     "WHO                     ROLES",
     "kim                     admin",
     "members of night-shift  approver",
+    "Nobody can approve a run that they started, or whose commit they wrote.",
   ]);
 });
 

@@ -91,6 +91,7 @@ test.each(["github", "gitlab"] as const)("the pipeline for %s releases private c
   };
   await fleet.ok("release", "pos", ...ADA);
   const todo = (await fleet.ok("init", "--pipeline", kind)).join();
+  expect(todo).not.toMatch(/Start the hub|--new-hub/);
   expect(Object.keys(set).filter((name) => !todo.includes(name))).toEqual([]);
   const source = BUNDLE_YAML.replace(/manifests: [\w./]+/, `manifests: { git: "${app.url}", branch: main }`);
   await fleet.write("bundles/pos/bundle.yaml", `${source}imageMirror: { platforms: [linux/amd64] }\n`);
