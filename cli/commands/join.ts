@@ -11,7 +11,7 @@ import type { CliContext } from "../context.ts";
 import { openRepository } from "../git/repository.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { listWarnings, refuseMisspelledBundles } from "../join/check-list.ts";
-import { createJoinFiles, type JoinBatch } from "../join/join-files.ts";
+import { createJoinFiles, type JoinBatch, type PlannedBatch } from "../join/join-files.ts";
 import { hubForJoins, upgradeProblem } from "../join/root-for-joins.ts";
 import { readSiteList } from "../join/site-list.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
@@ -47,10 +47,12 @@ export function joinCommand(context: CliContext): Command {
     const options: CreateOptions = isOne ? { ...given, each: true } : given;
     const repository = await openRepository(context.repo());
     const roots = await readNewestRoots(repository.folder);
-    const batch = await createBatch(context, repository.folder, roots, name, options);
+    const planned = await planBatch(context, repository.folder, roots, name, options);
     const hub = new HubClient(context, options);
-    const registered = await hub.createJoinBatch(registration(batch, options.who));
+    // Join files are never rewritten, so the hub must answer before its address goes into them.
     const published = new Set((await hub.fleet()).versions.map(({ bundle }) => bundle));
+    const batch = await createJoinFiles(repository.folder, planned);
+    const registered = await hub.createJoinBatch(registration(batch, options.who));
     context.printNotes("column", batch.notes);
     context.printNotes("warning", listWarnings(batch.sites, [...published], options.each !== true));
     if (wantsData(options.output)) return context.printData({ ...registered, path: batch.path });
@@ -89,13 +91,13 @@ export function joinCommand(context: CliContext): Command {
   return command;
 }
 
-async function createBatch(
+async function planBatch(
   context: CliContext,
   repository: string,
   { newest: { document: root, digest }, pending }: RootChain,
   name: string,
   options: CreateOptions,
-): Promise<JoinBatch> {
+): Promise<PlannedBatch> {
   if (!dnsLabel.safeParse(name).success) {
     throw new AppError("usage", `${name} is not the name of a batch`, {
       fix: "use lower-case letters, digits and `-`",
@@ -121,7 +123,7 @@ async function createBatch(
   const { from = name } = options;
   const csv = options.from === undefined ? `site,bundles\n${name},*\n` : await readText(context.path(from));
   refuseMisspelledBundles(readSiteList(csv, from, await readFleetLabels(repository)), root, from);
-  return createJoinFiles(repository, {
+  return {
     csv,
     from,
     each: options.each === true,
@@ -131,7 +133,7 @@ async function createBatch(
     hub: { url: webAddressOf(hub) ?? "", ...(hub.ca !== "" && { ca: hub.ca }) },
     until: formatTimestamp(context.now + durationMs(options.for)),
     agent: { ...DEFAULT_AGENT, ...agent },
-  });
+  };
 }
 
 function registration({ name, sites, files }: JoinBatch, who: string | undefined): NewJoinBatch {

@@ -33,7 +33,7 @@ export interface JoinBatch {
   notes: readonly string[];
 }
 
-export interface NewJoinBatch extends Omit<JoinFile, "kind" | "secret" | "site" | "bundles"> {
+export interface PlannedBatch extends Omit<JoinFile, "kind" | "secret" | "site" | "bundles"> {
   /** `csv` is the list as the operator wrote it, and `from` names the list in messages. */
   csv: string;
   from: string;
@@ -42,7 +42,7 @@ export interface NewJoinBatch extends Omit<JoinFile, "kind" | "secret" | "site" 
 }
 
 /** Existing join files are left unchanged, so an interrupted call can be repeated. */
-export async function createJoinFiles(repository: string, batch: NewJoinBatch): Promise<JoinBatch> {
+export async function createJoinFiles(repository: string, batch: PlannedBatch): Promise<JoinBatch> {
   const { csv, from, each, ...common } = batch;
   const name = common.batch;
   const list = listPath(name);

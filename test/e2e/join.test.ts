@@ -109,3 +109,12 @@ test("a machine without a join file is accepted by its words, replaced and retir
   expect(await stage.skerry("site", "retire", "shop-1", "--reason", "closed", ...KEY)).toMatchObject({ code: 0 });
   expect(await record()).toMatchObject({ number: 3, reportKeys: [next.reportKey], retired: true });
 });
+
+test("no join file is written while the hub does not answer", { timeout: LONG_MS }, async () => {
+  await stage.restartHub(async () => {
+    const failed = await stage.skerry("join", "create", "s-99");
+    expect(failed).toMatchObject({ code: 1, err: expect.stringContaining("cannot reach the hub") });
+  });
+  expect(existsSync(join(stage.fleet.dir, "joins/s-99"))).toBe(false);
+  expect(await stage.skerry("join", "create", "s-99")).toMatchObject({ code: 0 });
+});
