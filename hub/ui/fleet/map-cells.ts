@@ -74,12 +74,12 @@ export function mapCells(sites: readonly SiteView[], { x, y }: Projection, size:
   });
 }
 
-/** Returns round values in degrees for about `count` grid lines. */
-export function gridLines(from: number, to: number, count: number): number[] {
+/** Returns round values in degrees for about `count` grid lines, none of them beyond ±`limit`. */
+export function gridLines(from: number, to: number, count: number, limit: number): number[] {
   const steps = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30];
   const step = steps.find((size) => (to - from) / size <= count) ?? 45;
   const first = Math.ceil(from / step);
   return Array.from({ length: Math.max(0, Math.floor(to / step) - first + 1) }, (_, index) =>
     Number(((first + index) * step).toFixed(2)),
-  );
+  ).filter((degree) => Math.abs(degree) <= limit);
 }

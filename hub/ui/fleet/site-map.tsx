@@ -25,7 +25,7 @@ export function SiteMap({ sites }: { sites: readonly SiteView[] }) {
         <svg width={width} height={height} role="group" aria-label="Map of the sites">
           <Land projection={projection} />
           <g class="grid" aria-hidden="true">
-            {gridLines(projection.area.west, projection.area.east, width / 110).map((lon) => (
+            {gridLines(projection.area.west, projection.area.east, width / 110, 180).map((lon) => (
               <g key={lon}>
                 <path d={`M${projection.x(lon)} 0V${height}`} />
                 <text x={projection.x(lon) + 4} y={height - 6}>
@@ -33,7 +33,7 @@ export function SiteMap({ sites }: { sites: readonly SiteView[] }) {
                 </text>
               </g>
             ))}
-            {gridLines(projection.area.south, projection.area.north, height / 80).map((lat) => (
+            {gridLines(projection.area.south, projection.area.north, height / 80, 90).map((lat) => (
               <g key={lat}>
                 <path d={`M0 ${projection.y(lat)}H${width}`} />
                 <text x={4} y={projection.y(lat) - 4}>

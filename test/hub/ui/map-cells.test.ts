@@ -41,6 +41,7 @@ it("puts each site with a position in one cell, inside of the map", () => {
 });
 
 it("draws lines at round degrees", () => {
-  expect(gridLines(5.1, 9.9, 5)).toEqual([6, 7, 8, 9]);
-  expect(gridLines(-0.05, 0.06, 6)).toEqual([-0.04, -0.02, 0, 0.02, 0.04, 0.06]);
+  expect(gridLines(5.1, 9.9, 5, 90)).toEqual([6, 7, 8, 9]);
+  expect(gridLines(-140, 150, 6, 90)).toEqual([-90, -45, 0, 45, 90]);
+  expect(gridLines(-0.05, 0.06, 6, 90)).toEqual([-0.04, -0.02, 0, 0.02, 0.04, 0.06]);
 });
