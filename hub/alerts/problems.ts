@@ -1,6 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import type { HubCause, SiteCause } from "../common/contract/fleet.ts";
+import type { SiteCause } from "../common/contract/fleet.ts";
 import { phaseSince } from "../rollout/phase.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { AlertKind } from "../store/alert-state.ts";
@@ -41,7 +41,7 @@ const REASON_WAIT_MS = 30_000;
 /** A hold explains why a site does not update, but it does not explain any of these causes. */
 const OF_THE_MACHINE: ReadonlySet<SiteCause> = new Set(["cloned", "storage", "cycle"]);
 /** These delays avoid an alert for a database failover or a short outage of the Git server. */
-const HUB_WAIT_MS: Readonly<Record<HubCause, number>> = { database: 60_000, repository: 300_000 };
+const HUB_WAIT_MS = { database: 60_000, repository: 300_000 } as const;
 /** This delay avoids an alert for a node that only restarts. */
 const MACHINE_WAIT_MS = 10 * 60_000;
 
@@ -95,8 +95,9 @@ export function problemsOf(snapshot: Snapshot, hub: HubHealth, times: AlertTimes
   }
   for (const [code, { at, message }] of hub.refusals)
     if (now - at < REFUSAL_MS) problems.refused.set(code, { since: null, afterMs: 0, words: message });
+  // Without the broker, its sites are offline, which has an alert already.
   for (const { code, message } of snapshot.problems ?? [])
-    problems[code].set("hub", { since: null, afterMs: HUB_WAIT_MS[code], words: message });
+    if (code !== "broker") problems[code].set("hub", { since: null, afterMs: HUB_WAIT_MS[code], words: message });
   addHubProblems(problems, hub, times, now);
   return problems;
 }

@@ -32,6 +32,8 @@ export interface ExternalBroker extends Bus {
   disconnect(): void;
   /** Returns the connections by site. The value is null if the site has not proved its identity. */
   connections(): ReadonlyMap<string, SiteConnection | null>;
+  /** Says why the last attempt to connect failed, or returns null if it succeeded. */
+  failure(): string | null;
 }
 
 const MAX_BACKOFF_MS = 30_000;
@@ -70,6 +72,12 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
   const sentAt = new Map<string, number>();
   /** The sites that must be asked to say hello again. */
   const unheard = new Set<string>();
+  /**
+   * The sites that have sent nothing since the broker was unreachable. A broker that crashes does
+   * not announce that its sites are offline.
+   */
+  let silent = new Set<string>();
+  let failure: string | null = null;
   const runInOrder = keyedQueue();
   let waitingMessages = 0;
   let connection: BrokerConnection;
@@ -97,8 +105,9 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
   function onUp(hasSession: boolean): void {
     log.info({ url }, "connected to the broker");
     upSince = clock.monotonic();
-    if (!hasSession || !wasConnected) for (const site of options.sites()) unheard.add(site);
+    if (!hasSession || !wasConnected || failure !== null) for (const site of options.sites()) unheard.add(site);
     wasConnected = true;
+    failure = null;
     for (const [site, at] of sentAt) if (at > endedAt - MAYBE_LOST_MS) unheard.add(site);
     askForHello();
   }
@@ -109,7 +118,10 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
     const isStable = upSince !== null && clock.monotonic() - upSince > STABLE_MS;
     if (upSince !== null || failures === 0) log.warn({ url }, `no connection to the broker, retrying: ${reason}`);
     failures = isStable ? 0 : failures + 1;
-    if (upSince !== null) endedAt = clock.monotonic();
+    if (upSince === null) {
+      failure = `${reason} (${new URL(url).host})`;
+      silent = new Set(options.sites());
+    } else endedAt = clock.monotonic();
     upSince = null;
     cancelAttempt = clock.after(
       backoffMs({ firstMs, maxMs: MAX_BACKOFF_MS, jitter: "full" }, failures, random()),
@@ -125,6 +137,7 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
   function receive(from: BrokerConnection, topic: string, frame: Uint8Array): Promise<void> {
     const site = topic.split("/", 4).at(-1) ?? "";
     const { promise, resolve, reject } = Promise.withResolvers<void>();
+    silent.delete(site);
     waitingMessages += 1;
     runInOrder(site, async () => {
       try {
@@ -163,13 +176,15 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
     cancelQuestions = unheard.size === 0 ? () => {} : clock.after(ASK_INTERVAL_MS, askForHello);
   }
 
+  const isConnected = (site: string): boolean => options.isOnline(site) && !silent.has(site);
   open();
   return {
     url,
     disconnect: () => connection.end("the lease of this hub has ended"),
     // Without the broker, the hub would not notice that a site disconnects, so it lists no
     // connections.
-    connections: () => (upSince === null || connections === undefined ? new Map() : connections.list(options.isOnline)),
+    connections: () => (upSince === null || connections === undefined ? new Map() : connections.list(isConnected)),
+    failure: () => failure,
     async publish(topic, frame, { retain }) {
       if (frame.byteLength + topic.length + 4 > PACKET_MAX_BYTES) {
         throw new AppError("too-large", `a frame of ${frame.byteLength} bytes; a packet takes ${PACKET_MAX_BYTES}`, {

@@ -54,7 +54,7 @@ export async function hubMetrics(sources: MetricsSources): Promise<string> {
 
 function problemMetric({ problems = [] }: Snapshot): string {
   const samples = HUB_CAUSES.map((of): Sample => [{ of }, problems.some(({ code }) => code === of) ? 1 : 0]);
-  return metric("problem", "gauge", "1 while the hub cannot write its database, or read the repository.", samples);
+  return metric("problem", "gauge", "1 while the hub cannot use its database, repository or broker.", samples);
 }
 
 function counterMetrics({ messages, unstored, ingest, commits, failedCommits, refusals }: HubCounters) {

@@ -25,7 +25,7 @@ interface BrokerParts {
 }
 
 /** Combines all the ways in which sites reach this hub over MQTT. */
-interface SiteBus extends Bus, Pick<Broker, "admitHandshake"> {
+interface SiteBus extends Bus, Pick<Broker, "admitHandshake">, Partial<Pick<ExternalBroker, "failure">> {
   /** Disconnects all sites, so that they find the hub that is the leader. */
   disconnect(): void;
   /** Takes over a connection from a TLS listener. */
@@ -34,17 +34,21 @@ interface SiteBus extends Bus, Pick<Broker, "admitHandshake"> {
   connections(): ReadonlyMap<string, SiteConnection | null>;
 }
 
+const ONLY_EXTERNAL = "the configuration has `broker` and no `mqtt`, so sites can connect only to the external broker";
+
 export async function openBroker(config: HubConfig, parts: BrokerParts): Promise<SiteBus> {
   const { mqtt, broker } = config;
   const embedded = mqtt === undefined && broker !== undefined ? undefined : await openEmbeddedBroker(config, parts);
   const external = broker && (await openExternalBroker(broker, config, parts));
   if (external === undefined && embedded !== undefined) return embedded;
+  if (embedded === undefined) parts.environment.log.info({}, ONLY_EXTERNAL);
   const all = [embedded, external].filter((each) => each !== undefined);
   return {
     url: all.map(({ url }) => url).join(" "),
     accept: embedded?.accept ?? ((stream) => stream.destroy()),
     admitHandshake: embedded?.admitHandshake ?? ((_socket, begin) => begin()),
     connections: () => new Map(all.flatMap((each) => [...each.connections()])),
+    failure: () => external?.failure() ?? null,
     disconnect: () => {
       for (const each of all) each.disconnect();
     },

@@ -108,6 +108,7 @@ export async function runHub(
         problems: hubProblems({
           pollFailure: counters.pollFailure,
           writeFailure: leaderLease.writeFailure(),
+          brokerFailure: bus.failure?.() ?? null,
           isLeaseValid: leaderLease.isValid(),
         }),
       }),

@@ -4,6 +4,7 @@ import type { HubCause } from "../common/contract/fleet.ts";
 export interface HubFacts {
   pollFailure: string | null;
   writeFailure: string | null;
+  brokerFailure: string | null;
   isLeaseValid: boolean;
 }
 
@@ -12,13 +13,12 @@ export interface HubProblem {
   message: string;
 }
 
-/**
- * Returns an empty list only if the hub can read the fleet repository and write to its database.
- */
-export function hubProblems({ pollFailure, writeFailure, isLeaseValid }: HubFacts): HubProblem[] {
+/** Returns an empty list only if the hub can use its database, repository and MQTT broker. */
+export function hubProblems({ pollFailure, writeFailure, brokerFailure, isLeaseValid }: HubFacts): HubProblem[] {
   const problems: HubProblem[] = [];
   if (writeFailure !== null || !isLeaseValid)
     problems.push({ code: "database", message: writeFailure ?? "the database does not answer" });
   if (pollFailure !== null) problems.push({ code: "repository", message: pollFailure });
+  if (brokerFailure !== null) problems.push({ code: "broker", message: brokerFailure });
   return problems;
 }

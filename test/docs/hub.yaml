@@ -245,6 +245,7 @@ sections:
   http: The web UI and the API. The token and the secret also count at `tls.https`.
   login: How people sign in, and what they may do. How it works, [people.md](../hub/people.md).
   broker: >-
-    An MQTT broker or cluster outside of the hub, in place of `mqtt` or next to it. How to set it up,
+    An MQTT broker or cluster outside of the hub, in place of `mqtt` or next to it. Without `mqtt`,
+    the built-in broker is off, also on the TLS port. To set it up, see
     [mqtt-cluster.md](../hub/mqtt-cluster.md).
   tls: One address for the open internet. How it works, [hub.md](../hub/hub.md#over-the-internet).

@@ -11,6 +11,7 @@ import { type MqttOptions, mqttLink } from "../../agent/hub-link/mqtt.ts";
 import { runSkerry } from "../../cli/program.ts";
 import { isRunning } from "../../hub/admin/doctor-command.ts";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
+import { attentionItems } from "../../hub/common/texts/attention.ts";
 import type { HubConfig } from "../../hub/config.ts";
 import { type RunningHub, runHub } from "../../hub/process/run-hub.ts";
 import { connectPassword } from "../../shared/crypto/connect-password.ts";
@@ -580,4 +581,11 @@ test("new tokens in their files count without a restart: for Git, the API and th
   ];
   expect(await answers(old)).toEqual([401, 401]);
   expect(await answers(next)).toEqual([200, 202]);
+});
+
+test("a hub that cannot connect to its external broker says so, with the reason", async () => {
+  config = { ...config, broker: { url: `mqtt://127.0.0.1:${await freePort()}` } };
+  hub = await start();
+  const item = { title: "The hub cannot connect to the MQTT broker", reason: expect.stringContaining("ECONNREFUSED") };
+  await waitFor(async () => expect(attentionItems(await view(), [])[0]).toMatchObject(item));
 });

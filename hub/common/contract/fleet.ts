@@ -65,7 +65,7 @@ export const SITE_CAUSES = [
 ] as const;
 
 /** These codes name what a hub needs but cannot use. Newer hubs may add codes. */
-export const HUB_CAUSES = ["database", "repository"] as const;
+export const HUB_CAUSES = ["database", "repository", "broker"] as const;
 
 const cause = z.object({ code: z.string(), message: z.string() });
 

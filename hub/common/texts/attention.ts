@@ -55,6 +55,7 @@ const SITE_CAUSES: ReadonlyMap<string, string> = new Map<SiteCause, string>([
 const HUB_CAUSES: ReadonlyMap<string, string> = new Map<HubCause, string>([
   ["database", "The hub cannot write to its database"],
   ["repository", "The hub cannot read the fleet repository"],
+  ["broker", "The hub cannot connect to the MQTT broker"],
 ]);
 const MAX_ALARMS = 5;
 const BAD = { tone: "bad", icon: "cross" } as const satisfies { tone: string; icon: IconName };

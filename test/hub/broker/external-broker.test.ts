@@ -30,15 +30,22 @@ test("a hub whose lease has ended leaves the session at the broker to the next o
   await once(server, "connection");
 });
 
-test("no site counts as connected while the hub has no connection to the broker", async () => {
+test("after a crash of the broker, a site counts as connected only when the hub hears from it", async () => {
+  const broker = { isDown: false, hasSession: false, sites: ["s-1", "s-2"], published: [] as string[] };
   const server = createServer((socket) => {
-    const packets = parser().on("packet", ({ cmd, messageId = 0 }) => {
-      if (cmd === "connect") socket.write(generate({ cmd: "connack", returnCode: 0, sessionPresent: false }));
+    if (broker.isDown) return void socket.destroy();
+    const packets = parser().on("packet", (packet) => {
+      const { cmd, messageId = 0 } = packet;
+      if (cmd === "publish") broker.published.push(packet.topic);
+      if (cmd === "connect")
+        socket.write(generate({ cmd: "connack", returnCode: 0, sessionPresent: broker.hasSession }));
       if (cmd !== "subscribe") return;
-      const hello = { topic: "skerry/1/shops/s-1/up/hello", payload: "", qos: 0, dup: false, retain: false } as const;
       socket.write(generate({ cmd: "suback", messageId, granted: [1, 1] }));
-      socket.write(generate({ cmd: "publish", ...hello }));
-      socket.write(generate({ cmd: "publish", ...hello, topic: "skerry/1/shops/s-1/up/answer" }));
+      const message = { cmd: "publish", payload: "", qos: 0, dup: false, retain: false } as const;
+      for (const site of broker.sites) {
+        socket.write(generate({ ...message, topic: `skerry/1/shops/${site}/up/hello` }));
+        socket.write(generate({ ...message, topic: `skerry/1/shops/${site}/up/answer` }));
+      }
     });
     socket.on("error", () => {}).on("data", (data: Buffer) => packets.parse(data));
   }).listen(0, "127.0.0.1");
@@ -49,14 +56,21 @@ test("no site counts as connected while the hub has no connection to the broker"
     question: () => ({ topic: "skerry/1/shops/s-1/down/identify", frame: new Uint8Array() }),
     readAnswer: () => ({ proxy: null }),
   };
-  const parts = { fleet: "shops", sites: () => [], isOnline: () => true, random: () => 0.5, log: quiet };
-  const bus = externalBroker(
-    { ...parts, url, proofs, clock: new FakeClock(0) },
-    { onMessage: async () => {}, onViolation: () => {} },
-  );
+  const clock = new FakeClock(0);
+  const parts = { fleet: "shops", sites: () => ["s-1", "s-2"], isOnline: () => true, random: () => 0.5, log: quiet };
+  const bus = externalBroker({ ...parts, url, proofs, clock }, { onMessage: async () => {}, onViolation: () => {} });
   onTestFinished(() => (server.close(), bus.close()));
   const [socket] = (await once(server, "connection")) as [Socket];
-  await waitFor(() => expect([...bus.connections().keys()]).toEqual(["s-1"]));
+  await waitFor(() => expect([...bus.connections().keys()].toSorted()).toEqual(["s-1", "s-2"]));
+  broker.isDown = true;
   socket.destroy();
   await waitFor(() => expect(bus.connections().size).toBe(0));
+  clock.advance(30_000);
+  await waitFor(() => expect(bus.failure()).toContain(new URL(url).host));
+
+  Object.assign(broker, { isDown: false, hasSession: true, sites: ["s-1"], published: [] });
+  clock.advance(30_000);
+  await waitFor(() => expect([...bus.connections().keys()]).toEqual(["s-1"]));
+  await waitFor(() => expect(broker.published).toContain("skerry/1/shops/s-2/down/hello"));
+  expect(bus.failure()).toBeNull();
 });

@@ -106,7 +106,7 @@ test.each([
   [{ writeFailure: "the disk is full" }, "database", "the disk is full"],
   [{ isLeaseValid: false }, "database", "the database does not answer"],
 ] as const)("a hub with %o needs a person", (facts, code, reason) => {
-  const well = { pollFailure: null, writeFailure: null, isLeaseValid: true };
+  const well = { pollFailure: null, writeFailure: null, brokerFailure: null, isLeaseValid: true };
   expect(hubProblems(well)).toEqual([]);
   const snapshot = snapshotOf({ members: [siteOf("s-1")], problems: hubProblems({ ...well, ...facts }) });
   expect(attentionItems(fleetView(snapshot), [])).toMatchObject([{ title: expect.stringContaining(code), reason }]);

@@ -157,6 +157,7 @@ export class HubHost {
         observe: () => ({
           connected: broker.connections(),
           problems: hubProblems({
+            brokerFailure: null,
             pollFailure: counters.pollFailure,
             writeFailure: lead.writeFailure(),
             isLeaseValid: lead.isValid(),
