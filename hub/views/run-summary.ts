@@ -66,7 +66,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   ]);
   const next = joinSentences([
     nextStep(seen),
-    status.kind === "paused" && logsOfFailure(status.why, run, fleet),
+    status.kind === "paused" && adviceForFailure(status.why, run, fleet),
     lacksValues &&
       status.kind === "completed" &&
       `To bring them, run \`skerry rollout start ${run.rollout} --reason TEXT\``,
@@ -110,10 +110,14 @@ export function nextStep({ run: { rollout }, status, blockers = [] }: RunSnapsho
   }
 }
 
-function logsOfFailure(why: PauseReason, { target }: Run, { members, bundles }: FleetFacts): string | null {
-  const site = isFailure(why) && "failed" in why ? why.failed[0]?.site : undefined;
-  const member = site === undefined ? undefined : members.get(site);
-  if (member === undefined) return null;
+function adviceForFailure(why: PauseReason, { target, rollout }: Run, { members, bundles }: FleetFacts): string | null {
+  const failure = isFailure(why) && "failed" in why ? why.failed[0] : undefined;
+  const member = failure && members.get(failure.site);
+  if (failure === undefined || member === undefined) return null;
+  const { site, code } = failure;
+  // Without its image, the version has not started, so it has no logs.
+  if (code === "image")
+    return `Once the sites can pull the image, run \`skerry rollout retry ${rollout} --reason TEXT\``;
   const version = bundles.get(target.bundle)?.get(target.version);
   return version?.kind === "accepted" && forbidsLogs(version, member)
     ? `To see the logs, run \`skerry-agent status\` at ${site}`

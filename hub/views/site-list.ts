@@ -84,7 +84,7 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
         );
         const warning = getsOtherValues ? `then gets site record ${member.record}, which may have other values` : null;
         const reason =
-          reasonOf(bundle, view) ?? (view.cause?.code === "not-reverted" ? null : reverted(member, bundle));
+          reasonOf(bundle, view, member) ?? (view.cause?.code === "not-reverted" ? null : reverted(member, bundle));
         const reasons = [reason, warning, leftBehind(member, bundle)].filter((each) => each !== null);
         return { ...bundle, why: reasons.join("; ") || outdatedReason(member, bundle, readsLabels) };
       }),

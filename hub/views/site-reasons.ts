@@ -18,10 +18,11 @@ import type { Run } from "../rollout/run.ts";
 import { rolloutOf } from "../rollout/run-id.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
+import { siteExplanation } from "./failure-reasons.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
 
 /** Says why a bundle is not in the desired state at a site, or returns null if it is. */
-export type ReasonOf = (bundle: BundleView, site: SiteView) => string | null;
+export type ReasonOf = (bundle: BundleView, site: SiteView, member: FleetMember) => string | null;
 
 /**
  * Returns a function that finds the run responsible for a bundle at a site, and explains the site's
@@ -41,7 +42,7 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     // state.
     isRollback: run.phase.kind === "reverting" || run.phase.kind === "reverted",
   }));
-  return (reported, site) => {
+  return (reported, site, member) => {
     if (site.condition === "retired") return null;
     const { blocked } = reported;
     const bundle = { ...reported, waitingOn: blocked === undefined ? reported.waitingOn : describeBlocked(blocked) };
@@ -60,9 +61,13 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const codeText = progress?.code == null ? null : CODE_TEXT[progress.code];
     // The site's own message says more than an error code, provided that it is about this version.
     const ownMessage = blocked !== undefined || bundle.digest === digest ? bundle.waitingOn : null;
+    // After a refusal has paused the run, the site reports only that its assignment has ended.
+    const isRefused = blocked?.reason === "ended" && progress?.outcome === "failed";
+    const earlierRefusal = isRefused ? (siteExplanation(member, bundle.bundle, digest) ?? codeText) : null;
     const cause =
       progress?.why ??
       refusal?.words ??
+      earlierRefusal ??
       excluded.get(site.id) ??
       site.barred ??
       ownMessage ??

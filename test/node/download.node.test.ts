@@ -61,6 +61,10 @@ test("an image that the registry refuses is named, and nothing changes", async (
   const probe = await shop.probe("till");
   await fleet.release("app-pos", "1.3.0", workloads(image));
   await untilHubSays(/the registry refuses \S+poss:1.3.0.*not found/, "rollout", "status", "app-pos");
+  await untilHubSays(/pull the image, run `skerry rollout retry app-pos/, "rollout", "status", "app-pos");
+  // The reason must stay after the pause has ended the site's assignment.
+  await untilHubSays(/"reason": "ended"/, "site", "show", "s-1", "-o", "json");
+  expect(await fleet.skerry("site", "ls")).toMatch(/the registry refuses \S+poss:1.3.0/);
   await shop.untilBundle("app-pos", { version: "1.2.0", state: "committed", failed: [] });
   expect((await probe.stop()).answers).toEqual(["1.2.0"]);
 });

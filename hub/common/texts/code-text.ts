@@ -22,7 +22,7 @@ export const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
   future: "it was built later than the time at the site",
   digest: "a file differs from what was signed",
   privilege: "the delegation does not allow one of its objects",
-  image: "an image has no digest, or is not on the nodes",
+  image: "an image cannot be pulled, or has no digest",
   record: "the site record does not allow it",
   assignment: "the assignment is no longer valid",
   sender: "the sender is unknown, or not allowed",
