@@ -1,11 +1,6 @@
 /**
  * Builds the images of agent and hub for amd64 and arm64, with buildah. Writes one OCI archive for
  * each image and platform, and the SBOM of each image.
- *
- *   node release/images.ts --registry NAME [--to FOLDER] [--push] [--revision COMMIT]
- *                          [--local-agent] [-- BUILD-OPTION...]
- *
- * With `--local-agent`, it builds only the agent, and only for the platform of this machine.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -14,6 +9,10 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { VERSION } from "../shared/version.ts";
 
+const USAGE = `Usage: node release/images.ts --registry NAME [--to FOLDER] [--push] [--revision COMMIT]
+                              [--local-agent] [-- BUILD-OPTION...]
+
+With --local-agent, it builds only the agent, and only for the platform of this machine.`;
 const PROGRAMS = ["agent", "hub"];
 /** The platforms of the images, each with Debian's emulator for machines of another platform. */
 const EMULATORS = { amd64: "/usr/bin/qemu-x86_64-static", arm64: "/usr/bin/qemu-aarch64-static" };
@@ -22,6 +21,7 @@ const HERE = machine() === "x64" ? "amd64" : machine();
 const { values, positionals: buildOptions } = parseArgs({
   allowPositionals: true,
   options: {
+    help: { type: "boolean", short: "h" },
     registry: { type: "string" },
     to: { type: "string", default: "out" },
     push: { type: "boolean", default: false },
@@ -30,6 +30,10 @@ const { values, positionals: buildOptions } = parseArgs({
   },
 });
 const { registry, to, push, revision, "local-agent": isLocal } = values;
+if (values.help) {
+  say(USAGE);
+  process.exit(0);
+}
 if (registry === undefined) {
   process.stderr.write(
     "--registry is missing: the first part of the images' names, such as registry.example.com/shops\n",
@@ -43,6 +47,7 @@ for (const program of isLocal ? ["agent"] : PROGRAMS) {
   const image = `${registry}/skerry-${program}:${VERSION}`;
   const builds = platforms.map(([arch, emulator]) => {
     const tag = `${image}-${arch}`;
+    process.stderr.write(`building ${image} for linux/${arch}\n`);
     build(program, arch, tag);
     const result = tryOut(program, { arch, emulator, tag });
     const file = join(to, `skerry-${program}-${VERSION}-${arch}.tar`);

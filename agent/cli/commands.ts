@@ -11,6 +11,7 @@ import { holdCommand, releaseCommand } from "./hold.ts";
 import { installCommand } from "./install.ts";
 import { onceCommand, type TemporaryAgent } from "./once.ts";
 import { findKubeconfig } from "./open-cluster.ts";
+import { inAgentPod } from "./options.ts";
 import { planCommands } from "./plan.ts";
 import { rbacCommand } from "./rbac.ts";
 import { statusCommand } from "./status.ts";
@@ -23,7 +24,7 @@ export function commandsOf(
 ): ((program: Command) => Command)[] {
   const holdFilesOf = (file: string) => holdFiles(readConfig(file));
   const dataDirOf = (file: string) => readConfig(file).dataDir;
-  return [
+  const commands: ((program: Command) => Command)[] = [
     installCommand,
     doctorCommand,
     uninstallCommand,
@@ -43,6 +44,13 @@ export function commandsOf(
     (program) => rbacCommand(program, readConfig),
     copyCommand,
   ];
+  return commands.map((addTo) => (program) => withPodAdvice(addTo(program)));
+}
+
+/** People type these commands on a node, but the configuration file is usually in the Pod. */
+function withPodAdvice(command: Command): Command {
+  if (!command.options.some(({ long, mandatory }) => long === "--config" && mandatory)) return command;
+  return command.showHelpAfterError(`If the agent runs in the cluster, use:\n  ${inAgentPod(command.name())}`);
 }
 
 const printProblem = (fields: object, message: string) => {

@@ -37,7 +37,7 @@ import type { Kube } from "../kube/kube.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { rbacFor, rbacToFollow } from "../rights/rbac-rules.ts";
 import { openCluster } from "./open-cluster.ts";
-import { parseDuration } from "./options.ts";
+import { inAgentPod, parseDuration } from "./options.ts";
 
 interface Options extends SourceOptions {
   image?: string;
@@ -51,7 +51,6 @@ interface Options extends SourceOptions {
   k3s?: string;
 }
 
-const STATUS = "kubectl -n skerry-system exec svc/skerry-agent -- skerry-agent status --config /etc/skerry/agent.yaml";
 const FOLLOWS =
   "The agent grants itself the rights that a signed root asks for. That makes it as powerful as cluster-admin; `--rights fixed` prevents it.";
 
@@ -225,7 +224,7 @@ function nextSteps(site: string | null, { hub, batch, site: wanted }: InstallSou
 Next, the operator runs: ${accept}
 If this machine replaces another one: skerry site replace ${wanted ?? "SITE"}${batch === null ? ' --words "..."' : ""}
 What the agent waits for${batch === null ? ", and its eight words" : ""}:
-  ${STATUS}`;
+  ${inAgentPod("status")}`;
 }
 
 function writeK3sFile(file: string, image: string, { join, rights, images }: Options): void {

@@ -77,8 +77,10 @@ async function readRoot(hub: string, digest: string, proxy: ProxyEnv): Promise<T
 
 async function withoutJoinFile({ hub, fleet, root, site }: SourceOptions, proxy: ProxyEnv): Promise<InstallSource> {
   if (hub === undefined || fleet === undefined || root === undefined || site === undefined) {
-    throw new AppError("usage", "the installer does not know the fleet", {
-      fix: "give --join FILE, or all of --hub URL --fleet NAME --root DIGEST --site ID (see `skerry root show`)",
+    const options = { "--hub URL": hub, "--fleet NAME": fleet, "--root DIGEST": root, "--site ID": site };
+    const missing = Object.entries(options).flatMap(([option, value]) => (value === undefined ? option : []));
+    throw new AppError("usage", "the installer does not know enough about the fleet", {
+      fix: `give --join FILE, or add ${missing.join(" ")} (see \`skerry root show\`)`,
     });
   }
   validate(dnsLabel, fleet, "--fleet");

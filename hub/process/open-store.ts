@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { AppError } from "../../shared/errors.ts";
+import { AppError, messageOf } from "../../shared/errors.ts";
 import { followFile } from "../../shared/files/follow-files.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { type Journal, type Log, noJournal } from "../../shared/ports.ts";
@@ -24,7 +24,7 @@ type StoreConfig = Pick<HubConfig, "dataDir" | "store">;
  * `log`. Commands do not, because they take no lease and do not watch for lost changes.
  */
 export async function openHubStore(config: StoreConfig, journal: Journal, log?: Log): Promise<Store> {
-  mkdirSync(config.dataDir, { recursive: true });
+  createDataDir(config);
   if (config.store === undefined) return sqliteStore({ file: databaseFile(config), journal });
   const witness = log && new PostgresWitness(join(config.dataDir, "postgres-position.json"), log);
   return postgresStore(readPostgresAccess(config.store), { journal, witness });
@@ -32,8 +32,20 @@ export async function openHubStore(config: StoreConfig, journal: Journal, log?: 
 
 /** Does the work of `skerry-hub migrate`. */
 export async function moveHubStore(from: StoreConfig, to: StoreConfig): Promise<Readonly<Record<string, number>>> {
-  if (to.store === undefined) mkdirSync(to.dataDir, { recursive: true });
+  if (to.store === undefined) createDataDir(to);
   return moveStore(placeOf(from), placeOf(to), noJournal);
+}
+
+function createDataDir({ dataDir }: StoreConfig): void {
+  try {
+    mkdirSync(dataDir, { recursive: true });
+  } catch (cause) {
+    throw new AppError("config", `the data folder cannot be created: ${messageOf(cause)}`, {
+      where: dataDir,
+      fix: "set `dataDir` to a folder that the hub's user can write to",
+      cause,
+    });
+  }
 }
 
 /** The PostgreSQL operations for `skerry-hub backup` and `skerry-hub restore`. */

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { AppError } from "../errors.ts";
+import { AppError, messageOf } from "../errors.ts";
 import { decodeText } from "./decode-text.ts";
 
 /**
@@ -11,7 +11,13 @@ export function readTextFile(file: string, message: string, fix?: string): strin
   try {
     bytes = readFileSync(file);
   } catch (cause) {
-    throw new AppError("config", message, { where: file, cause, fix });
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === "ENOENT") throw new AppError("config", message, { where: file, cause, fix });
+    throw new AppError("config", `${message}: ${messageOf(cause)}`, {
+      where: file,
+      cause,
+      fix: code === "EACCES" ? "let the user who runs this program read the file and its folder" : fix,
+    });
   }
   return decodeText(bytes, file);
 }

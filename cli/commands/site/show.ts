@@ -48,8 +48,10 @@ export function siteShowCommand(context: CliContext): Command {
     if (wantsData(options.output)) return context.printData({ ...site, objects, events: last });
     context.printDetails([...siteRows(site), ...machineRows(site), ...site.bundles.flatMap(bundleRows)]);
     if (objects !== null) {
-      context.print("", objects.missing === null ? "objects:" : `no list of objects: ${objects.missing}`);
-      context.printDetails(objectRows(objects));
+      const rows = objectRows(objects);
+      const heading = rows.length === 0 ? "no objects" : "objects:";
+      context.print("", objects.missing === null ? heading : `no list of objects: ${objects.missing}`);
+      context.printDetails(rows);
     }
     context.print("", last.length === 0 ? "no events" : "last events:");
     context.printDetails(last.map((event) => eventRow({ ...event, site: "" } satisfies EventView)));

@@ -29,9 +29,9 @@ export function siteFactRows(facts: FactsView): [title: string, text: string][] 
   return Object.entries({
     "more nodes": moreNodes?.toString(),
     "not shown": forbidden && `the agent may not read the ${forbidden}: run \`skerry-agent install\` at the site again`,
-    "agent runs": agent && `on node ${agent.node}, and ${agent.canMove ? "can move to another" : STAYS}`,
+    "agent runs": agent && `on node ${agent.node}, and ${agent.canMove ? "failover is set up" : STAYS}`,
     "agent's disk": diskFree === undefined ? undefined : describeDisk(diskFree),
-    certificates: certificateEnds && `the first one ends at ${certificateEnds}`,
+    certificates: certificateEnds && `the first Kubernetes certificate expires at ${certificateEnds}`,
     clock: clockText(clockErrorSeconds),
     root: `${root}`,
   }).flatMap(([title, text]): [string, string][] => (text === undefined ? [] : [[title, text]]));

@@ -26,7 +26,7 @@ function hubOf() {
     return { status, out: stdout.toString(), err: stderr.toString() };
   };
   const store = () => sqliteStore({ file: join(dirname(config), "data/hub.db"), journal: noJournal });
-  return { run, store };
+  return { run, store, config };
 }
 
 test("a token ends after --for, and its last use is listed", async () => {
@@ -108,6 +108,12 @@ test("token ls prints each format, and never the hash", () => {
   expect(parseYaml(run("ls", "-o", "yaml").out, { version: "1.1" })).toEqual(tokens);
   expect(parseCsv(run("ls", "-o", "csv").out, { columns: true })).toMatchObject([texts]);
   expect(run("ls", "-o", "wide").out).toMatch(/^no {2}viewer /);
+});
+
+test("a data folder that cannot be created is named, with what to do", () => {
+  const { run, config } = hubOf();
+  writeFileSync(join(dirname(config), "data"), "");
+  expect(run("ls")).toMatchObject({ status: 1, err: expect.stringMatching(/config: the data folder .*set `dataDir`/) });
 });
 
 test.each([

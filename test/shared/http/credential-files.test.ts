@@ -26,3 +26,7 @@ it("names a file that cannot be read", () => {
     where: "/nowhere/token",
   });
 });
+
+it("gives the system's reason if the file exists", () => {
+  expect(() => readCredentials({ tokenFile: import.meta.dirname })).toThrow("illegal operation on a directory");
+});
