@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { inAgentPod } from "../../shared/kubernetes/agent-deployment.ts";
 import type { Log } from "../../shared/ports.ts";
 import { directorySource } from "../../shared/source/directory.ts";
 import { adoptCommand } from "../adopt/command.ts";
@@ -11,7 +12,6 @@ import { holdCommand, releaseCommand } from "./hold.ts";
 import { installCommand } from "./install.ts";
 import { onceCommand, type TemporaryAgent } from "./once.ts";
 import { findKubeconfig } from "./open-cluster.ts";
-import { inAgentPod } from "./options.ts";
 import { planCommands } from "./plan.ts";
 import { rbacCommand } from "./rbac.ts";
 import { statusCommand } from "./status.ts";

@@ -5,6 +5,7 @@ import { dump } from "js-yaml";
 import { AGENT_RIGHTS, type AgentRights } from "../../shared/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
+import { inAgentPod } from "../../shared/kubernetes/agent-deployment.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { VERSION } from "../../shared/version.ts";
@@ -37,7 +38,7 @@ import type { Kube } from "../kube/kube.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { rbacFor, rbacToFollow } from "../rights/rbac-rules.ts";
 import { openCluster } from "./open-cluster.ts";
-import { inAgentPod, parseDuration } from "./options.ts";
+import { parseDuration } from "./options.ts";
 
 interface Options extends SourceOptions {
   image?: string;

@@ -11,8 +11,3 @@ export function parseDuration(text: string): number {
   if (ms > 0) return ms;
   throw new InvalidArgumentError("Use a duration such as 90s, 15m, 2h or 1d12h.");
 }
-
-/** Returns the command line that runs one of the agent's commands in its Pod. */
-export function inAgentPod(command: string): string {
-  return `kubectl -n skerry-system exec svc/skerry-agent -- skerry-agent ${command} --config /etc/skerry/agent.yaml`;
-}

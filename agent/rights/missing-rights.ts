@@ -1,3 +1,4 @@
+import { inAgentPod } from "../../shared/kubernetes/agent-deployment.ts";
 import { type JsonObject, type KubeObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Right, Rights } from "../kube/kube.ts";
 
@@ -5,8 +6,7 @@ import type { Right, Rights } from "../kube/kube.ts";
  * A person must run this command, because Kubernetes lets the agent grant only permissions that it
  * already has.
  */
-export const GRANT_COMMAND =
-  "kubectl -n skerry-system exec svc/skerry-agent -- skerry-agent rbac --config /etc/skerry/agent.yaml | kubectl apply -f -";
+export const GRANT_COMMAND = `${inAgentPod("rbac")} | kubectl apply -f -`;
 
 /**
  * Describes the permissions in these Roles and ClusterRoles that the agent lacks. It is enough to

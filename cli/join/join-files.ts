@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { stringify } from "yaml";
 import { type JoinFile, joinFile } from "../../shared/documents/join-file.ts";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { yamlText } from "../build/yaml-text.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readText, readTextOrEmpty, writeWhole } from "../sign/signed-files.ts";
 import { readFleetLabels, readSiteRecord } from "../sign/write-site-records.ts";
@@ -140,8 +140,7 @@ async function existingFiles(repository: string, name: string): Promise<Pick<Joi
 
 function formatJoinFile(file: JoinFile): string {
   const { fleet, until } = file;
-  const text = stringify(file, { compat: "yaml-1.1", lineWidth: 0 });
-  return `# For new sites of the fleet ${fleet}, until ${until}. Keep this file secret.\n${text}`;
+  return `# For new sites of the fleet ${fleet}, until ${until}. Keep this file secret.\n${yamlText(file)}`;
 }
 
 function listPath(name: string): string {

@@ -156,3 +156,8 @@ export function agentDeployment({ name, image }: { name: string; image: string }
     },
   } satisfies AsJson<V1Deployment>;
 }
+
+/** Returns the command line that runs one of the agent's commands in its Pod. */
+export function inAgentPod(command: string): string {
+  return `kubectl -n skerry-system exec svc/skerry-agent -- skerry-agent ${command} --config /etc/skerry/agent.yaml`;
+}

@@ -244,7 +244,7 @@ sections:
   store: A database on a server. How to set it up, [hub.md](../hub/hub.md#postgresql).
   http: The web UI and the API. The token and the secret also count at `tls.https`.
   login: How people sign in, and what they may do. How it works, [people.md](../hub/people.md).
-  broker: >-
+  broker: |-
     An MQTT broker or cluster outside of the hub, in place of `mqtt` or next to it. Without `mqtt`,
     the built-in broker is off, also on the TLS port. To set it up, see
     [mqtt-cluster.md](../hub/mqtt-cluster.md).

@@ -90,9 +90,9 @@ test.each(["github", "gitlab"] as const)("the pipeline for %s releases private c
     return runJob(fleet, name, lines, { ...env, SKERRY_HUB: hub.url });
   };
   await fleet.ok("release", "pos", ...ADA);
-  const todo = (await fleet.ok("init", "--pipeline", kind)).join();
-  expect(todo).not.toMatch(/Start the hub|--new-hub/);
-  expect(Object.keys(set).filter((name) => !todo.includes(name))).toEqual([]);
+  const instructions = (await fleet.ok("init", "--pipeline", kind)).join();
+  expect(instructions).not.toMatch(/Start the hub|--new-hub/);
+  expect(Object.keys(set).filter((name) => !instructions.includes(name))).toEqual([]);
   const source = BUNDLE_YAML.replace(/manifests: [\w./]+/, `manifests: { git: "${app.url}", branch: main }`);
   await fleet.write("bundles/pos/bundle.yaml", `${source}imageMirror: { platforms: [linux/amd64] }\n`);
   const till = TILL_YAML.replace("replicas: 2", "replicas: 3").replace(/image: .*/, `image: ${registry.host}/till:2`);
