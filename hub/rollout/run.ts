@@ -41,6 +41,11 @@ export interface Run {
    * started the run only to bring newer site records.
    */
   repeats?: "records" | "sites";
+  /**
+   * Is set if the run brings each site its newest site record with the version that the site runs.
+   * `target` is then only the stable version, for people to read.
+   */
+  keepsVersions?: true;
   /** Lists the ids of the stops that a person has lifted by asking for the run's version again. */
   lifts?: readonly string[];
 

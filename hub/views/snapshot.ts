@@ -22,6 +22,7 @@ import type { Blocker } from "../rollout/blockers.ts";
 import type { RollbackPreview } from "../rollout/revert.ts";
 import type { Run } from "../rollout/run.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import type { Standing } from "../rollout/standing.ts";
 import type { AvailableVerbs } from "../rollout/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../store/store.ts";
 import type { HubProblem } from "./hub-problems.ts";
@@ -42,6 +43,8 @@ export interface Snapshot {
   /** Holds summaries of all older runs. */
   archive: readonly ArchivedRun[];
   rollouts: readonly SeenRollout[];
+  /** There is one standing for each rollout that has a run, once the hub has made a decision. */
+  standings?: readonly Standing[];
   /** Holds the published versions by bundle and name. It is empty until the repository is read. */
   bundles: RepositoryState["bundles"];
   /** This is null until the fleet repository has been read. */
