@@ -18,6 +18,8 @@ export interface RunCommand {
   aliases?: readonly string[];
   /** Of `skip`. */
   site?: string | undefined;
+  /** With `start`, the run brings new site records only, and each site keeps its version. */
+  recordsOnly?: true | undefined;
   /** The person has no role without limits for this verb. */
   isLimited?: boolean;
   origin?: Origin;

@@ -45,6 +45,11 @@ export const verbRequest = z.strictObject({
   wave: z.optional(dnsLabel),
   /** Names the site for `skip`. */
   site: z.optional(siteId),
+  /**
+   * Makes `start` roll out new site records only, so each site keeps its version. Hubs before 0.6.0
+   * refuse this field.
+   */
+  recordsOnly: z.optional(z.literal(true)),
 });
 
 /**

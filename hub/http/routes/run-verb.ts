@@ -33,6 +33,9 @@ export async function handleRunVerb(context: Context, { log }: Pick<ApiOptions, 
   if (verb === "skip" && request.site === undefined && isVerbAllowed(verb, found.run.phase.kind)) {
     return problemResponse("bad-request", "skip is for one site", { fix: 'name it: {"site": "s-1", ...}' });
   }
+  if (verb !== "start" && request.recordsOnly) {
+    return problemResponse("bad-request", `recordsOnly is for start, not for ${verb}`, { fix: "leave it out" });
+  }
   try {
     const approver = verb === "approve" && caller.kind === "person" && { aliases: caller.aliases };
     const run = await hub.act({ run: id, verb, ...request, who, ...approver, origin: originOf(context) });
