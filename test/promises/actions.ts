@@ -8,9 +8,10 @@ import {
   SUSPENDED_MS,
   WINDOW,
 } from "./oracle/facts.ts";
-import { statusLine } from "./oracle/texts.ts";
+import { isAllowed, statusLine } from "./oracle/texts.ts";
 import type { People } from "./people.ts";
-import { SPARE, sitesReturn } from "./scenes.ts";
+import { REGION_ACTIONS } from "./region-actions.ts";
+import { type Scene, SPARE, sitesReturn } from "./scenes.ts";
 
 export interface Action {
   /** Left out: always. */
@@ -37,7 +38,7 @@ const sentBack = ({ world }: People): Set<string> =>
 
 function verb(name: RunVerb, rollout = "pos"): Action {
   return {
-    isPossible: (_, { rollouts }) => new RegExp(`allowed verbs: .*${name}`).test(rollouts[rollout] ?? ""),
+    isPossible: (_, shown) => isAllowed(shown, rollout, name),
     play: (people) => people.rollout(name, rollout),
   };
 }
@@ -260,6 +261,7 @@ const TABLE = {
   "sites open": feature((people) => people.newRecords(CLOSING, { isClosed: false })),
   "secret set": feature((people) => people.setSecret(false)),
   "secret set with no return": feature((people) => people.setSecret(true)),
+  "start records": feature((people) => people.startRecords(), verb("start").isPossible),
   "hold frail": feature((people) => people.site("hold", "frail")),
   "release holds": feature(
     (people) => people.releaseHolds(),
@@ -281,5 +283,21 @@ const TABLE = {
   ),
 } satisfies Record<string, Action>;
 
-export type ActionName = keyof typeof TABLE;
-export const ACTIONS: Readonly<Record<ActionName, Action>> = TABLE;
+export type ActionName = keyof typeof TABLE | keyof typeof REGION_ACTIONS;
+export const ACTIONS: Readonly<Record<ActionName, Action>> = { ...TABLE, ...REGION_ACTIONS };
+
+/** The actions of the scene `regions`, and how often a random sequence chooses each of them. */
+export const WEIGHTS_IN_REGIONS: Readonly<Partial<Record<ActionName, number>>> = {
+  ...Object.fromEntries(Object.entries(REGION_ACTIONS).map(([name, { weight }]) => [name, weight])),
+  "fleet pause": 4,
+  "fleet resume": 10,
+  "secret set": 5,
+  "secret set with no return": 1,
+  "retry sent back": 2,
+  "release holds": 4,
+  "hub restarts": 3,
+};
+
+export function actionsOf(scene: Scene): ActionName[] {
+  return Object.keys(scene === "regions" ? WEIGHTS_IN_REGIONS : TABLE) as ActionName[];
+}

@@ -1,15 +1,5 @@
-/** Sequences with the result that people expect, written down without the oracle. */
-export interface Case {
-  name: string;
-  sequence: string;
-  /**
-   * By site: how the history of its cluster ends when the fleet is at rest. `others`: of all sites
-   * that are not named. `v3+1` has values, and `v3@2` the second site record.
-   */
-  ends: Readonly<Record<string, string> & { others: string }>;
-  /** In what the commands print then. */
-  shows?: RegExp;
-}
+import type { Case } from "./case.ts";
+import { REGION_CASES } from "./region-cases.ts";
 
 export const CASES: readonly Case[] = [
   {
@@ -357,4 +347,5 @@ export const CASES: readonly Case[] = [
     sequence: "completed, pause: sites return, secret set, new hub, fleet resume, wait, wait, revert",
     ends: { others: "v3 > v3@2 > v3" },
   },
+  ...REGION_CASES,
 ];

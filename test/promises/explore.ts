@@ -1,9 +1,10 @@
 import { hash } from "node:crypto";
 import { Random } from "../sim/random.ts";
-import { ACTIONS, type ActionName } from "./actions.ts";
+import { ACTIONS, type ActionName, WEIGHTS_IN_REGIONS } from "./actions.ts";
 import { FEATURES } from "./pairs.ts";
 import { type Played, play, type Sequence } from "./play.ts";
 import { RELEASED_SCENES, SCENES, type Scene } from "./scenes.ts";
+import { withVariants } from "./variants.ts";
 
 export type Result = { sequence: Sequence; played: Played; isMerged: boolean };
 
@@ -67,7 +68,7 @@ export async function* playEach(sequences: Iterable<Sequence>): AsyncGenerator<R
 export async function* seededSequences(first: number, count: number, length: number): AsyncGenerator<Result> {
   for (let seed = first; seed < first + count; seed += 1) {
     const random = new Random(seed);
-    const scene = random.pick(Object.keys(SCENES) as Scene[]);
+    const scene = random.pick((Object.keys(SCENES) as Scene[]).filter((each) => each !== "regions"));
     const policy = random.pick(["pause", "revertAll"] as const);
     const actions: ActionName[] = [];
     // A scene without a release begins with two features, and with a release that has them.
@@ -81,6 +82,36 @@ export async function* seededSequences(first: number, count: number, length: num
     };
     const played = await play({ scene, policy, actions: [] }, { next });
     yield { sequence: { scene, policy, actions }, played, isMerged: false };
+  }
+}
+
+/** Chance alone would seldom give two regions a common past, or let a shop miss a whole release. */
+const OPENINGS_IN_REGIONS: readonly (readonly ActionName[])[] = [
+  [],
+  ["both raise a value", "wait", "north goes back"],
+  ["north releases", "south follows", "wait", "both raise a value"],
+  ["n3 leaves", "s3 leaves", "north releases", "south follows", "wait"],
+  ["s3 leaves", "south releases", "wait", "south releases", "south reverts", "secret set"],
+  ["north releases", "south releases a hotfix", "wait"],
+];
+
+/** Random sequences of the scene `regions`. A wait follows every second action, so that runs complete. */
+export async function* sequencesInMotion(first: number, count: number, length: number): AsyncGenerator<Result> {
+  for (let seed = first; seed < first + count; seed += 1) {
+    const random = new Random(seed);
+    const policy = random.pick(["pause", "revertAll"] as const);
+    const start: Sequence = { scene: "regions", policy, actions: random.pick(OPENINGS_IN_REGIONS) };
+    const actions: ActionName[] = [];
+    const next = (possible: readonly ActionName[]) => {
+      if (actions.filter((each) => each !== "wait").length === length) return null;
+      const lots = possible.flatMap((each) => Array.from({ length: WEIGHTS_IN_REGIONS[each] ?? 0 }, () => each));
+      const name = (actions.at(-1) ?? "wait") !== "wait" && random.chance(0.5) ? "wait" : random.pick(lots);
+      actions.push(name);
+      return name;
+    };
+    const played = await play(start, { next, ignoresBreaches: true });
+    const sequence = { ...start, actions: [...start.actions, ...actions] };
+    yield { sequence, played: await withVariants(sequence, played), isMerged: false };
   }
 }
 

@@ -6,11 +6,13 @@ import { leaveOutSignatures } from "../sim/unsigned-frames.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { CASES } from "./cases.ts";
 import { describe, describeClusters, describeHistory } from "./describe.ts";
-import { everySequence, playEach, type Result, seededSequences } from "./explore.ts";
+import { everySequence, playEach, type Result, seededSequences, sequencesInMotion } from "./explore.ts";
+import { PROPERTIES } from "./oracle/properties.ts";
 import { pairsOfFeatures } from "./pairs.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
 import { formatSequence, type Played, parseSequence, play } from "./play.ts";
 import { RELEASED_SCENES } from "./scenes.ts";
+import { playWithVariants } from "./variants.ts";
 
 /** Further sequences that are listed for each kind of failure. */
 const LISTED = 4;
@@ -33,7 +35,8 @@ export async function main(args: string[]): Promise<void> {
       part: { type: "string", default: "1/1" },
       seeds: { type: "string" },
       seed: { type: "string", default: "1" },
-      length: { type: "string", default: "6" },
+      motion: { type: "string" },
+      length: { type: "string" },
       play: { type: "string" },
     },
   });
@@ -44,7 +47,15 @@ export async function main(args: string[]): Promise<void> {
   if (values.cases) return playCases();
   if (values.compare !== undefined) return compareEnds(values.compare);
   if (values.seeds !== undefined)
-    return report([seededSequences(Number(values.seed), Number(values.seeds), Number(values.length))], values.ends);
+    return report(
+      [seededSequences(Number(values.seed), Number(values.seeds), Number(values.length ?? 6))],
+      values.ends,
+    );
+  if (values.motion !== undefined)
+    return report(
+      [sequencesInMotion(Number(values.seed), Number(values.motion), Number(values.length ?? 10))],
+      values.ends,
+    );
   const [part = 1, parts = 1] = values.part.split("/").map(Number);
   if (values.pairs)
     return report(
@@ -75,7 +86,7 @@ function rememberWindows(): void {
 }
 
 async function playOne(text: string): Promise<void> {
-  const { trace, facts, breaches } = await play(parseSequence(text), { isTraced: true });
+  const { trace, facts, breaches } = await playWithVariants(parseSequence(text), { isTraced: true });
   const lines =
     facts?.deeds.flatMap((deed) => (deed.did === "watch" ? { at: deed.at, text: `shown: ${deed.line}` } : [])) ?? [];
   for (const { at, text } of [...trace, ...lines].toSorted((a, b) => a.at - b.at))
@@ -120,6 +131,10 @@ async function report(sources: readonly AsyncIterable<Result>[], endsFile: strin
       print(`  also "${formatSequence(sequence)}": ${detail.split("\n")[0]}`);
     print("");
   }
+  for (const property of PROPERTIES) {
+    const broken = failures.filter(({ played }) => played.breaches.some(({ kind }) => kind.startsWith(property)));
+    if (broken.length > 0) print(`sequences that break the property "${property}": ${broken.length}`);
+  }
   const { user, system } = process.cpuUsage();
   print(
     `kinds of failures: ${kinds.size}; merged with an equal state: ${merged}; ${((user + system) / 1e6).toFixed(0)} s of one core`,
@@ -158,7 +173,7 @@ async function compareEnds(file: string): Promise<void> {
 async function playCases(): Promise<void> {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   for (const { name, sequence, ends, shows } of CASES) {
-    const { breaches, facts, atRest } = await play(parseSequence(sequence));
+    const { breaches, facts, atRest } = await playWithVariants(parseSequence(sequence));
     const faults = breaches.map(({ kind, detail }) => `promise ${kind}: ${detail}`);
     for (const [site, history] of atRest?.clusters.get("pos") ?? []) {
       const end = ends[site] ?? ends.others;
@@ -177,9 +192,9 @@ async function playCases(): Promise<void> {
 async function playPlanted(): Promise<void> {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   for (const { name, promise, sequence, functions } of PLANTED_BUGS) {
-    const [without] = (await play(parseSequence(sequence))).breaches;
+    const [without] = (await playWithVariants(parseSequence(sequence))).breaches;
     for (const [key, by] of Object.entries(functions)) replace(key, by as never);
-    const { breaches } = await play(parseSequence(sequence));
+    const { breaches } = await playWithVariants(parseSequence(sequence));
     restoreAll();
     const found = breaches.find(({ kind }) => kind.startsWith(`${promise}:`));
     const instead = breaches[0] === undefined ? "" : `; instead: promise ${breaches[0].kind}: ${breaches[0].detail}`;

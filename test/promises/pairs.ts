@@ -47,6 +47,7 @@ export const FEATURES: readonly Feature[] = [
   { begins: ["sites close"] },
   { begins: ["secret set"] },
   { begins: ["secret set with no return"] },
+  { begins: ["revert", "secret set"], ends: ["start records"] },
   { begins: ["slow loses its disk"] },
   { begins: ["restore"], ends: ["fleet resume"] },
   { begins: ["new hub"], ends: ["fleet resume"] },

@@ -22,11 +22,14 @@ export class People {
   /** By rollout: its contents in Git, oldest first. Null: it was deleted. */
   private readonly files = new Map<string, (RolloutFile | null)[]>();
   private readonly policy: Policy;
+  /** The hub gets no commit and no command for this rollout, but they take their time. */
+  private readonly absent: string | undefined;
   private requests = 0;
   /** The last command, if the hub has accepted it, and people have done nothing since. */
   private last: { did: Deed["did"]; send(): Promise<unknown> } | null = null;
 
-  constructor(world: World, policy: Policy) {
+  constructor(world: World, policy: Policy, absent?: string) {
+    this.absent = absent;
     this.world = world;
     this.policy = policy;
   }
@@ -43,15 +46,15 @@ export class People {
   }
 
   /** The next commits have this change, too. */
-  amend(change: Partial<RolloutFile>): void {
+  amend(change: Partial<RolloutFile>, rollout = "pos"): void {
     this.files.set(
-      "pos",
-      this.history().map((file) => file && { ...file, ...change }),
+      rollout,
+      this.history(rollout).map((file) => file && { ...file, ...change }),
     );
   }
 
-  edit(change: Partial<RolloutFile>): Promise<void> {
-    return this.push({ pos: { ...this.file(), ...change } });
+  edit(change: Partial<RolloutFile>, rollout = "pos"): Promise<void> {
+    return this.push({ [rollout]: { ...this.file(rollout), ...change } });
   }
 
   /** If the file waits for staging, the same commit names the version there, too. */
@@ -75,7 +78,7 @@ export class People {
     this.last = null;
     for (const [rollout, file] of Object.entries(files)) {
       this.files.set(rollout, [...this.history(rollout), file]);
-      world.repository.commit(rollout, file && rolloutText(file, this.policy), "ada");
+      if (rollout !== this.absent) world.repository.commit(rollout, file && rolloutText(file, this.policy), "ada");
     }
     world.hub.pollRepository();
     // The hub waits a second for more pushes.
@@ -83,6 +86,7 @@ export class People {
     for (const deed of others) world.note(deed);
     const commits: Commit[] = [];
     for (const [rollout, file] of Object.entries(files)) {
+      if (rollout === this.absent) continue;
       if (file === null) world.note({ did: "delete", rollout });
       else commits.push(world.note({ did: "commit", rollout, file, refusal: null }));
     }
@@ -101,6 +105,11 @@ export class People {
       })),
     );
     return this.push({}, deeds);
+  }
+
+  move(site: string, region: string): Promise<void> {
+    const record = this.signNext(site, ({ labels }) => ({ labels: { ...labels, region } }));
+    return this.push({}, [record, { did: "label", site, region }]);
   }
 
   /** As `skerry secret set`, for all sites. */
@@ -123,7 +132,7 @@ export class People {
 
   rollout(verb: RunVerb, rollout = "pos", { isLimited = false } = {}): Promise<void> {
     const { world } = this;
-    const run = lastRuns(world.hub.read()).find((each) => each.rollout === rollout)?.id ?? rollout;
+    const run = this.lastRun(rollout);
     const leftOut = verb === "revert" ? world.hub.previewRollback(run)?.left.map(({ site }) => site) : undefined;
     // Whoever has started a run cannot approve it.
     const request = {
@@ -134,6 +143,17 @@ export class People {
       ...(verb === "approve" && { wave: "first", who: "bob" }),
     };
     return this.command({ did: verb, rollout, isLimited, ...(leftOut && { leftOut }) }, () => world.hub.act(request));
+  }
+
+  /** As `skerry rollout start --records-only`. */
+  startRecords(rollout = "pos"): Promise<void> {
+    const request = { run: this.lastRun(rollout), verb: "start", recordsOnly: true, ...this.signature() } as const;
+    return this.command({ did: "start records", rollout }, () => this.world.hub.act(request));
+  }
+
+  skip(site: string, rollout: string): Promise<void> {
+    const request = { run: this.lastRun(rollout), verb: "skip", site, ...this.signature() } as const;
+    return this.command({ did: "skip", rollout, site }, () => this.world.hub.act(request));
   }
 
   fleet(verb: FleetVerb): Promise<void> {
@@ -204,6 +224,10 @@ export class People {
       deed.did === "site hold" && !isReleasedAfter(deed.site, index) ? deed.site : [],
     );
     return [...new Set(sites)];
+  }
+
+  private lastRun(rollout: string): string {
+    return lastRuns(this.world.hub.read()).find((each) => each.rollout === rollout)?.id ?? rollout;
   }
 
   private signNext(site: string, change: (record: SiteRecord) => Partial<SiteRecord>): Deed {

@@ -1,7 +1,8 @@
-import { ACTIONS, type ActionName } from "./actions.ts";
+import { ACTIONS, type ActionName, actionsOf } from "./actions.ts";
 import type { Breach, Facts } from "./oracle/facts.ts";
 import { judge, withoutTimes } from "./oracle/oracle.ts";
 import { People } from "./people.ts";
+import { REGIONS, shopsReturn } from "./regions.ts";
 import type { Policy } from "./rollout-text.ts";
 import { begin, SCENES, type Scene, sitesReturn } from "./scenes.ts";
 import { World } from "./world.ts";
@@ -27,7 +28,9 @@ export interface Played {
   trace: World["trace"]["lines"];
 }
 
-interface PlayOptions {
+export interface PlayOptions {
+  /** The sequence is played as if this rollout did not exist. */
+  without?: string;
   isTraced?: boolean;
   skipsRecovery?: boolean;
   /** The fleet comes to rest, also after a broken promise. */
@@ -49,7 +52,7 @@ const LONG_REST_MS = 28 * 60_000;
  */
 export async function play({ scene, policy, actions }: Sequence, options: PlayOptions = {}): Promise<Played> {
   const world = new World(options.isTraced === true);
-  const people = new People(world, policy);
+  const people = new People(world, policy, options.without);
   const played: Played = {
     breaches: [],
     facts: null,
@@ -64,41 +67,45 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
     return ACTIONS[name].play(people);
   };
   const rest = () => {
-    const isSlow = people.history().some((file) => file?.hasWindow || file?.pace);
+    const isSlow = ["pos", ...REGIONS]
+      .flatMap((rollout) => people.history(rollout))
+      .some((file) => file?.hasWindow || file?.pace);
     return world.pass(isSlow ? LONG_REST_MS : REST_MS);
   };
   const look = async (isAtRest: boolean) => {
     const facts = await world.facts(isAtRest);
     const verdict = judge(facts);
-    Object.assign(played, { facts, breaches: verdict.breaches });
+    // What was shown wrongly at an earlier look is not in the new verdict.
+    const earlier = played.breaches.filter(({ kind }) => !verdict.breaches.some((each) => each.kind === kind));
+    Object.assign(played, { facts, breaches: [...earlier, ...verdict.breaches] });
     if (facts.deeds.some((deed) => deed.did === "watch" && /(paused|revert).* failed/.test(deed.line)))
       played.stoppedIn ??= isAtRest ? "end" : "actions";
-    const names = Object.keys(ACTIONS) as ActionName[];
     return {
       facts,
       verdict,
-      possible: names.filter((name) => ACTIONS[name].isPossible?.(people, facts.shown) ?? true),
+      possible: actionsOf(scene).filter((name) => ACTIONS[name].isPossible?.(people, facts.shown) ?? true),
     };
   };
   try {
     await begin(people, scene);
     for (const name of actions) await act(name);
     let seen = await look(false);
-    for (let name; played.breaches.length === 0 && (name = options.next?.(seen.possible)); seen = await look(false))
-      await act(name);
+    const goesOn = () => played.breaches.length === 0 || options.ignoresBreaches;
+    for (let name; goesOn() && (name = options.next?.(seen.possible)); seen = await look(false)) await act(name);
     played.possible = seen.possible;
     played.state = seen.verdict.wanted + stateOf(people, seen.facts);
-    if ((played.breaches.length > 0 && !options.ignoresBreaches) || options.isKnown?.(played.state)) return played;
+    if (!goesOn() || options.isKnown?.(played.state)) return played;
     world.trace.note(">>> at the end, all sites return");
-    if (!world.sites.has("late")) await sitesReturn(people);
+    if (scene === "regions") await shopsReturn(people);
+    else if (!world.sites.has("late")) await sitesReturn(people);
     if (people.mayHaveHolds()) await people.releaseHolds();
     await rest();
     seen = await look(true);
     played.atRest = seen.facts;
     if (played.breaches.length > 0 || options.skipsRecovery) return played;
-    for (const names of RECOVERY) {
+    for (const names of scene === "regions" ? RECOVERY_IN_REGIONS : RECOVERY) {
       const before = world.deeds.length;
-      if (hasArrived(people, seen.facts)) break;
+      if (scene !== "regions" && hasArrived(people, seen.facts)) break;
       for (const name of names) if (name === "repair" || seen.possible.includes(name)) await act(name);
       if (world.deeds.length === before) continue;
       await rest();
@@ -129,6 +136,8 @@ const RECOVERY: readonly (readonly ActionName[])[] = [
   ["approve"],
   ["retry"],
 ];
+
+const RECOVERY_IN_REGIONS: typeof RECOVERY = [["fleet resume", "retry sent back"]];
 
 function hasArrived(people: People, { clusters }: Facts): boolean {
   const { sites, version, replicas } = people.file();

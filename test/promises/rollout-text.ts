@@ -1,4 +1,4 @@
-import { AFTER_MS, CANARY, LAST, type RolloutFile, WINDOW } from "./oracle/facts.ts";
+import { AFTER_MS, canaryOf, LAST, type RolloutFile, WINDOW } from "./oracle/facts.ts";
 import { named } from "./world.ts";
 
 export type Policy = "pause" | "revertAll";
@@ -11,12 +11,12 @@ export function rolloutText(file: RolloutFile, policy: Policy): string {
   const { bundle, version, replicas, sites, soakMs, after, hasWindow, pace, minSample = 1, comment = "" } = file;
   const approval = file.needsApproval && { approve: 1 };
   const waves = [
-    { name: "first", sites: { name: CANARY.site }, soak: `${(soakMs ?? 0) / 1000}s`, ...approval },
-    { name: "second", sites: named("NotIn", [CANARY.site, LAST]) },
+    { name: "first", sites: { name: canaryOf(file) }, soak: `${(soakMs ?? 0) / 1000}s`, ...approval },
+    { name: "second", sites: named("NotIn", [canaryOf(file), LAST]) },
   ];
   const window = { cron: `*/${WINDOW.everyMs / 60_000} * * * *`, for: `${WINDOW.forMs / 1000}s`, zone: "UTC" };
   const matchExpressions = [
-    { key: "name", operator: "In", values: sites },
+    { key: file.regions === undefined ? "name" : "region", operator: "In", values: file.regions ?? sites },
     { key: "state", operator: "NotIn", values: [CLOSED.state] },
   ];
   const content = {
@@ -31,6 +31,7 @@ export function rolloutText(file: RolloutFile, policy: Policy): string {
     failure: { over: "0%", minSample, then: policy },
     site: { deadline: "3m", offlineAfter: "20s", reportEvery: "10m" },
     ...(file.prepares && { prepare: { ready: "100%" } }),
+    ...(file.ignoresLate && { late: "ignore" }),
     ...(pace !== undefined && { pace }),
     ...(hasWindow && { windows: [window] }),
     ...(after !== undefined && { after: [{ rollout: after, soak: `${AFTER_MS / 1000}s` }] }),

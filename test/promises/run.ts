@@ -5,6 +5,7 @@
  *                                                                every sequence of up to N actions
  *  npm run promises -- --pairs [--moments N] [--part I/N]        every pair of features
  *  npm run promises -- --seeds N [--length N]                    longer sequences, each from one seed
+ *  npm run promises -- --motion N [--length N]                   the same for two regions in motion
  *  npm run promises -- --play "SCENE, POLICY: ACTION, ACTION"    one sequence, with all that happens
  *  npm run promises -- --cases                                   sequences with a written result
  *  npm run promises -- --planted                                 the oracle must notice each planted bug

@@ -1,5 +1,6 @@
 import { CANARY, LAST } from "./oracle/facts.ts";
 import type { People } from "./people.ts";
+import { beginRegions } from "./regions.ts";
 
 /**
  * The sites of the rollout `pos`. `canary` is the first wave, `last` the third, and the others are
@@ -37,24 +38,31 @@ export const SCENES = {
     await people.releaseBase();
     await sitesLeave(people);
   },
+  /** This scene has other sites and other actions: see `regions.ts`. */
+  regions: beginRegions,
 } satisfies Record<string, (people: People) => Promise<void>>;
 export type Scene = keyof typeof SCENES;
 
-/** The scenes in which every sequence is played. The others are for pairs of features. */
+/** The scenes in which every sequence is played. The others are for features and regions. */
 export const RELEASED_SCENES: readonly Scene[] = ["half way", "failed", "completed"];
 
 export async function begin(people: People, scene: Scene): Promise<void> {
   const { world } = people;
   if (scene === "two bundles") world.bundles.push("base");
   void world.host.start();
+  if (scene !== "regions") await releaseTwoVersions(people);
+  await SCENES[scene](people);
+  world.backUp();
+}
+
+async function releaseTwoVersions(people: People): Promise<void> {
+  const { world } = people;
   for (const site of SELECTED) if (site !== "late") world.join(site);
   await world.pass(4_000);
   await people.push({ pos: { bundle: "pos", version: world.publish(), replicas: 0, sites: [CANARY.site, "slow"] } });
   await people.edit({ version: world.publish(), sites: SELECTED });
   // Waves would only have made the start slow.
   people.amend({ soakMs: CANARY.soakMs });
-  await SCENES[scene](people);
-  world.backUp();
 }
 
 async function sitesLeave(people: People): Promise<void> {

@@ -29,7 +29,7 @@ import { show, watch } from "./terminal.ts";
 const ROOT = { root: trustedRoot(), document: signedRoot() };
 const KEYS = new Map<string, PrivateKey>();
 /** These send only what the first releases did. */
-const WITH_OLD_AGENT = new Set(["offline", "last"]);
+const WITH_OLD_AGENT = new Set(["offline", "last", "s3"]);
 /** More events than any wait has: something repeats without end. */
 const ENDLESS = 20_000;
 
@@ -121,13 +121,15 @@ export class World {
     return found;
   }
 
-  join(id: string): void {
+  join(id: string, region?: string): void {
     const key = KEYS.get(id) ?? ed25519FromSeed(Buffer.from(sha256Hex(Buffer.from(id)), "hex"));
     KEYS.set(id, key);
     const { context, versions, bundles, valuesOfNewSites: values } = this;
-    const record = siteDocument({ fleet: FLEET, id, labels: { name: id }, bundles, values, reportKeys: [line(key)] });
+    const labels = { name: id, ...(region !== undefined && { region }) };
+    const record = siteDocument({ fleet: FLEET, id, labels, bundles, values, reportKeys: [line(key)] });
     this.sign(record);
     this.note({ did: "join", site: id });
+    if (region !== undefined) this.note({ did: "label", site: id, region });
     const clusters = { pos: this.newCluster(id), base: this.newCluster(id) };
     const agent = new SimSite(context, {
       id,
@@ -170,14 +172,13 @@ export class World {
    * `v1`, `v2` and so on. Those of `base` are semantic versions, because `requires` compares them.
    */
   nextVersion(bundle: Bundle = "pos"): string {
-    const seq = [...this.versions.values()].filter((version) => version.bundle === bundle).length + 1;
+    const seq = this.nextSequenceNumber(bundle);
     return bundle === "pos" ? `v${seq}` : `v${seq}.0.0`;
   }
 
   /** Returns the new version. */
-  publish(signed: Signed = {}, bundle: Bundle = "pos"): string {
-    const name = this.nextVersion(bundle);
-    const seq = Number.parseInt(name.slice(1), 10);
+  publish(signed: Signed = {}, bundle: Bundle = "pos", name: string = this.nextVersion(bundle)): string {
+    const seq = this.nextSequenceNumber(bundle);
     const { floor = "v1", noReturn, notFor, laterAt, requires } = signed;
     const version: Version = {
       bundle,
@@ -240,11 +241,15 @@ export class World {
       this.bundles.map((bundle) => [bundle, new Map(all.map(([id]) => [id, this.held(id, bundle)]))]),
     );
     const silent = new Set(all.flatMap(([id, { agent }]) => (agent.isMute || !agent.connected ? id : [])));
-    return { now, deeds, signed, clusters, silent, isAtRest, shown: await show(this.hub) };
+    return { now, deeds: [...deeds], signed, clusters, silent, isAtRest, shown: await show(this.hub) };
   }
 
   close(): void {
     for (const disk of this.disks) disk.close();
+  }
+
+  private nextSequenceNumber(bundle: Bundle): number {
+    return [...this.versions.values()].filter((version) => version.bundle === bundle).length + 1;
   }
 
   private newCluster(site: string): SimCluster {

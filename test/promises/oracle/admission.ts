@@ -2,7 +2,7 @@
  * Why a run may not give its release to a site. Each function returns the promise that it would
  * break.
  */
-import { AFTER_MS, CANARY, type Held, isCommitted, isEarlier, isSame, LAST, WINDOW } from "./facts.ts";
+import { AFTER_MS, canaryOf, type Held, isCommitted, isEarlier, isSame, LAST, WINDOW } from "./facts.ts";
 import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 
@@ -19,12 +19,39 @@ const ROUNDING_MS = 1_000;
 export function judgeAdmission(past: Past, wish: Wish, step: Step): string | null {
   const found = judgeStops(past, wish) ?? judgePauses(past, wish) ?? judgeOwner(past, wish, step);
   if (found !== null) return found;
+  if (past.isLeftOut(wish, step.site)) return "2: a site that its run leaves out gets the version";
   const isShortcut = isWayBackToProven(past, wish, step);
   return (
     judgeRetry(past, step) ??
     judgeReplacedSecret(past, step) ??
+    (wish.completedAt === null ? null : judgeLateRecord(past, wish, step)) ??
     (isShortcut ? null : (judgeAfter(past, wish) ?? judgeWaves(past, wish, step) ?? judgeWindow(past, wish)))
   );
+}
+
+/** A run from `start --records-only` has waves and windows like any other. */
+export function judgeRecordsOnly(past: Past, wish: Wish, step: Step): string | null {
+  const { file } = wish;
+  const canary = past.history(canaryOf(file), file.bundle).at(-1);
+  const isLater = file.soakMs !== undefined && step.site !== canaryOf(file) && wish.completedAt === null;
+  if (isLater && isCounted(past, wish, canaryOf(file)) && canary !== undefined && canary.secret < step.held.secret)
+    return "8: new values reach a site before the first wave";
+  return (
+    judgeStops(past, wish) ?? judgePauses(past, wish) ?? judgeReplacedSecret(past, step) ?? judgeWindow(past, wish)
+  );
+}
+
+/** A late site gets the newest record whose values have completed, and a new site its newest one. */
+export function judgeLateRecord(past: Past, { rollout }: Wish, { site, held, earlier }: Step): string | null {
+  const from = earlier.at(-1);
+  if (held.bundle !== "pos" || isSame(from, held)) return null;
+  const proven = Math.max(past.intent.provenSecrets.get(rollout) ?? 0, from?.secret ?? 0);
+  const isForbidden = past.deeds("secret set").some(({ secret, isNoReturn }) => isNoReturn && secret > proven);
+  const expected = from === undefined || isForbidden ? past.secretAt(past.now) : proven;
+  // A site that has moved may have no record with both its new labels and the proven values.
+  const allowed = Math.max(expected, past.secretAt(past.selectedSince(site)));
+  if (held.secret > allowed) return "8: a late site gets values that have not completed";
+  return held.secret < expected ? "8: a late site gets older values than it should" : null;
 }
 
 function judgeStops({ intent }: Past, wish: Wish): string | null {
@@ -32,10 +59,15 @@ function judgeStops({ intent }: Past, wish: Wish): string | null {
   return intent.stopsFor(wish).some(({ isSure }) => isSure) ? "3: a version that was stopped reaches a site" : null;
 }
 
-export function judgePauses({ intent, now }: Past, wish: Wish): string | null {
+export function judgeFleetPauses({ intent, now }: Past, wish: Wish): string | null {
   const pause = intent.fleetPausesAt(now).find((each) => !wish.passes.has(each));
   if (pause !== undefined) return `4: a version passes ${pause.until === null ? "the pause of the fleet" : "a freeze"}`;
-  if (wish.pauses.has("restore")) return "4: a restored hub starts a version before a person resumes";
+  return wish.pauses.has("restore") ? "4: a restored hub starts a version before a person resumes" : null;
+}
+
+export function judgePauses(past: Past, wish: Wish): string | null {
+  const found = judgeFleetPauses(past, wish);
+  if (found !== null) return found;
   if (wish.pauses.size > 0) return "4: a version passes the pause of a run";
   const needsFile = wish.end === null && wish.completedAt === null;
   return needsFile && wish.badFile !== null && !wish.badFile.isPassed ? "4: a run goes on without a valid file" : null;
@@ -46,35 +78,42 @@ export function judgePauses({ intent, now }: Past, wish: Wish): string | null {
  * it.
  */
 function judgeOwner(past: Past, wish: Wish, { site, earlier }: Step): string | null {
-  const { intent } = past;
   if (!past.selects(wish.file, site)) return "2: a site gets the version of a file that does not select it";
   // A hub that has lost its records may still take a site down from a version of the same rollout.
   const wasNamed = (held: Held | undefined) =>
+    past.lastAt(site, "label") < wish.askedAt &&
     past.deeds("commit").some(({ rollout, file }) => rollout === wish.rollout && file.version === held?.version);
-  const isOfOthers = (held: Held | undefined) => intent.isAhead(wish, held) && !wasNamed(held);
-  if (isOfOthers(earlier.findLast(isCommitted)) && isOfOthers(earlier.at(-1)))
+  const isOfOthers = (history: readonly Held[]) => past.isAhead(wish, site, history) && !wasNamed(history.at(-1));
+  if (isOfOthers(earlier.filter(isCommitted)) && isOfOthers(earlier))
     return "2: a site loses a newer version from another rollout";
-  for (const rival of past.rivals(wish, site)) {
-    if (rival.end !== null || rival.badFile !== null || rival.beganAt === null) continue;
-    if (rival.beganAt > (wish.beganAt ?? past.now))
-      return "2: a rollout changes a site that a later one has taken over";
-    if (rival.phase === "rolling") return "2: two rollouts change the same site at the same time";
-  }
-  return null;
+  if (wish.beganAt !== null && isTakenOver(past, wish, site))
+    return "2: a rollout changes a site that a later one has taken over";
+  const isRolling = ({ end, badFile, phase }: Wish) => end === null && badFile === null && phase === "rolling";
+  return past.rivals(wish, site).some(isRolling) ? "2: two rollouts change the same site at the same time" : null;
+}
+
+/** A later rollout keeps a site for which it has a version, even if its file is deleted. */
+export function isTakenOver(past: Past, wish: Wish, site: string): boolean {
+  const hasStable = ({ rollout }: Wish) =>
+    past.intent.stablesOf(rollout).some(({ file, isSure }) => isSure && past.selects(file, site));
+  return past
+    .laterRivals(wish, site)
+    .some((rival) => (rival.end === null && rival.beganAt !== null) || hasStable(rival));
 }
 
 /** The one shortcut. A release that was stopped has lost it until it completes again. */
-function isWayBackToProven({ intent }: Past, wish: Wish, { site, held, earlier }: Step): boolean {
+function isWayBackToProven(past: Past, wish: Wish, { site, held, earlier }: Step): boolean {
+  const { intent } = past;
   const from = earlier.at(-1);
-  if (intent.stopsOf(held).some(({ isSure }) => isSure)) return false;
+  if (intent.stopsOf(held, wish.rollout).some(({ isSure }) => isSure)) return false;
   // A newer record may come with a return, but newer values have not proved themselves.
   if (isSame(from, held) && from?.secret !== held.secret) return false;
-  const hasCompleted = intent.completionsOf(held).some(({ file }) => file.sites.includes(site));
+  const hasCompleted = intent.completionsOf(held).some(({ file }) => past.selects(file, site));
   const hasCommitted = earlier.some((each) => isCommitted(each) && isSame(each, held));
   return from !== undefined && isEarlier(held, from) ? hasCompleted || hasCommitted : wish.isDown && hasCompleted;
 }
 
-function judgeRetry(past: Past, { held, earlier }: Step): string | null {
+export function judgeRetry(past: Past, { held, earlier }: Step): string | null {
   const crash = earlier.findLast((each) => isSame(each, held));
   if (crash?.hasFailed !== true || crash.record !== held.record) return null;
   const requests = past.deeds("retry", "site retry", "site redeploy", "start", "commit", "lose disk");
@@ -123,13 +162,13 @@ function judgeWaves(past: Past, wish: Wish, step: Step): string | null {
   }
   // A late site joins the next wave that has not opened, and that can be the first one.
   const joinedAt = past.selectedSince(site);
-  const isInFirstWave = site === CANARY.site || (wish.plannedAt < joinedAt && joinedAt < (wish.openedAt ?? 0));
+  const isInFirstWave = site === canaryOf(file) || (wish.plannedAt < joinedAt && joinedAt < (wish.openedAt ?? 0));
   if (file.soakMs === undefined || isInFirstWave) return null;
   if (file.needsApproval && !wish.isApproved && wish.completedAt === null)
     return "3: a wave opens without its approval";
-  if (isCounted(past, wish, CANARY.site)) {
+  if (isCounted(past, wish, canaryOf(file))) {
     if (!hasSoaked(past, wish)) return "3: a version skips the soak of its first wave";
-    const canary = past.history(CANARY.site, held.bundle);
+    const canary = past.history(canaryOf(file), held.bundle);
     const isNew = held.secret > (from?.secret ?? 0) && wish.completedAt === null && past.lastAt(site, "lose disk") < 0;
     if (isNew && !canary.some((each) => isCommitted(each) && each.secret >= held.secret))
       return "8: new values reach a site before the first wave";
@@ -146,9 +185,9 @@ export function isCounted(past: Past, wish: Wish, site: string): boolean {
   return (
     past.selects(file, site) &&
     facts.signed.get(file.version)?.notFor !== site &&
-    !intent.pins.has(site) &&
+    !intent.isPinnedAgainst(site, file) &&
     past.lastAt(site, "site revert") < askedAt &&
-    !intent.isAhead(wish, past.history(site, file.bundle).at(-1))
+    !past.isAhead(wish, site)
   );
 }
 
@@ -157,7 +196,7 @@ export function isCounted(past: Past, wish: Wish, site: string): boolean {
  * or later.
  */
 function hasSoaked(past: Past, { file, askedAt }: Wish): boolean {
-  const history = past.history(CANARY.site, file.bundle);
+  const history = past.history(canaryOf(file), file.bundle);
   return history.some((held, index) => {
     if (!isSame(held, file) || held.healthyAt === null) return false;
     const until = history.slice(index).find((each) => !isSame(each, file))?.at ?? past.now;
@@ -176,6 +215,6 @@ function holdsUpLastWave(past: Past, wish: Wish, site: string): boolean {
   return isCounted(past, wish, site) && !tries.some(({ healthyAt }) => healthyAt !== null && healthyAt <= past.now);
 }
 
-function judgeWindow({ now }: Past, { file }: Wish): string | null {
+export function judgeWindow({ now }: Past, { file }: Wish): string | null {
   return file.hasWindow && now % WINDOW.everyMs >= WINDOW.forMs ? "7: a site starts outside its window" : null;
 }

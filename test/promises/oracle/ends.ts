@@ -4,6 +4,7 @@ import { type Breach, type Held, isSame, name } from "./facts.ts";
 import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 import { isAboveRecordFloor, rollbacksOf, wayBack } from "./returns.ts";
+import { isCatchUpPaused, judgeBehind } from "./stable.ts";
 import { isNamed, needsYou, readLine, siteRow, statusLine } from "./texts.ts";
 
 export function* judgeRest(past: Past): Generator<Breach> {
@@ -16,7 +17,10 @@ export function* judgeRest(past: Past): Generator<Breach> {
       if (last?.bundle === "pos" && last.healthyAt !== null && past.breaksRequires(site, last))
         yield { kind: "1: a site loses the bundle that its version requires", detail: `${site} runs ${name(last)}` };
     }
-  for (const wish of past.intent.wishes.values()) yield* judgeRun(past, wish);
+  for (const wish of past.intent.wishes.values()) {
+    yield* judgeRun(past, wish);
+    for (const site of past.selected(wish.file)) if (isOwner(past, wish, site)) yield* judgeBehind(past, wish, site);
+  }
 }
 
 function* judgeRollback(past: Past, site: string, history: readonly Held[]): Generator<Breach> {
@@ -115,8 +119,7 @@ function isBlocked({ intent, now }: Past, wish: Wish, phase: string): boolean {
 
 /** Of the runs that select the site, this one began last. */
 function isOwner(past: Past, wish: Wish, site: string): boolean {
-  const beganAt = (each: Wish) => each.beganAt ?? each.previous?.beganAt ?? -1;
-  return past.rivals(wish, site).every((rival) => beganAt(rival) < beganAt(wish));
+  return past.laterRivals(wish, site).length === 0;
 }
 
 /** Nothing that people did keeps the release of the file from this site. */
@@ -126,23 +129,22 @@ function* judgeArrival(past: Past, wish: Wish, site: string): Generator<Breach> 
   const history = past.history(site, file.bundle);
   const last = history.at(-1);
   if (signed.get(file.version)?.notFor === site) return;
-  if (last !== undefined && isSame(last, file)) {
-    const newest = past.deeds("secret set").findLast(({ at }) => at < (completedAt ?? 0))?.secret ?? 0;
-    if (file.bundle === "pos" && last.secret < newest && !isNamed(shown, site))
+  if (wish.beneath !== null || isSame(last, file)) {
+    if (last?.bundle === "pos" && last.secret < past.secretAt(completedAt ?? 0) && !isNamed(shown, site))
       yield { kind: "8: a completed run does not name a site that lacks the newest values", detail: site };
     return;
   }
   const detail = `${site} runs ${name(last)}, not ${name(file)}`;
   const hasFailed = past.isBlocked(file) || history.some((held) => held.hasFailed && isSame(held, file));
-  if (!hasFailed && !mayStayBehind(past, wish, site))
+  if (!hasFailed && !isCatchUpPaused(past, wish.rollout) && !mayStayBehind(past, wish, site))
     yield { kind: "2: a site does not end on the version of the file", detail };
   else if (siteRow(shown, site).why === "-") yield { kind: "2: a site stays behind without a reason", detail };
 }
 
 function mayStayBehind(past: Past, wish: Wish, site: string): boolean {
   const { file } = wish;
-  const isPinned = file.bundle === "pos" && past.intent.pins.has(site);
-  return isPinned || past.cannotRun(site, file) || past.intent.isAhead(wish, past.history(site, file.bundle).at(-1));
+  const isPinned = past.intent.isPinnedAgainst(site, file);
+  return isPinned || past.cannotRun(site, file) || past.isAhead(wish, site) || past.isLeftOut(wish, site);
 }
 
 /** People have repaired the sites, and have tried all commands that let a rollout go on. */

@@ -11,6 +11,12 @@ export interface Release {
 export interface RolloutFile extends Release {
   /** The file selects these sites, unless their label says that they are closed. */
   sites: readonly string[];
+  /** The file selects by the label `region`, so only those of `sites` that are in these regions. */
+  regions?: readonly string[];
+  /** This site is the first wave, in place of the site `canary`. */
+  canary?: string;
+  /** The file has `late: ignore`. */
+  ignoresLate?: true;
   /** Left out: it has one wave. Otherwise it has three: `canary`, all others, and `last`. */
   soakMs?: number;
   /** The name of a rollout that must complete first. */
@@ -97,7 +103,10 @@ export type Deed =
   | RunCommand
   | Repeat
   | { did: "refused"; request: Deed; words: string }
-  | { did: "delete"; rollout: string }
+  | { did: "delete" | "start records"; rollout: string }
+  | { did: "skip"; rollout: string; site: string }
+  /** The site opens in this region, or moves there. */
+  | { did: "label"; site: string; region: string }
   | Restore
   | { did: "fleet pause" | "fleet resume" | "backup" }
   | { did: "freeze"; from: number; until: number }
@@ -146,7 +155,7 @@ export const SUSPENDED_MS = 120_000;
 export const IN_FLIGHT_MS = 500;
 
 export interface Breach {
-  /** The number of the promise, and what happened, without names. */
+  /** The number of the promise or the name of the property, and what happened, without names. */
   kind: string;
   detail: string;
 }
@@ -161,8 +170,15 @@ export function isSame(one: Release | undefined, other: Release): boolean {
   return one?.version === other.version && one.replicas === other.replicas;
 }
 
+const BY_NUMBER = new Intl.Collator("en", { numeric: true });
+
+/** Compares version numbers. The order of publication does not matter. */
 export function isOlder(version: string, than: string): boolean {
-  return Number.parseInt(version.slice(1), 10) < Number.parseInt(than.slice(1), 10);
+  return BY_NUMBER.compare(version, than) < 0;
+}
+
+export function canaryOf(file: RolloutFile): string {
+  return file.canary ?? CANARY.site;
 }
 
 /** People only raise the value, so a lower one is an earlier one. */

@@ -1,36 +1,56 @@
 /** What each deed means for the intent of people, according to the manual. */
-import { isTakenBackInStaging } from "./admission.ts";
+import { isTakenBackInStaging, type Step } from "./admission.ts";
 import {
   type Commit,
   type DatedDeed,
+  type Facts,
   isEarlier,
+  isOlder,
   isSame,
   type Release,
   type Restore,
   type RolloutFile,
   type RunCommand,
 } from "./facts.ts";
-import { type FleetPause, Intent, type Rollback, type Wish } from "./intent.ts";
+import { type FleetPause, Intent, type Rollback, type Stop, type Wish } from "./intent.ts";
 import { Past } from "./past.ts";
+import { isPinnedTo } from "./returns.ts";
 import { readLine } from "./texts.ts";
 
+type Event = DatedDeed | (Step & { at: number });
+
+/** What people did and what clusters took, in the order of time. */
+export function eventsOf({ deeds, clusters }: Facts): Event[] {
+  const steps = [...clusters.values()]
+    .flatMap((sites) => [...sites])
+    .flatMap(([site, history]) =>
+      history.map((held, index) => ({ at: held.at, site, held, earlier: history.slice(0, index) })),
+    );
+  return [...deeds, ...steps].toSorted((a, b) => a.at - b.at);
+}
+
 /** The state of affairs just before a deed, or at a time. */
-export function replay(facts: Past["facts"], end: DatedDeed | number): Past {
+export function replay(facts: Facts, end: DatedDeed | number): Past {
   const past = new Past(facts);
   past.now = typeof end === "number" ? end : end.at;
   const { now } = past;
-  for (const deed of facts.deeds) {
-    if (deed === end || deed.at > now) break;
-    follow(past, deed);
+  for (const event of eventsOf(facts)) {
+    if (event === end || event.at > now) break;
+    follow(past, event);
   }
   past.now = now;
   return past;
 }
 
-export function follow(past: Past, deed: DatedDeed): void {
+export function follow(past: Past, deed: Event): void {
   const { intent } = past;
   past.now = deed.at;
+  if (!("did" in deed)) return endPin(past, deed);
   switch (deed.did) {
+    case "start records":
+      return startRecords(past, deed.rollout);
+    case "skip":
+      return void intent.wishes.get(deed.rollout)?.skipped.add(deed.site);
     case "commit":
       return commit(past, deed);
     case "delete":
@@ -52,12 +72,27 @@ export function follow(past: Past, deed: DatedDeed): void {
     case "site release":
       return void intent.holds.delete(deed.site);
     case "site revert":
-      return void intent.pins.set(deed.site, { at: deed.at, waitsForResume: false });
+      return pinSite(past, deed.site);
     case "site retry":
       return void intent.pins.delete(deed.site);
     default:
       if ("isLimited" in deed) command(past, deed);
   }
+}
+
+function pinSite(past: Past, site: string): void {
+  const { intent, now } = past;
+  const files = [...intent.wishes.values()].map(({ file }) => file);
+  const named = files.filter((file) => file.bundle === "pos" && past.selects(file, site));
+  const left = past.history(site, "pos").at(-1);
+  intent.pins.set(site, { at: now, left, named, mayHaveEnded: false, waitsForResume: false });
+}
+
+/** A pin ends when a run admits the site to something else. `steps.ts` judges that admission. */
+function endPin(past: Past, { site, held, earlier }: Step): void {
+  const pin = past.intent.pins.get(site);
+  if (pin === undefined || held.bundle !== "pos" || isSame(earlier.at(-1), held)) return;
+  if (!isPinnedTo(past, site, pin, held)) past.intent.pins.delete(site);
 }
 
 function commit(past: Past, { rollout, file, refusal }: Commit): void {
@@ -67,22 +102,32 @@ function commit(past: Past, { rollout, file, refusal }: Commit): void {
   const replaced = files.at(-1);
   intent.files.set(rollout, [...files, file]);
   const isOther = !isSame(replaced, file);
-  const isDown = replaced !== undefined && isEarlier(file, replaced);
-  if (isOther && file.bundle === "pos") for (const site of file.sites) intent.pins.delete(site);
-  if (before !== undefined && isDown) goDown(past, before, files, file);
+  const isDown = replaced !== undefined && stepsBack(past, rollout, replaced, file);
+  if (before !== undefined && isDown) goDown(past, before, file);
+  intent.unpassed.set(rollout, [...(intent.unpassed.get(rollout) ?? []), file]);
   if (refusal !== null) {
     if (before !== undefined) before.badFile = { refused: file };
   } else if (before === undefined || isOther || !isSame(before.file, file)) ask(past, rollout, file, isDown);
   else edit(past, before, file);
 }
 
-/** A file that goes down is a revert of what it replaces, whether or not it starts a run. */
-function goDown(past: Past, wish: Wish, files: readonly RolloutFile[], file: RolloutFile): void {
-  const passed = files.filter((each) => isEarlier(file, each));
-  for (const each of passed) {
-    const isReplaced = each === files.at(-1);
-    const sites = new Set([...each.sites, ...(isSame(each, wish.file) ? wish.listed : [])]);
-    takeBack(past, wish, { release: each, sites, force: isReplaced ? "owed" : "allowed" });
+/** A file steps back to a lower number, or to earlier values that had completed in its rollout. */
+export function stepsBack({ intent }: Past, rollout: string, from: Release, to: Release): boolean {
+  if (from.version !== to.version) return isOlder(to.version, from.version);
+  const isKnown = ({ at }: { at: number }) => !intent.isForgotten(at);
+  return isEarlier(to, from) && intent.completionsOf(to).some((each) => each.rollout === rollout && isKnown(each));
+}
+
+/** A file that steps back reverts every release that it passes, whether or not it starts a run. */
+function goDown(past: Past, wish: Wish, file: RolloutFile): void {
+  const { rollout } = wish;
+  const { passed = [], kept = [] } = Object.groupBy(past.intent.unpassed.get(rollout) ?? [], (each) =>
+    stepsBack(past, rollout, each, file) ? "passed" : "kept",
+  );
+  past.intent.unpassed.set(rollout, kept);
+  for (const release of passed) {
+    const sites = new Set([...release.sites, ...(isSame(release, wish.file) ? wish.listed : [])]);
+    takeBack(past, wish, { release, sites }, release.version === file.version ? rollout : null);
   }
 }
 
@@ -108,12 +153,13 @@ function ask(past: Past, rollout: string, file: RolloutFile, isDown: boolean): W
     pauses: new Set(isSameVersion ? [...before.pauses].filter((pause) => pause !== "failure") : []),
     passes: isSameVersion ? before.passes : new Map(),
     isApproved: false,
+    skipped: new Set(),
   };
   if (intent.isRestored) wish.pauses.add("restore");
   intent.wishes.set(rollout, wish);
   if (isDown) return wish;
   for (const rollback of intent.rollbacks)
-    if (isSame(rollback.release, file) && file.sites.some((site) => rollback.sites.has(site)))
+    if (isSame(rollback.release, file) && rollback.rollout === rollout)
       Object.assign(rollback, { force: "allowed", liftedAt: rollback.liftedAt ?? now });
   return wish;
 }
@@ -123,7 +169,7 @@ function ask(past: Past, rollout: string, file: RolloutFile, isDown: boolean): W
  */
 function edit(past: Past, before: Wish, file: RolloutFile): void {
   const isUnchanged = JSON.stringify(before.file) === JSON.stringify(file);
-  if (isUnchanged || before.end !== null) return void (before.badFile = null);
+  if (isUnchanged || (before.beneath ?? before).end !== null) return void (before.badFile = null);
   const mayBeRecords = past.intent.completionsOf(file).length > 0 && past.hasNewerRecords(file);
   past.intent.wishes.set(before.rollout, {
     ...before,
@@ -136,7 +182,6 @@ function edit(past: Past, before: Wish, file: RolloutFile): void {
 }
 
 function newRun({ now }: Past, before: Wish | undefined) {
-  const previous = before === undefined ? null : before.beganAt === null ? before.previous : before;
   return {
     plannedAt: now,
     phase: "planned",
@@ -144,7 +189,8 @@ function newRun({ now }: Past, before: Wish | undefined) {
     openedAt: null,
     completedAt: null,
     badFile: null,
-    previous,
+    earlierBeganAt: before?.beganAt ?? before?.earlierBeganAt ?? -1,
+    beneath: null,
   };
 }
 
@@ -220,10 +266,30 @@ function start(past: Past, before: Wish): void {
   if (isInPlace) wish.brings = before.end === null && past.hasNewerRecords(file) ? "records" : "either";
 }
 
+/** `start --records-only` lifts no stop, and ends no pin and no rollback. */
+function startRecords(past: Past, rollout: string): void {
+  const before = past.intent.wishes.get(rollout);
+  if (before === undefined) return;
+  past.intent.wishes.set(rollout, {
+    ...before,
+    ...newRun(past, before),
+    beneath: before.beneath ?? before,
+    brings: "records",
+    end: null,
+    pauses: new Set(),
+    isApproved: false,
+  });
+}
+
 function revert(past: Past, wish: Wish, isByPerson: boolean): void {
   const { brings, plannedAt, file } = wish;
   const isRepeated = wish.end === "revert";
   Object.assign(wish, { end: "revert", pauses: new Set([...wish.pauses].filter((pause) => pause === "restore")) });
+  if (wish.beneath !== null) {
+    for (const release of [...past.intent.files.values()].flat())
+      past.intent.rollbacks.push(rollbackOf(past, wish, { release, isByPerson, isOfRecords: true, since: plannedAt }));
+    return;
+  }
   if (brings === "nothing") {
     // The rollback that the file has asked for is owed again, also after an abort or a restore.
     for (const rollback of isByPerson ? rollbacksOfRun(past, wish) : [])
@@ -249,11 +315,12 @@ function revert(past: Past, wish: Wish, isByPerson: boolean): void {
   });
 }
 
-function takeBack({ intent, now }: Past, wish: Wish, details: Partial<Rollback>): void {
-  const rollback: Rollback = {
+function rollbackOf({ now }: Past, wish: Wish, details: Partial<Rollback>): Rollback {
+  return {
     release: wish.file,
     rollout: wish.rollout,
     sites: new Set(wish.listed),
+    regions: wish.file.regions,
     since: 0,
     at: now,
     isByPerson: true,
@@ -264,9 +331,25 @@ function takeBack({ intent, now }: Past, wish: Wish, details: Partial<Rollback>)
     pace: wish.file.pace,
     ...details,
   };
+}
+
+/** `onlyIn` is the reach of the stop. */
+function takeBack(past: Past, wish: Wish, details: Partial<Rollback>, onlyIn: string | null = null): void {
+  const { intent, now } = past;
+  const rollback = rollbackOf(past, wish, details);
   intent.rollbacks.push(rollback);
-  const { release, force, isOfRecords } = rollback;
-  intent.stops.push({ release, by: "revert", at: now, isSure: force === "owed" && !isOfRecords });
+  const { release, force, isOfRecords, since } = rollback;
+  stop(past, wish, { release, onlyIn, by: "revert", at: now, isSure: force === "owed" && !isOfRecords });
+  // A release stays stable if the sites with which it completed keep it.
+  if (since > 0) return;
+  const reverted = intent.stables.filter(({ rollout, file }) => rollout === wish.rollout && isSame(file, release));
+  if (force === "owed") intent.stables = intent.stables.filter((each) => !reverted.includes(each));
+  else for (const each of reverted) each.isSure = false;
+}
+
+function stop(past: Past, { rollout }: Wish, mark: Stop): void {
+  past.intent.stops.push(mark);
+  if (mark.onlyIn === null) past.stoppedContent.push({ rollout, version: mark.release.version });
 }
 
 /** A run stands for the rollback of its own release, and of the releases that its file has left. */
@@ -279,10 +362,11 @@ function rollbacksOfRun({ intent }: Past, wish: Wish): Rollback[] {
 
 /** It ends the run, and the rollbacks that the run stands for. */
 function abort(past: Past, wish: Wish): void {
-  const { intent, now } = past;
-  for (const rollback of rollbacksOfRun(past, wish)) if (rollback.force === "owed") rollback.force = "aborted";
-  intent.stops.push({ release: wish.file, by: "abort", at: now, isSure: true });
+  const { now } = past;
   Object.assign(wish, { end: "abort", pauses: new Set() });
+  const ended = rollbacksOfRun(past, wish).filter(({ isOfRecords }) => wish.beneath === null || isOfRecords);
+  for (const rollback of ended) if (rollback.force === "owed") rollback.force = "aborted";
+  if (wish.beneath === null) stop(past, wish, { release: wish.file, onlyIn: null, by: "abort", at: now, isSure: true });
 }
 
 /**
@@ -303,32 +387,30 @@ function watch(past: Past, rollout: string, line: string): void {
   if (isByFailures && phase.startsWith("revert")) revert(past, wish, false);
 }
 
-/**
- * For a site that it takes over from another rollout, the file now names another version. That ends
- * a pin.
- */
 function begin(past: Past, wish: Wish): void {
   wish.beganAt = past.now;
-  if (wish.file.bundle !== "pos") return;
-  const isOtherVersion = (rival: Wish) => {
-    const begun = rival.beganAt === null ? rival.previous : rival;
-    return begun !== null && !isSame(begun.file, wish.file);
-  };
-  for (const site of wish.file.sites) if (past.rivals(wish, site).some(isOtherVersion)) past.intent.pins.delete(site);
+  if (wish.beneath !== null) return;
+  for (const [site, pin] of past.intent.pins)
+    pin.mayHaveEnded ||= past.selects(wish.file, site) && isPinnedTo(past, site, pin, wish.file);
 }
 
 /** A stopped release has proved itself when a run that was allowed to pass the stop completes. */
-function complete({ intent, now }: Past, wish: Wish): void {
-  const { rollout, file } = wish;
+function complete(past: Past, wish: Wish): void {
+  const { intent, now } = past;
+  const { rollout, file, plannedAt, skipped } = wish;
   wish.completedAt = now;
   if (intent.stopsFor(wish).some(({ isSure }) => isSure)) return;
+  intent.provenSecrets.set(rollout, past.secretAt(now));
+  if (wish.beneath !== null) return;
   intent.completions.push({ rollout, file, at: now });
-  const isOfFile = ({ release }: { release: Release }) => isSame(release, file);
-  intent.stops = intent.stops.filter((stop) => !isOfFile(stop));
-  // The stop ends for all rollouts, so no site has to go back any more.
-  for (const rollback of intent.rollbacks.filter(isOfFile)) {
-    rollback.force = "allowed";
-    for (const site of file.sites) rollback.sites.delete(site);
+  intent.stables.push({ rollout, file, at: now, plannedAt, skipped, isSure: true });
+  const ended = intent.stopsOf(file, rollout);
+  intent.stops = intent.stops.filter((stop) => !ended.includes(stop));
+  // The stop ends for all rollouts, but the sites of another rollout's revert still go back.
+  for (const rollback of intent.rollbacks.filter(({ release }) => isSame(release, file))) {
+    if (rollback.rollout === rollout) rollback.force = "allowed";
+    const sites = rollback.rollout === rollout ? file.sites : past.selected(file);
+    for (const site of sites) rollback.sites.delete(site);
   }
 }
 

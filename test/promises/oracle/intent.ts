@@ -1,4 +1,4 @@
-import { isEarlier, isSame, type Release, type RolloutFile } from "./facts.ts";
+import { isSame, type Release, type RolloutFile } from "./facts.ts";
 
 /** What people want of one rollout: its last run. */
 export interface Wish {
@@ -35,8 +35,12 @@ export interface Wish {
   /** A new hub has planned the run, before any site had reported. */
   mayBeOfRecords?: true;
   isApproved: boolean;
-  /** A completed run serves its sites until the next run begins. */
-  previous: Wish | null;
+  /** When the last of the rollout's earlier runs began; -1 if none has. */
+  earlierBeganAt: number;
+  /** A person has removed these sites from the run. */
+  skipped: Set<string>;
+  /** The run is from `start --records-only`, and this wish for the file's version still holds. */
+  beneath: Wish | null;
 }
 
 export interface FleetPause {
@@ -45,8 +49,10 @@ export interface FleetPause {
   until: number | null;
 }
 
-/** A release that must reach no further site, in any rollout. */
+/** A release that must reach no further site. */
 export interface Stop {
+  /** The stop holds only in this rollout. Null: it holds in all of them. */
+  onlyIn: string | null;
   release: Release;
   by: "revert" | "abort";
   at: number;
@@ -59,6 +65,8 @@ export interface Rollback {
   release: Release;
   rollout: string;
   sites: Set<string>;
+  /** It covers only the sites that took the release in one of these regions. */
+  regions: RolloutFile["regions"];
   /** It covers only the sites that took the release from this time on. */
   since: number;
   at: number;
@@ -76,6 +84,12 @@ export interface Rollback {
 
 /** A person has sent one site back with `site revert`. */
 export interface Pin {
+  /** The site ran this release at the time. */
+  left: Release | undefined;
+  /** The files named these releases at the time. */
+  named: Release[];
+  /** A run brings the very release that the site was sent to, so no step shows its admission. */
+  mayHaveEnded: boolean;
   at: number;
   waitsForResume: boolean;
 }
@@ -86,18 +100,29 @@ export interface Completion {
   at: number;
 }
 
+/** A completed run whose release the rollout has not reverted since. */
+export interface Stable extends Completion, Pick<Wish, "plannedAt" | "skipped"> {
+  /** False where the manual leaves open whether a revert has taken the release back. */
+  isSure: boolean;
+}
+
 /** What people have told the hub. A restore puts it back to the time of the backup. */
 export class Intent {
   /** By rollout. */
   readonly wishes = new Map<string, Wish>();
   /** By rollout: each content of its file, oldest first. */
   readonly files = new Map<string, RolloutFile[]>();
+  /** By rollout: those contents of its file that no step back has passed. */
+  readonly unpassed = new Map<string, RolloutFile[]>();
+  /** By rollout: the newest password that has gone through all of its waves. */
+  readonly provenSecrets = new Map<string, number>();
   /** By site. People pin only the bundle `pos`. */
   readonly pins = new Map<string, Pin>();
   readonly holds = new Set<string>();
   stops: Stop[] = [];
   rollbacks: Rollback[] = [];
   completions: Completion[] = [];
+  stables: Stable[] = [];
   fleetPauses: FleetPause[] = [];
   /** The hub was restored or is new, and nobody has resumed anything yet. */
   isRestored = false;
@@ -108,13 +133,26 @@ export class Intent {
     return this.fleetPauses.filter(({ from, until }) => from <= now && now < (until ?? Number.POSITIVE_INFINITY));
   }
 
-  stopsOf(release: Release): Stop[] {
-    return this.stops.filter((stop) => isSame(stop.release, release));
+  stopsOf(release: Release, rollout?: string): Stop[] {
+    return this.stops.filter((stop) => isSame(stop.release, release) && (stop.onlyIn ?? rollout) === rollout);
   }
 
   /** The stops that hold for this run. */
-  stopsFor({ file, liftedAt }: Wish): Stop[] {
-    return this.stopsOf(file).filter(({ at }) => at > liftedAt);
+  stopsFor({ rollout, file, liftedAt, beneath }: Wish): Stop[] {
+    return beneath === null ? this.stopsOf(file, rollout).filter(({ at }) => at > liftedAt) : [];
+  }
+
+  /** The stable version of a rollout. There are several if it is open which of them it is. */
+  stablesOf(rollout: string): Stable[] {
+    const all = this.stables.filter((each) => each.rollout === rollout);
+    const newestSure = all.findLastIndex(({ isSure }) => isSure);
+    return all.slice(Math.max(0, newestSure));
+  }
+
+  /** Whether a pin may keep this release from the site. */
+  isPinnedAgainst(site: string, release: Release): boolean {
+    const pin = this.pins.get(site);
+    return pin !== undefined && [pin.left, ...pin.named].some((each) => isSame(each, release));
   }
 
   completionsOf(release: Release): Completion[] {
@@ -123,11 +161,5 @@ export class Intent {
 
   isForgotten(time: number): boolean {
     return this.gaps.some(({ from, until }) => from <= time && time <= until);
-  }
-
-  /** Whether the site runs something newer that this rollout has never named. */
-  isAhead({ rollout, file }: Wish, held: Release | undefined): boolean {
-    if (held === undefined || held.version === file.version || isEarlier(held, file)) return false;
-    return this.files.get(rollout)?.some(({ version }) => version === held.version) !== true;
   }
 }

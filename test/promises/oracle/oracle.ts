@@ -4,8 +4,9 @@
 import type { Step } from "./admission.ts";
 import { judgeRecovery, judgeRest } from "./ends.ts";
 import { type Breach, type Facts, IN_FLIGHT_MS, name } from "./facts.ts";
-import { follow, replay } from "./follow.ts";
+import { eventsOf, follow, replay } from "./follow.ts";
 import { Past } from "./past.ts";
+import { isDetour, judgeTwins } from "./properties.ts";
 import { judgeDeed } from "./requests.ts";
 import { judgePace, judgeStep, type Start } from "./steps.ts";
 import { judgeTexts } from "./truth.ts";
@@ -23,28 +24,22 @@ export function judge(facts: Facts): Verdict {
   const past = new Past(facts);
   const breaches: Breach[] = [];
   const starts: Start[] = [];
-  for (const event of [...facts.deeds, ...stepsOf(facts)].toSorted((a, b) => a.at - b.at)) {
+  for (const event of eventsOf(facts)) {
     past.now = event.at;
-    if ("did" in event) {
-      breaches.push(...judgeDeed(past, event));
-      follow(past, event);
-      continue;
-    }
-    const kind = judgeInTime(past, event, starts);
-    const { site, earlier, held } = event;
-    if (kind !== null) breaches.push({ kind, detail: `${site} goes from ${name(earlier.at(-1))} to ${name(held)}` });
+    breaches.push(...("did" in event ? judgeDeed(past, event) : judgeMove(past, event, starts)));
+    follow(past, event);
   }
   past.now = facts.now;
-  breaches.push(...(facts.isAtRest ? judgeRest(past) : []), ...judgeTexts(past));
+  breaches.push(...(facts.isAtRest ? [...judgeRest(past), ...judgeTwins(past)] : []), ...judgeTexts(past));
   return { breaches, afterRecovery: [...judgeRecovery(past)], wanted: withoutTimes(past.intent) };
 }
 
-function stepsOf({ clusters }: Facts): (Step & { at: number })[] {
-  return [...clusters.values()]
-    .flatMap((sites) => [...sites])
-    .flatMap(([site, history]) =>
-      history.map((held, index) => ({ at: held.at, site, held, earlier: history.slice(0, index) })),
-    );
+function* judgeMove(past: Past, step: Step, starts: Start[]): Generator<Breach> {
+  const detail = `${step.site} goes from ${name(step.earlier.at(-1))} to ${name(step.held)}`;
+  const kind = judgeInTime(past, step, starts);
+  if (kind !== null) yield { kind, detail };
+  if (isDetour(past, step) && isDetour(replay(past.facts, past.now - IN_FLIGHT_MS), step))
+    yield { kind: "no detours: a site starts content that is neither candidate, stable nor its way back", detail };
 }
 
 /** A step is also right if it was right a moment ago, when its assignment left the hub. */
@@ -62,7 +57,7 @@ function judgeInTime(past: Past, step: Step, starts: Start[]): string | null {
 export function withoutTimes(value: unknown): string {
   return JSON.stringify(value, (key, each: unknown) => {
     if (/^(at|since|from|until)$|At$/.test(key)) return each !== null;
-    if (key === "previous" || key === "files") return undefined;
+    if (key === "files" || key === "unpassed") return undefined;
     return each instanceof Map || each instanceof Set ? [...(key === "passes" ? each.keys() : each)] : each;
   });
 }

@@ -3,7 +3,9 @@ import {
   type Facts,
   type Held,
   isCommitted,
+  isEarlier,
   isOlder,
+  isSame,
   type Release,
   type RolloutFile,
 } from "./facts.ts";
@@ -15,6 +17,8 @@ type DeedOf<Did extends DatedDeed["did"]> = DatedDeed & { did: Did };
 export class Past {
   now = 0;
   intent = new Intent();
+  /** Each stop that has ever reached beyond its rollout, also one that has ended or was lost. */
+  readonly stoppedContent: { rollout: string; version: string }[] = [];
   readonly facts: Facts;
 
   constructor(facts: Facts) {
@@ -37,15 +41,50 @@ export class Past {
   }
 
   /** By the newest record of the site. */
-  selects({ sites }: RolloutFile, site: string): boolean {
-    return sites.includes(site) && this.deeds("new record").findLast((deed) => deed.site === site)?.isClosed !== true;
+  selects({ sites, regions }: RolloutFile, site: string): boolean {
+    if (!sites.includes(site) || regions?.includes(this.regionOf(site)) === false) return false;
+    return this.deeds("new record").findLast((deed) => deed.site === site)?.isClosed !== true;
   }
 
-  /** When the site joined, or when a new record last ended the time in which it was closed. */
+  regionOf(site: string, time: number = this.now): string {
+    return this.deeds("label").findLast((deed) => deed.site === site && deed.at <= time)?.region ?? "";
+  }
+
+  /**
+   * The regions in which the site has been since it took the last release of `history`, beginning
+   * with the region that gave it the release. Going back to a release does not count as taking it.
+   */
+  regionsWith(site: string, history: readonly Held[], until: number = this.now): string[] {
+    const takes = history.filter((held) => isSame(history.at(-1), held));
+    const upgrade = takes.findLast((held) => isEarlier(history[history.indexOf(held) - 1] ?? held, held));
+    const since = (upgrade ?? takes[0])?.at ?? 0;
+    const moves = this.deeds("label").filter((deed) => deed.site === site && since < deed.at && deed.at <= until);
+    return [this.regionOf(site, since), ...moves.map(({ region }) => region)];
+  }
+
+  /** Whether the site took the last release of `history` in a region that the file does not select. */
+  isFromElsewhere({ regions }: RolloutFile, site: string, history: readonly Held[]): boolean {
+    return regions?.includes(this.regionsWith(site, history)[0] ?? "") === false;
+  }
+
+  /** Whether the site runs a higher version that it has not taken from this rollout. */
+  isAhead({ rollout, file }: Wish, site: string, history: readonly Held[] = this.history(site, file.bundle)): boolean {
+    const held = history.at(-1);
+    if (held === undefined || !isOlder(file.version, held.version)) return false;
+    const wasNamed = this.intent.files.get(rollout)?.some(({ version }) => version === held.version);
+    return !wasNamed || this.isFromElsewhere(file, site, history);
+  }
+
+  /** When the site joined or moved, or when a new record last ended the time in which it was closed. */
   selectedSince(site: string): number {
     const records = this.deeds("new record").filter((deed) => deed.site === site);
     const opening = records.findLast(({ isClosed }, index) => !isClosed && records[index - 1]?.isClosed === true);
-    return opening?.at ?? this.lastAt(site, "join");
+    return Math.max(opening?.at ?? this.lastAt(site, "join"), this.lastAt(site, "label"));
+  }
+
+  /** Whether a person has skipped the site in this run, or `late: ignore` leaves it out. */
+  isLeftOut({ file, plannedAt, skipped }: Pick<Wish, "file" | "plannedAt" | "skipped">, site: string): boolean {
+    return skipped.has(site) || (file.ignoresLate === true && this.selectedSince(site) > plannedAt);
   }
 
   /** The sites that the file selects, and that have joined. */
@@ -60,9 +99,21 @@ export class Past {
     );
   }
 
-  hasNewerRecords({ bundle, sites }: RolloutFile): boolean {
+  /** The rivals whose newest run began later. The site belongs to a rollout that has none. */
+  laterRivals(wish: Wish, site: string): Wish[] {
+    const beganAt = (each: Wish) => each.beganAt ?? each.earlierBeganAt;
+    return this.rivals(wish, site).filter((rival) => beganAt(rival) >= beganAt(wish));
+  }
+
+  /** Which password the newest records had at that time. */
+  secretAt(time: number): number {
+    return this.deeds("secret set").findLast(({ at }) => at < time)?.secret ?? 0;
+  }
+
+  hasNewerRecords(file: RolloutFile): boolean {
     return this.deeds("new record").some(
-      ({ site, number }) => sites.includes(site) && number > (this.history(site, bundle).at(-1)?.record ?? number),
+      ({ site, number }) =>
+        this.selects(file, site) && number > (this.history(site, file.bundle).at(-1)?.record ?? number),
     );
   }
 

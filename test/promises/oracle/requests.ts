@@ -5,8 +5,8 @@
 import { isCounted } from "./admission.ts";
 import {
   type Breach,
-  CANARY,
   type Commit,
+  canaryOf,
   type DatedDeed,
   isSame,
   LAST,
@@ -15,6 +15,7 @@ import {
   type Shown,
 } from "./facts.ts";
 import { follow, replay } from "./follow.ts";
+import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 import { rollbacksOf, wayBack } from "./returns.ts";
 import { readLine } from "./texts.ts";
@@ -46,7 +47,7 @@ function* judgeFailures(past: Past, rollout: string, line: string): Generator<Br
   const { version, isByFailures } = readLine(line);
   if (wish?.file.version !== version || !isByFailures || wish.end !== null || wish.pauses.has("failure")) return;
   const { file } = wish;
-  if (line.includes("no site can show") && [CANARY.site, LAST].some((site) => !isCounted(past, wish, site))) return;
+  if (line.includes("no site can show") && [canaryOf(file), LAST].some((site) => !isCounted(past, wish, site))) return;
   const hasFailed = (site: string) => {
     const history = past.history(site, file.bundle);
     const isBarred = past.cannotRun(site, file) && !past.breaksRequires(site, file);
@@ -72,7 +73,12 @@ function* judgeRefusedRevert(past: Past, { rollout, isLimited }: RunCommand, wor
     );
     return isSame(history.at(-1), wish.file) && !isOwed;
   };
-  if ([...wish.listed].some(needsIt)) yield { kind: "1: revert is refused", detail: words };
+  if (sitesOf(past, wish).some(needsIt)) yield { kind: "1: revert is refused", detail: words };
+}
+
+/** The sites that a revert of the run is about, wherever they have moved since. */
+function sitesOf(past: Past, { file, listed }: Wish): string[] {
+  return [...listed].filter((site) => !past.isFromElsewhere(file, site, past.history(site, file.bundle)));
 }
 
 /** The preview names the sites that cannot go back, and no others. */
@@ -81,7 +87,7 @@ function* judgePreview(before: Past, deed: RunCommand & { at: number }): Generat
   follow(past, deed);
   const wish = past.intent.wishes.get(deed.rollout);
   if (wish?.brings !== "version") return;
-  for (const site of wish.listed) {
+  for (const site of sitesOf(past, wish)) {
     const history = past.history(site, wish.file.bundle);
     const from = history.at(-1);
     const isSettled = from?.healthyAt != null && from.healthyAt < deed.at && !from.isUnreported;

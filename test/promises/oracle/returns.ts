@@ -1,6 +1,6 @@
 /** Which sites go back, and where to. */
 import { type Held, IN_FLIGHT_MS, isCommitted, isEarlier, isOlder, isSame, name, type Release } from "./facts.ts";
-import type { Rollback } from "./intent.ts";
+import type { Pin, Rollback } from "./intent.ts";
 import type { Past } from "./past.ts";
 
 export interface WayBack {
@@ -20,7 +20,7 @@ export function rollbacksOf(past: Past, site: string, history: readonly Held[]):
   const isNewRecord = last.record > (history.at(-2)?.record ?? 0);
   const cameBackAlone = history.findLast(({ at }) => at < tookAt)?.hasFailed === true;
   const wasUnreported = history.some(({ at, isUnreported }) => at === tookAt && isUnreported);
-  return past.intent.rollbacks.filter(({ release, sites, since, at, liftedAt, isOfRecords, force }) => {
+  const covering = past.intent.rollbacks.filter(({ release, sites, since, at, liftedAt, isOfRecords, force }) => {
     if (!isSame(release, last) || !sites.has(site)) return false;
     if (isOfRecords) return tookAt < since && since <= last.at && last.at <= at + IN_FLIGHT_MS && isNewRecord;
     // The hub cannot tell when a site has taken what it did not report.
@@ -28,6 +28,14 @@ export function rollbacksOf(past: Past, site: string, history: readonly Held[]):
     const then = history.filter((held) => held.at <= at);
     const hadIt = isSame(then.at(-1), last) && tookAtOf(then) < since;
     return !hadIt && tookAt >= since && (liftedAt === null || tookAt < liftedAt || cameBackAlone);
+  });
+  return covering.flatMap((rollback): Rollback[] => {
+    const { regions, at } = rollback;
+    if (regions === undefined) return [rollback];
+    const [tookItHere, ...cameWithIt] = past.regionsWith(site, history, at).map((each) => regions.includes(each));
+    if (tookItHere) return [rollback];
+    // The manual leaves open whether a revert covers a site that brought the release with it.
+    return cameWithIt.includes(true) ? [{ ...rollback, force: "allowed" }] : [];
   });
 }
 
@@ -57,31 +65,29 @@ export function wayBack(
     const crossesMigration = later.some((each) => each.hasMigrated && isOlder(held.version, each.version));
     hasMetFloor ||= past.isBelowFloor(history, held);
     if (past.cannotRun(site, held, history) || (crossesMigration && !isByPerson)) continue;
-    if (isReverted(past, site, history, held)) {
+    const reverts = revertsOf(past, site, history, held);
+    if (reverts.some(({ force }) => force !== "allowed")) {
       if (from === undefined || isEarlier(held, from)) reverted.push(held);
       continue;
     }
     // A reverted version that fits the migrated data is as good as an older one that does not.
     to.push(held, ...(crossesMigration ? reverted : []));
-    if (isKnown(past, site, history, held) && !isInDoubt(past, held, later)) return { to, isSure: true };
+    if (isKnown(past, site, history, held) && reverts.length === 0) return { to, isSure: true };
   }
   const [newest] = reverted;
   if (newest === undefined || !hasMetFloor || !isByPerson) return { to, isSure: false };
   return { to: [...to, newest], isSure: isKnown(past, site, history, newest) };
 }
 
-function isReverted(past: Past, site: string, history: readonly Held[], held: Held): boolean {
-  const covering = rollbacksOf(past, site, history.slice(0, history.indexOf(held) + 1));
-  return covering.some(({ force, isOfRecords }) => force !== "allowed" && !isOfRecords);
+/** Only the reverts that cover this site count, whatever other rollouts did with the release. */
+function revertsOf(past: Past, site: string, history: readonly Held[], held: Held): Rollback[] {
+  return rollbacksOf(past, site, history.slice(0, history.indexOf(held) + 1)).filter(({ isOfRecords }) => !isOfRecords);
 }
 
-/**
- * It was reverted elsewhere, or was started again after a revert, or the site once went back from
- * it.
- */
-function isInDoubt({ intent }: Past, held: Held, later: readonly Held[]): boolean {
-  const wasLeft = later.some((each) => isEarlier(each, held));
-  return wasLeft || intent.stopsOf(held).some(({ by }) => by === "revert");
+/** Whether `site revert` sends the site to this release. */
+export function isPinnedTo(past: Past, site: string, pin: Pin, release: Release): boolean {
+  const then = past.history(site, "pos").filter(({ at }) => at <= pin.at);
+  return wayBack(past, site, then, { isByPerson: true, from: pin.left }).to.some((each) => isSame(each, release));
 }
 
 /**

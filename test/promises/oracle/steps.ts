@@ -1,9 +1,10 @@
 /** Somebody must have wanted each step of a cluster. */
-import { judgeAdmission, judgePauses, type Step } from "./admission.ts";
-import { type Held, IN_FLIGHT_MS, isCommitted, isSame, type RolloutFile, SUSPENDED_MS } from "./facts.ts";
+import { judgeAdmission, judgePauses, judgeRecordsOnly, type Step } from "./admission.ts";
+import { IN_FLIGHT_MS, isCommitted, isSame, type RolloutFile, SUSPENDED_MS } from "./facts.ts";
 import type { Rollback, Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
-import { rollbacksOf, wayBack } from "./returns.ts";
+import { isPinnedTo, rollbacksOf, wayBack } from "./returns.ts";
+import { judgeCatchUp } from "./stable.ts";
 
 /** The run or the rollback whose pace a step has used. */
 export interface Lane {
@@ -27,9 +28,10 @@ export function judgeStep(past: Past, step: Step): Ruling {
   const pinned = judgePin(past, step);
   if (pinned !== null) return pinned;
   const rulings = [
-    ...judgeReturns(past, step),
-    ...runsOf(past, held).flatMap((wish) => [...judgeRedeploy(past, wish, step), judgeRun(past, wish, step)]),
-    ...judgeNewSite(past, step),
+    ...(isPinned(past, step) ? [] : judgeReturns(past, step)),
+    ...runsOf(past, step).flatMap((wish) => [...judgeRedeploy(past, wish, step), judgeRun(past, wish, step)]),
+    ...judgeCatchUps(past, step),
+    ...judgeRedeployWithoutRun(past, step),
   ];
   return rulings.find((ruling) => "lane" in ruling) ?? rulings[0] ?? { kind: whyUnwanted(past, step) };
 }
@@ -47,14 +49,18 @@ function isSuspended(past: Past, site: string): boolean {
   return since > past.lastAt(site, "lose disk") && past.now < since + SUSPENDED_MS;
 }
 
-/** A site that a person has sent back goes to one version, and stays there. */
-function judgePin(past: Past, { site, held, earlier }: Step): Ruling | null {
+function isPinned({ intent }: Past, { site, held }: Step): boolean {
+  return held.bundle === "pos" && intent.pins.get(site)?.mayHaveEnded === false;
+}
+
+/** A site that a person has sent back goes to one version, and stays until a run has another one. */
+function judgePin(past: Past, step: Step): Ruling | null {
+  const { site, held } = step;
   const pin = past.intent.pins.get(site);
   if (pin === undefined || held.bundle !== "pos") return null;
-  if (pin.waitsForResume) return { kind: "4: a restored hub sends a site back before a person resumes" };
-  const then = earlier.filter(({ at }) => at <= pin.at);
-  const { to } = wayBack(past, site, then, { isByPerson: true, from: then.at(-1) });
-  return to.some((each) => isSame(each, held)) ? RIGHT : { kind: "2: a site that was sent back gets another version" };
+  if (isPinnedTo(past, site, pin, held))
+    return pin.waitsForResume ? { kind: "4: a restored hub sends a site back before a person resumes" } : RIGHT;
+  return isPinned(past, step) && isSame(pin.left, held) ? { kind: "2: a site gets what it was sent back from" } : null;
 }
 
 /** The return to the last known good version passes pauses, waves and windows. */
@@ -88,15 +94,33 @@ function laneOf({ rollout, plannedAt, file }: Wish): Lane {
 }
 
 /** The runs that could give this release to a site. */
-function runsOf({ intent }: Past, held: Held): Wish[] {
-  return [...intent.wishes.values()]
-    .flatMap((wish) => (wish.beganAt === null && wish.previous?.completedAt != null ? [wish, wish.previous] : wish))
-    .filter(({ file }) => isSame(file, held));
+function runsOf(past: Past, { site, held, earlier }: Step): Wish[] {
+  return [...past.intent.wishes.values()].filter(
+    ({ file, beneath }) =>
+      file.bundle === held.bundle &&
+      file.regions?.includes(past.regionOf(site)) !== false &&
+      isSame(beneath === null ? file : earlier.at(-1), held),
+  );
 }
 
 function judgeRun(past: Past, wish: Wish, step: Step): Ruling {
-  const kind = judgeAdmission(past, wish, step);
+  const kind = wish.beneath === null ? judgeAdmission(past, wish, step) : judgeRecordsOnly(past, wish, step);
   return kind === null ? { lane: laneOf(wish) } : { kind };
+}
+
+function judgeCatchUps(past: Past, step: Step): Ruling[] {
+  const { site, held, earlier } = step;
+  if (isSame(earlier.at(-1), held) && earlier.at(-1)?.hasFailed === false) return [];
+  const wishes = [...past.intent.wishes.values()].filter(({ file }) => past.selects(file, site));
+  return wishes.flatMap((wish) =>
+    past.intent
+      .stablesOf(wish.rollout)
+      .filter(({ file }) => isSame(file, held))
+      .map((stable): Ruling => {
+        const kind = judgeCatchUp(past, wish, stable, step);
+        return kind === null ? { lane: laneOf({ ...wish, plannedAt: stable.plannedAt }) } : { kind };
+      }),
+  );
 }
 
 /** `site redeploy` gives one site its newest record, outside of the waves and the pace. */
@@ -111,21 +135,10 @@ function isAskedRedeploy(past: Past, { site, held, earlier }: Step): boolean {
   return from !== undefined && isSame(from, held) && past.lastAt(site, "site redeploy") >= from.at;
 }
 
-/**
- * Without a run for its version, a site can get a new record on request, and a new site gets what
- * the others run after a rollback. Neither passes a pause of the fleet or a stop.
- */
-function judgeNewSite(past: Past, step: Step): Ruling[] {
+/** Without a run for its version, a site can get a new record on request, unless the fleet is paused. */
+function judgeRedeployWithoutRun(past: Past, step: Step): Ruling[] {
   const { intent, now } = past;
-  const { site, held, earlier } = step;
-  const joinsOthers =
-    earlier.length === 0 &&
-    intent.rollbacks.some(({ sites }) => sites.has(site)) &&
-    [...(past.facts.clusters.get(held.bundle)?.keys() ?? [])].some(
-      (other) => other !== site && past.history(other, held.bundle).some((each) => isSame(each, held)),
-    );
-  if (!joinsOthers && !(isAskedRedeploy(past, step) && runsOf(past, held).length === 0)) return [];
-  if (joinsOthers && intent.stopsOf(held).some(({ isSure }) => isSure)) return [];
+  if (!isAskedRedeploy(past, step) || runsOf(past, step).length > 0) return [];
   const passes = new Set([...intent.wishes.values()].flatMap((wish) => [...wish.passes.keys()]));
   const isPaused = intent.isRestored || intent.fleetPausesAt(now).some((pause) => !passes.has(pause));
   return [isPaused ? { kind: "4: a version passes the pause of the fleet" } : RIGHT];

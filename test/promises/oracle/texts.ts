@@ -57,3 +57,13 @@ export function isNamed(shown: Shown, site: string): boolean {
   const pattern = new RegExp(`\\b${site}\\b| and \\d+ more`);
   return siteRow(shown, site).why !== "-" || needsYou(shown, site) || lines.some((line) => pattern.test(line));
 }
+
+/** Whether `skerry fleet status` names the site, or counts it and leaves its reason to `site ls`. */
+export function isInFleetStatus(shown: Shown, site: string): boolean {
+  const isCounted = / and \d+ more/.test(shown.fleet) && siteRow(shown, site).why !== "-";
+  return isCounted || new RegExp(`\\b${site}\\b`).test(shown.fleet);
+}
+
+export function isAllowed({ rollouts }: Shown, rollout: string, verb: string): boolean {
+  return new RegExp(`allowed verbs: .*${verb}`).test(rollouts[rollout] ?? "");
+}

@@ -19,14 +19,14 @@ export function* judgeTexts(past: Past): Generator<Breach> {
     yield { kind: "6: the pause of the fleet is shown wrongly", detail: "" };
 }
 
-function* judgeCounts(past: Past, { rollout, file, listed }: Wish): Generator<Breach> {
+function* judgeCounts(past: Past, { rollout, file, listed, beneath }: Wish): Generator<Breach> {
   const { silent, shown } = past.facts;
   const detail = statusLine(shown, rollout);
   const isNotBack = (site: string) =>
     !silent.has(site) &&
     !past.intent.pins.has(site) &&
     rollbacksOf(past, site, past.history(site, file.bundle)).some(
-      ({ release, force }) => force === "owed" && isSame(release, file),
+      (each) => each.rollout === rollout && each.force === "owed" && isSame(each.release, file),
     );
   if (
     / (\d+) of \1 (back|sites? ha(s|ve) rolled back)/.test(detail) &&
@@ -41,7 +41,7 @@ function* judgeCounts(past: Past, { rollout, file, listed }: Wish): Generator<Br
     const isTakenOver = [...past.intent.files].some(
       ([name, all]) => name !== rollout && all.some((each) => each.bundle === file.bundle && each.sites.includes(site)),
     );
-    return (isTakenOver ? history : history.slice(-1)).some((held) => held.version === version);
+    return (isTakenOver ? history : history.slice(-1)).some((held) => beneath !== null || held.version === version);
   };
   if (Number(healthy) > [...listed].filter((site) => silent.has(site) || has(site)).length)
     yield { kind: "6: more sites are shown with a version than run it", detail };
@@ -60,7 +60,7 @@ function falseState(past: Past, site: string): string | null {
   if (histories.some(isWrong)) return "with a version";
   if (condition === "healthy" && !lasts.every(({ healthyAt }) => healthyAt !== null)) return "as healthy";
   if (condition === "failed" && !histories.some(([, history]) => hasTrouble(past, site, history))) return "as failed";
-  const newerThan = /newer version than (v\d+)\b(?!\.\d)/.exec(why)?.[1];
+  const newerThan = /newer version than (v\d+(?:\.[1-9]\d*\.\d+)?)\b(?!\.\d)/.exec(why)?.[1];
   if (newerThan !== undefined && !isOlder(newerThan, versions.get("pos") ?? "v0")) return "as ahead";
   const isOnItsWay =
     (condition === "moving" && !isBarred && !why.includes("waits")) ||
