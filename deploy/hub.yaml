@@ -48,7 +48,7 @@ spec:
         sysctls: [{ name: net.ipv4.ip_unprivileged_port_start, value: "443" }]
       containers:
         - name: hub
-          image: registry.example.com/skerry-hub:0.5.0
+          image: registry.example.com/skerry-hub:0.6.0
           terminationMessagePolicy: FallbackToLogsOnError
           ports: [{ name: https, containerPort: 8443 }]
           startupProbe: # the port opens after an upgrade of the database, which can take long
