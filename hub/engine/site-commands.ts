@@ -1,6 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import { describeSuspensions } from "../../shared/messages/suspension.ts";
-import { isRepeated, withRequest } from "../fleet/requests.ts";
+import { isRepeated } from "../fleet/requests.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
 import type { SiteCommand } from "../people/commands.ts";
 import { factsOfBundle } from "../rollout/bundle-facts.ts";
@@ -37,7 +37,7 @@ export function planSiteCommand(
   const request = { who, what: JSON.stringify([verb, reason, bundles, member.record, runs, state.meta.term]), at: now };
   const isHoldVerb = verb === "hold" || verb === "release";
   const isRepeatable = verb === "sync" || verb === "hold" || member.site.cloned !== undefined;
-  if (!isRepeatable && isRepeated(member.site.requests, request)) {
+  if (!isRepeatable && isRepeated(member.site.requests?.slice(-1), request)) {
     return { batch: {}, message: `${id}: this ${verb} was done before; to do it once more, give another reason` };
   }
   const { site, message } = isHoldVerb
@@ -48,12 +48,20 @@ export function planSiteCommand(
   const audited = { action: verb, target: `site ${id}`, who, reason, origin, result: message };
   return {
     batch: {
-      ...(verb !== "sync" && { sites: [{ ...site, requests: withRequest(site.requests, request) }] }),
+      sites: verb === "sync" ? afterActionBy(who, site) : [{ ...site, requests: [request] }],
       notices: [notice(now, "run", news, { who })],
       audit: auditEntries({ command: audited, changes: [], decided: [], known: new Map(), now }),
     },
     message: `${id}: ${message}`,
   };
+}
+
+/**
+ * Returns the rows to store for an action that leaves no request at the site, such as a repair.
+ * After it, the next request of anybody else is new.
+ */
+export function afterActionBy(who: string, site: Site): Site[] {
+  return site.requests?.some((request) => request.who !== who) ? [{ ...site, requests: [] }] : [];
 }
 
 function changeHold({ verb, who, reason }: SiteCommand, site: Site, now: number): Changed {

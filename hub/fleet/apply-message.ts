@@ -5,6 +5,7 @@ import { isAtLeast } from "../../shared/semver.ts";
 import { withBlockCodes, withBlocksOfEvents } from "./blocked.ts";
 import { rememberCommits } from "./commits.ts";
 import { withTrueHealth } from "./older-health.ts";
+import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
 
 /** A report names at most this many refusals. */
@@ -38,8 +39,9 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       if (!isNewer(message.body, site)) return { ...site, heardAt: at };
       const body = withTrueHealth(withBlockCodes(withKnownFacts(message.body, site), site.report?.body), site);
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
+      const known = withoutOutdatedRequest(rememberCommits(site, body), body);
       return withRefusals(
-        { ...rememberCommits(site, body), boot: body.boot, heardAt: at, presence: "online", report: { body, at } },
+        { ...known, boot: body.boot, heardAt: at, presence: "online", report: { body, at } },
         refusals,
       );
     }
@@ -64,6 +66,11 @@ function withKnownFacts(report: Report, { report: last, agent }: Site): Report {
   if (report.facts !== undefined || last?.body.facts === undefined) return report;
   const sendsFacts = report.boot === last.body.boot || isAtLeast(agent ?? "", "0.4.0");
   return sendsFacts ? { ...report, facts: last.body.facts } : report;
+}
+
+/** After a new failure, the same request is a response to that failure, and not a repetition. */
+function withoutOutdatedRequest(site: Site, report: Report): Site {
+  return site.requests?.length && hasNewFailure(report, site.report?.body) ? { ...site, requests: [] } : site;
 }
 
 /** Keeps the newest explanation for each version. */

@@ -62,8 +62,11 @@ test("retry makes a site try its failed version again, once for each request", a
   await expect(lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by })).rejects.toThrow("pos-2 is paused");
   await lab.hub.act({ run: "pos-2", verb: "promote", wave: "rest", ...by });
   const tried = new Set<string | undefined>();
+  // The version fails again each time, so only the request before that failure is a repetition.
   for (const reason of ["first try", "first try", "second try"]) {
-    await lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by, reason });
+    const retry = () => lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by, reason });
+    expect(await retry()).toContain("is assigned again");
+    expect(await retry()).toContain("was done before");
     await lab.pass(3);
     const item = site.set?.items[0];
     expect(item).toMatchObject({ version: "1.1.0", retry: true });
@@ -71,7 +74,7 @@ test("retry makes a site try its failed version again, once for each request", a
     // An agent retries once for each run name.
     tried.add(item?.run);
   }
-  expect(tried.size).toBe(2);
+  expect(tried.size).toBe(3);
   site.sick.clear();
   await lab.hub.actOnSite({ site: "s-2", verb: "retry", ...by });
   await lab.pass(5);
@@ -183,4 +186,27 @@ test("a site that is two machines counts for no wave until a person releases it,
   expect(lab.hub.mustWait("s-1")).toBe(false);
   await lab.pass(120);
   expect(lab.run("pos-2").status).toMatchObject({ kind: "completed", healthy: 2 });
+});
+
+const release = () => lab.hub.actOnSite({ site: "s-1", verb: "release", who: "bob", reason: "nightly" });
+
+test("a script that always gives the same reason ends each new hold", async () => {
+  for (const reason of ["stock", "stock again"]) {
+    await lab.hub.actOnSite({ site: "s-1", verb: "hold", who: "ada", reason });
+    expect(await release()).toBe("s-1: may begin updates again");
+  }
+});
+
+test.each<[string, () => unknown]>([
+  ["ten minutes", () => lab.clock.advance(600_000)],
+  ["somebody else's sync", () => lab.hub.actOnSite({ site: "s-1", verb: "sync", ...by })],
+])("the same request for a site is new after %s", async (_title, happen) => {
+  await lab.hub.actOnSite({ site: "s-1", verb: "hold", ...by });
+  await release();
+  await lab.hub.actOnSite({ site: "s-1", verb: "sync", who: "bob", reason: "nightly" });
+  await lab.hub.actOnSite({ site: "s-2", verb: "hold", ...by });
+  await lab.pass(3);
+  expect(await release()).toContain("was done before");
+  await happen();
+  await expect(release()).rejects.toThrow("s-1 is not held");
 });
