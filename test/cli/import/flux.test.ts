@@ -333,3 +333,25 @@ test("can be run again, follows the old repository, and keeps what a person has 
   });
   expect([fleet.read("bundles/till/manifests/a.yaml"), fleet.git("status", "--porcelain")]).toEqual(["# mine\n", ""]);
 });
+
+test.each([
+  ["install: { crds: Skip }", false],
+  ["install: { skipCRDs: true }", false],
+  ["install: { crds: Skip }\n  upgrade: { crds: Create }", true],
+  ["upgrade: { crds: Skip }", true],
+])("with %j, a site gets the CRDs of a chart: %s", async (settings, expected) => {
+  const spec = `spec:
+  group: example.com
+  scope: Namespaced
+  names: { kind: Till, plural: tills }
+  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]`;
+  const { ada, follow, atSite } = await oldFleet({
+    "cluster/till.yaml": kustomization("till", "till"),
+    "till/release.yaml": helmRelease("till", `${LOCAL_CHART}\n  ${settings}`),
+    "chart/Chart.yaml": chartYaml("till", "1.0.0"),
+    "chart/crds/tills.yaml": object("CustomResourceDefinition apiextensions.k8s.io/v1", "tills.example.com", spec, ""),
+    "chart/templates/all.yaml": object("ConfigMap", "till"),
+  });
+  await follow(await ada.ok(IMPORT));
+  expect("CustomResourceDefinition tills.example.com" in (await atSite("till"))).toBe(expected);
+});

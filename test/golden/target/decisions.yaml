@@ -305,6 +305,16 @@
   from: v3
   site: { runs: committed v2 }
   does: "stay, from: refused, requires"
+- case: the version that was committed before a disk loss is too old for the upgrade
+  assigned: v4
+  from: v3
+  site: { runs: nothing, highest: v2 }
+  does: "stay, from: refused, requires"
+- case: the version that was committed before a disk loss can be upgraded
+  assigned: v4
+  from: v3
+  site: { runs: nothing, highest: v3 }
+  does: start v4, assigned
 - case: an upgrade limit for a first install
   assigned: v4
   from: v3
