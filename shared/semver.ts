@@ -51,6 +51,12 @@ export function isAtLeast(version: string, wanted: string): boolean {
   return own !== null && least !== null && compareSemver(own, least) >= 0;
 }
 
+/** Returns false unless both versions of a bundle are semantic versions. */
+export function isHigherVersion(version: string, other: string): boolean {
+  const [a, b] = [parseBundleVersion(version), parseBundleVersion(other)];
+  return a !== null && b !== null && compareSemver(a, b) > 0;
+}
+
 function compareIdentifiers(a: string, b: string): number {
   const [isNumber, otherIsNumber] = [/^\d+$/.test(a), /^\d+$/.test(b)];
   if (isNumber && otherIsNumber) return compareNumbers(a, b);

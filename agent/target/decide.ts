@@ -1,4 +1,3 @@
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { isSettled } from "../../shared/messages/report.ts";
@@ -9,7 +8,7 @@ import { type Blocked, blocked } from "./blocked.ts";
 import { type GiveUpReason, isSameRevision } from "./bundle-state.ts";
 import type { DesiredState } from "./desired-state.ts";
 import { isUpgrade } from "./job-records.ts";
-import { firstBlocker, forbiddenReturn, type Start, type StartContext } from "./start-checks.ts";
+import { firstBlocker, forbiddenReturn, isBeforeUpgrade, type Start, type StartContext } from "./start-checks.ts";
 
 /** The next step for one bundle. */
 export type Decision =
@@ -74,13 +73,12 @@ export function decide(input: DecisionInput): Decision {
  */
 function afterOpenJob(
   start: Blocked | Start | null,
-  { running, passed }: BundleState,
+  { running, committed, passed }: BundleState,
   { desired, progress: { openJob } }: DecisionInput,
 ): Decision | null {
   if (start?.do !== "start" || openJob == null || passed?.version === running.version) return start;
   const { object, phase } = openJob;
-  if (desired?.origin === "adopted" || compareVersionOrder(start.state.pair, running.pair) >= 0)
-    return { do: "pass", phase };
+  if (desired?.origin === "adopted" || !isBeforeUpgrade(start.state, running, committed)) return { do: "pass", phase };
   const job = `${object} of the irreversible phase ${phase} of ${running.version}`;
   return blocked("no-return", `refusing downgrade: ${job} may still succeed`);
 }

@@ -1,6 +1,7 @@
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import { isSettled } from "../../shared/messages/report.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
 import type { BundleState, JobRecord, JobUpdate, Revision, VersionMarks } from "../store/store.ts";
 
 /**
@@ -11,10 +12,15 @@ import type { BundleState, JobRecord, JobUpdate, Revision, VersionMarks } from "
 export function isUpgrade(
   state: BundleState | null,
   marks: VersionMarks | null,
-  { pair }: Pick<Revision, "pair">,
+  { digest, version, pair }: Pick<Revision, "digest" | "version" | "pair">,
 ): boolean {
   if (state?.committed == null) return marks === null || compareVersionOrder(pair, marks.pair) > 0;
-  return compareVersionOrder(pair, state.committed.pair) > 0;
+  const { committed, previous } = state;
+  // A hotfix 1.2.1 may be published after 1.3.0. The step from it to 1.3.0 is still an upgrade, and
+  // the rollback to it is not.
+  if (isHigherVersion(version, committed.version)) return true;
+  if (digest === previous?.digest && isHigherVersion(committed.version, version)) return false;
+  return compareVersionOrder(pair, committed.pair) > 0;
 }
 
 /** An upgrade runs all its Jobs. A version that is tried again keeps its completed Jobs. */

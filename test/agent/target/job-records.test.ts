@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import type { BundleState } from "../../../agent/store/store.ts";
 import { commit, giveUp, startUpdate, startVerifying } from "../../../agent/target/bundle-state.ts";
+import { decide } from "../../../agent/target/decide.ts";
 import { isUpgrade, withJobUpdates } from "../../../agent/target/job-records.ts";
-import { holdOf, marksOf, SINCE, type SiteWords, version } from "./sample.ts";
+import { assignmentOf, attemptOf, holdOf, marksOf, onDisk, SINCE, type SiteWords, siteAt, version } from "./sample.ts";
 
 const UNHEALTHY = { code: "unhealthy", message: "not ready", needsPerson: false } as const;
 
@@ -28,6 +29,36 @@ describe("an update runs Jobs", () => {
     const marks = marksOf({ runs: "committed v2" });
     expect([isUpgrade(null, marks, version("v2")), isUpgrade(null, marks, version("v3"))]).toEqual([false, true]);
     expect(isUpgrade(holdOf({ runs: "failed v2", committed: "none" }), marks, version("v2"))).toBe(false);
+  });
+});
+
+describe("with a hotfix that was published after the next release", () => {
+  const release = { ...version("v2"), version: "1.3.0" };
+  const hotfix = { ...version("v3"), version: "1.2.1" };
+  const onHotfix = { ...holdOf({ runs: "committed v3" }), running: hotfix, committed: hotfix };
+  const moving = startUpdate(onHotfix, "pos", { state: release, run: "r-1", up: true }, SINCE);
+
+  it("the release runs its Jobs, and the rollback to the hotfix runs none", () => {
+    expect(isUpgrade(onHotfix, hotfix, release)).toBe(true);
+    expect(isUpgrade(commit(moving, SINCE), hotfix, hotfix)).toBe(false);
+  });
+
+  it("a lower number that is new to the site runs its Jobs", () => {
+    expect(isUpgrade({ ...commit(moving, SINCE), previous: null }, release, hotfix)).toBe(true);
+  });
+
+  it("an irreversible phase of the release forbids the rollback to the hotfix", () => {
+    const site = {
+      ...siteAt(),
+      desired: assignmentOf("v3 back", onDisk("v3"), true),
+      bundleState: moving,
+      progress: attemptOf({}),
+    };
+    const passed = { ...release, phase: "migrate" };
+    const openJob = { object: "Job migrate", phase: "migrate", isFailing: false };
+    expect(decide(site).do).toBe("start");
+    expect(decide({ ...site, bundleState: { ...moving, passed } }).do).toBe("stay");
+    expect(decide({ ...site, progress: { ...site.progress, openJob } }).do).toBe("stay");
   });
 });
 
