@@ -17,7 +17,7 @@ import { type BundleView, emptyView, withDecision, withEvaluation } from "./bund
 import { CauseTracker } from "./cause-tracker.ts";
 import { podToAsk, withCheckHealth } from "./check-health.ts";
 import { type Evaluation, evaluate, isMoving, isUpdating } from "./evaluate.ts";
-import { Handover } from "./handover.ts";
+import { Handover, type HandoverInput } from "./handover.ts";
 import type { ImageLoop } from "./image-loop.ts";
 import { PlanApplier, type PlanApplierDeps } from "./plan-applier.ts";
 import {
@@ -222,7 +222,7 @@ export class BundleReconciler {
     { trust, ...context }: DecisionContext,
     now: number,
   ): Promise<Decision> {
-    const input: DecisionInput = {
+    const input: HandoverInput = {
       ...context,
       desired,
       bundleState,

@@ -7,6 +7,7 @@ import type { RenderedBundle } from "../../shared/render/render.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { earliestStart, isInScope } from "../../shared/verify/bundle.ts";
 import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../shared/verify/requirements.ts";
+import { VERSION } from "../../shared/version.ts";
 import type { EventDraft } from "../hub-link/events.ts";
 import { type BundleOwnership, findOwnershipConflict, type OwnershipByBundle } from "../plan/ownership.ts";
 import { type BundleContent, RenderedBundleCache, type RevisionKey } from "../sources/rendered-bundles.ts";
@@ -16,6 +17,9 @@ import type { Adoption, AgentStore, BundleState, MaintenanceHold } from "../stor
 import { isSameRevision } from "../target/bundle-state.ts";
 import { type DesiredState, fromAdoption, fromAssignment, type VersionOnDisk } from "../target/desired-state.ts";
 import type { TrustedTime } from "../target/trusted-time.ts";
+import { type AgentNeed, whyNoHandover, whyNotDuringHandover } from "./agent-needs.ts";
+import { newAgentOf } from "./evaluate.ts";
+import type { TrialState } from "./trial-state.ts";
 
 /** What the decisions about one bundle depend on, apart from its own state. */
 export interface DecisionContext {
@@ -39,22 +43,26 @@ export interface DecisionContext {
   committedByOthers: ReadonlyMap<string, CommittedVersion>;
   /** The objects that the other bundles own or will own. */
   ownership: OwnershipByBundle;
+  /** Returns which agent the bundles of the site need at this moment. */
+  agentNeeds(): readonly AgentNeed[];
 }
 
 /** Resolves the desired state of one bundle, and loads the content of its versions from disk. */
 export class BundleResolver {
   private readonly bundle: string;
   private readonly store: AgentStore;
+  private readonly trial: TrialState;
   private readonly renderedBundles: RenderedBundleCache;
   private readonly recordEvent: (event: EventDraft) => void;
 
   constructor(
     bundle: string,
-    { store, site, unseal }: { store: AgentStore; site: string; unseal: Unseal },
+    { store, site, unseal, trial }: { store: AgentStore; site: string; unseal: Unseal; trial: TrialState },
     recordEvent: (event: EventDraft) => void,
   ) {
     this.bundle = bundle;
     this.store = store;
+    this.trial = trial;
     this.renderedBundles = new RenderedBundleCache(store, site, unseal);
     this.recordEvent = recordEvent;
   }
@@ -146,6 +154,17 @@ export class BundleResolver {
     return { runs, wants: objectNames(content), isComing };
   }
 
+  /**
+   * Returns the needs of the running version, and of the version to which a failed update would
+   * roll back. A version that is not on disk may need all that this agent can do.
+   */
+  agentNeeds({ bundle, running, committed }: BundleState, trust: Trust): AgentNeed[] {
+    return [running, committed ?? running].flatMap((revision) => {
+      const { minAgent } = this.content(revision, trust)?.manifest ?? { minAgent: VERSION };
+      return minAgent === undefined ? [] : [{ bundle, version: revision.version, minAgent }];
+    });
+  }
+
   /** Call this after the site has committed a version. */
   deleteOldVersions(state: BundleState): void {
     this.renderedBundles.evictAllBut(state.running);
@@ -167,10 +186,19 @@ export class BundleResolver {
       inScope: isInScope(manifest, trust.record),
       earliestStart: earliestStart(manifest, trust.record, time.now),
       maxHoldMs: maxHoldMs(manifest),
-      requirementMessage: requirementMessage(manifest, committedByOthers),
+      requirementMessage: requirementMessage(manifest, committedByOthers) ?? this.agentConflict(content, context),
       ownershipConflict: findOwnershipConflict(objectNames(content) ?? new Set(), this.bundle, ownership),
       renderError: "renderError" in content ? content.renderError : null,
     };
+  }
+
+  /** Returns why this version could leave the site with an agent that cannot render a bundle. */
+  private agentConflict(content: BundleContent, { agentNeeds }: DecisionContext): string | null {
+    const newAgent = "rendered" in content ? newAgentOf(content.rendered, this.trial) : null;
+    if (newAgent !== null) return whyNoHandover(newAgent, agentNeeds());
+    const { minAgent } = content.manifest;
+    const other = this.trial.predecessor ?? this.trial.successor;
+    return other === null || minAgent === undefined ? null : whyNotDuringHandover(other, minAgent, agentNeeds());
   }
 }
 

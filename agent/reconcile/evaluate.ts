@@ -160,7 +160,8 @@ function isAgentIn(ref: ObjectRef, deployment: string | null): boolean {
   return ref.name === deployment && isAgentDeployment(ref);
 }
 
-function newAgentOf({ objects }: RenderedBundle, { deployment }: TrialState): string | null {
+/** Returns the name of the Deployment of another agent, or null if the bundle has none. */
+export function newAgentOf({ objects }: RenderedBundle, { deployment }: TrialState): string | null {
   const found = objects.find(({ ref }) => isAgentDeployment(ref) && ref.name !== deployment);
   return found?.ref.name ?? null;
 }

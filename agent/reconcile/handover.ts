@@ -1,5 +1,7 @@
 import { blocked } from "../target/blocked.ts";
 import { type Decision, type DecisionInput, decide } from "../target/decide.ts";
+import { whyNoHandover } from "./agent-needs.ts";
+import type { DecisionContext } from "./bundle-resolver.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { TrialState } from "./trial-state.ts";
 
@@ -8,6 +10,8 @@ import type { TrialState } from "./trial-state.ts";
  * the site back.
  */
 const PROBATION_WAKE_MS = 1_000;
+
+export type HandoverInput = DecisionInput & Pick<DecisionContext, "agentNeeds">;
 
 /**
  * Wraps `decide` with the rules for a version that upgrades the agent. Only the new agent commits
@@ -22,7 +26,7 @@ export class Handover {
   }
 
   /** `now` is a monotonic time in ms. */
-  decide(input: DecisionInput, evaluation: Pick<Evaluation, "newAgent" | "hasOwnAgent"> | null, now: number): Decision {
+  decide(input: HandoverInput, evaluation: Pick<Evaluation, "newAgent" | "hasOwnAgent"> | null, now: number): Decision {
     if (this.trial.predecessor !== null && evaluation?.hasOwnAgent === true) return this.decideOnProbation(input);
     if (evaluation?.newAgent == null) return decide(input);
     const elapsedMs = Math.min(input.progress.elapsedMs, now - this.trial.postponedAt);
@@ -37,7 +41,7 @@ export class Handover {
     return this.trial.predecessor === null ? [] : [PROBATION_WAKE_MS];
   }
 
-  private decideOnSuccessor(input: DecisionInput, successor: string): Decision {
+  private decideOnSuccessor(input: HandoverInput, successor: string): Decision {
     const { takenBack } = this.trial;
     if (takenBack?.from === successor)
       return { do: "give-up", code: "unhealthy", message: takenBack.message, needsPerson: false, undoesCommit: true };
@@ -47,7 +51,12 @@ export class Handover {
     // After a repair with `skerry-agent install`, the acting agent is not the agent of the
     // committed version, so it must hand over.
     const isDue = decision.do === "stay" && state === "committed" && input.progress.health.health === "healthy";
-    if (hasPassed || isDue) this.trial.onSuccessor(successor, input.progress.deadlineMs);
+    if (!hasPassed && !isDue) return decision;
+    // Another bundle may have begun an update since the version of this agent was allowed to start.
+    const message = whyNoHandover(successor, input.agentNeeds());
+    if (message !== null)
+      return { do: "give-up", code: "unsupported", message, needsPerson: false, undoesCommit: true };
+    this.trial.onSuccessor(successor, input.progress.deadlineMs);
     return hasPassed ? blocked("moving") : decision;
   }
 

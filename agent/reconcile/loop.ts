@@ -309,6 +309,8 @@ export class ReconcileLoop {
       versionMarksKnown: backupSync.areVersionMarksKnown(),
       committedByOthers: without(bundle, committed),
       ownership: without(bundle, ownership),
+      agentNeeds: () =>
+        store.bundleStates().flatMap((state) => this.reconcilerOf(state.bundle).resolver.agentNeeds(state, trust)),
     };
   }
 

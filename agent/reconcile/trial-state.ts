@@ -18,6 +18,8 @@ export interface TrialState {
    * site back.
    */
   predecessor: string | null;
+  /** While this agent is handing the site over, this is the Deployment that gets the site. */
+  successor: string | null;
   /** This is true once this agent has passed its probation. */
   isProven: boolean;
   /**
@@ -39,6 +41,7 @@ export function newTrialState(
     deployment,
     onSuccessor,
     predecessor: null,
+    successor: null,
     isProven: false,
     takenBack: null,
     message: null,

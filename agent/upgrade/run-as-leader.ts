@@ -41,7 +41,6 @@ export async function runAsLeader(
   deps: RunAsLeaderDeps,
 ): Promise<{ stop(): Promise<void>; ended: Promise<void> }> {
   const { own, clock, log, kube } = deps;
-  let handingOver: Promise<void> | null = null;
   const handOver = async (successor: string, deadlineMs: number): Promise<void> => {
     if (!(await election.handOver(successor, deadlineMs))) return;
     log.info({ successor }, "the new agent takes over");
@@ -49,8 +48,10 @@ export async function runAsLeader(
     deps.exit();
   };
   const trial = newTrialState(own, (successor, deadlineMs) => {
-    handingOver ??= handOver(successor, deadlineMs).finally(() => {
-      handingOver = null;
+    if (trial.successor !== null) return;
+    trial.successor = successor;
+    void handOver(successor, deadlineMs).finally(() => {
+      trial.successor = null;
     });
   });
   const election = new LeaderElection({ kube, clock, log, own, trial, dataDir: config.dataDir });

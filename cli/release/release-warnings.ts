@@ -4,10 +4,12 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
+import { agentVersionOf, isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
+import { refOf } from "../../shared/kubernetes/kube-object.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { readSiteRecord, readSiteRecords } from "../sign/write-site-records.ts";
 import { nameSites } from "./change-records.ts";
-import { warnOfOldAgents } from "./old-agents.ts";
+import { warnOfNewerBundles, warnOfOldAgents } from "./old-agents.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
 import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
@@ -30,6 +32,9 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
     return scope.some(({ sites }) => matchesLabels(sites, record.labels));
   };
+  const deployment = built.sources.map(({ object }) => refOf(object)).find(isAgentDeployment);
+  const agent = deployment === undefined ? null : agentVersionOf(deployment.name);
+  if (agent !== null) await warnOfNewerBundles(context, checkout.repository, { agent, isConcerned });
   if (minAgent !== undefined && isAtLeast(minAgent, RESTARTING_AGENT)) {
     const effect = "they refuse this version and keep what they run";
     await warnOfOldAgents(context, { needed: minAgent, isConcerned, effect });

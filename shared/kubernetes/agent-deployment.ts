@@ -68,6 +68,12 @@ export function deploymentNameOf(version: string): string {
   return `${FIRST_DEPLOYMENT}-${version.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}`;
 }
 
+/** Returns the version in a name from `deploymentNameOf` without a suffix, or null if it has none. */
+export function agentVersionOf(deployment: string): string | null {
+  const numbers = /^-v?(\d+)-(\d+)-(\d+)/.exec(deployment.slice(FIRST_DEPLOYMENT.length));
+  return numbers?.slice(1).join(".") ?? null;
+}
+
 /**
  * Builds an agent's Deployment. All versions share the service account, configuration, credentials
  * and volume that `skerry-agent install` created.

@@ -94,6 +94,7 @@ function cycleOn(objects: readonly KubeObject[], health: BundleManifest["health"
         versionMarksKnown: true,
         maintenanceHold: null,
         committedByOthers: new Map(),
+        agentNeeds: () => [],
         ownership: new Map(),
       }),
   };

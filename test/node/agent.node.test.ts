@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { CHECKOUT, pushAgent } from "./agent-image.ts";
 import { useShop } from "./shop.ts";
 import { eventually } from "./wait.ts";
+import { webApp } from "./web-app.ts";
 
 /** Only an agent that acts opens this socket. */
 const CRASH_WHEN_ACTING = `{
@@ -90,6 +91,16 @@ test("`install` repairs a site that has lost its agent, and an agent of 0.2.0 ha
   // The committed version returns.
   await untilOnly("skerry-agent-9-0-2");
   await shop.untilConnected();
+});
+
+test("the agent does not hand over to an agent that cannot render a running bundle", async () => {
+  const before = await agentPods();
+  const till = webApp("till", await registry.pushApp("till:1.0.0"));
+  await shop.deploy("app-till", "1.0.0", till, { bundle: { minAgent: "0.5.0" } });
+  await fleet.releaseAgent("0.4.0", await pushAgent(registry, "0.4.0", { version: "0.4.0" }));
+  const reason = "agent 0.4.0 cannot run this site, because app-till 1.0.0 needs agent 0.5.0 or newer";
+  await eventually(async () => expect(await fleet.skerry("site", "show", "s-1")).toContain(reason));
+  expect(await agentPods()).toEqual(before);
 });
 
 test("`uninstall` deletes holder Pods in the namespaces of applications", async () => {

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
+import { VERSION } from "../../../shared/version.ts";
 import { deployment, labSite } from "./lab-site.ts";
 
 const NAMESPACE = "skerry-system";
@@ -114,4 +115,71 @@ it("refuses a new agent where nothing can hand over to it", async () => {
   await site.until("failed", () => site.state() === "failed 1.0.0");
   expect(site.hold()?.failed[0]).toMatchObject({ code: "unsupported" });
   expect(await deployments()).toEqual([]);
+});
+
+const needsOfTill = () => [{ bundle: "till", version: "2.0.0", minAgent: "0.5.0" }];
+const TOO_OLD = "agent 0.4.0 cannot run this site, because till 2.0.0 needs agent 0.5.0 or newer";
+
+it("an agent that cannot render another bundle starts only after that bundle has gone back", async () => {
+  const { site, successors, deployments } = await siteIn("skerry-agent");
+  site.now({ agentNeeds: needsOfTill });
+  site.assign(1, [agent("0-4-0", "ready")]);
+  await site.run();
+  expect(await deployments()).toEqual([]);
+  expect(site.cache.nextEventBatch(9)).toMatchObject([{ kind: "refused", words: `requires: ${TOO_OLD}` }]);
+  site.now({ agentNeeds: () => [{ bundle: "till", version: "1.0.0", minAgent: "0.4.0" }] });
+  await site.until("handed over", () => successors.includes("skerry-agent-0-4-0"));
+});
+
+it.each([
+  ["a bundle was updated during the trial", "skerry-agent", "verifying 1.0.0"],
+  ["a person has installed a newer agent", "skerry-agent-0-4-0", "committed 1.0.0"],
+])("there is no handover to an agent that is too old after %s", async (_title, own, state) => {
+  const { site, trial, successors, deployments } = await siteIn(own);
+  site.assign(1, [agent("0-4-0", "ready")]);
+  await site.until(state, () => site.state() === state);
+  successors.length = 0;
+  Object.assign(trial, { deployment: "skerry-agent" });
+  site.now({ agentNeeds: needsOfTill });
+  await site.until("gone", async () => (await deployments()).length === 0);
+  expect(site.hold()?.failed).toMatchObject([{ code: "unsupported", words: TOO_OLD }]);
+  expect(successors).toEqual([]);
+});
+
+it("a bundle needs an agent for its update and for its rollback, but not for an earlier version", async () => {
+  const site = await labSite();
+  const { resolver } = site.reconciler();
+  const needs = () => {
+    const all = site.cache.bundleStates().flatMap((state) => resolver.agentNeeds(state, site.trust));
+    return [...new Set(all.map(({ minAgent }) => minAgent))];
+  };
+  site.assign(1, [deployment("till", "ready")], { minAgent: "0.4.0" });
+  await site.until("committed", () => site.state() === "committed 1.0.0");
+  site.assign(2, [deployment("till", "stuck")], { minAgent: "0.3.0" });
+  await site.until("verifying", () => site.state() === "verifying 1.1.0");
+  expect(needs()).toEqual(["0.3.0", "0.4.0"]);
+  site.assign(3, [deployment("till", "ready")]);
+  await site.until("committed", () => site.state() === "committed 1.2.0");
+  expect(needs()).toEqual([]);
+  for (const state of site.cache.bundleStates()) {
+    site.cache.saveBundleState({ ...state, running: { ...state.running, digest: "0".repeat(64) } });
+  }
+  expect(needs()).toEqual([VERSION]);
+});
+
+it.each([
+  ["waits", { predecessor: "skerry-agent-0-4-0" }, []],
+  ["waits", { successor: "skerry-agent-0-4-0" }, []],
+  ["waits", { predecessor: "skerry-agent" }, []],
+  ["starts", { predecessor: "skerry-agent" }, needsOfTill()],
+  ["starts", { predecessor: "skerry-agent-0-5-0" }, []],
+])("a version for agent 0.5.0 %s during a handover with %o", async (expected, handover, needs) => {
+  const trial = { ...newTrialState("skerry-agent-0-6-0"), ...handover };
+  const site = await labSite(() => {}, { trial });
+  site.now({ agentNeeds: () => needs });
+  site.assign(1, [deployment("till", "ready")], { minAgent: "0.5.0" });
+  await site.run();
+  expect(site.hold() === null ? "waits" : "starts").toBe(expected);
+  Object.assign(trial, { predecessor: null, successor: null });
+  await site.until("committed", () => site.state() === "committed 1.0.0");
 });

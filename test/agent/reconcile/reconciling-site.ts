@@ -92,6 +92,7 @@ export function reconcilingSite<K extends Kube>(
       versionMarksKnown: true,
       maintenanceHold: null,
       committedByOthers: new Map(),
+      agentNeeds: () => [],
       ownership: new Map(),
       ...changes,
     });

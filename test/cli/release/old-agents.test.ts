@@ -6,10 +6,51 @@ import { apiServer } from "../../../hub/http/server.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
 import { siteJoins } from "../../hub/http/joins.ts";
-import { memberOf } from "../../hub/rollout/samples.ts";
+import { digestOf, memberOf, reportOf, targetOf, withReport } from "../../hub/rollout/samples.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
-import { ADA, addSites, releaseFleet } from "./release-fleet.ts";
+import { ADA, addSites, ONE_SIGNER, releaseFleet } from "./release-fleet.ts";
+
+/** Starts the hub's API until the test ends, and returns its address. */
+async function serve(hub: ReturnType<typeof rollingHub>, assets: string): Promise<string> {
+  for (const file of ["app.js", "app.css"]) writeFileSync(join(assets, file), "");
+  const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets };
+  const connections = () => new Map();
+  const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
+  onTestFinished(() => api.stop());
+  return api.url;
+}
+
+test("a release of the agent names the sites that run a version which it cannot render", async () => {
+  const delegation =
+    "{ pattern: agent, keys: [ada, bob], threshold: 2, epoch: 1, namespaces: [skerry-system], kinds: [Deployment.apps] }";
+  const fleet = await releaseFleet(`${ONE_SIGNER}  - ${delegation}\n`);
+  await addSites(fleet, { old: "role: store", new: "role: store" });
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}minAgent: 0.5.0\n`);
+  await fleet.ok("release", "pos", "--version", targetOf(2).version, ...ADA);
+  await fleet.ok("bundle", "add", "agent", ...ADA);
+  const hub = rollingHub();
+  const members = Object.entries({ old: 1, new: 2, "without-agent": 2 }).map(([id, number]) =>
+    withReport(memberOf(id), reportOf({ digest: digestOf(number).slice(0, 32) }, undefined), 0),
+  );
+  hub.show({ members, runs: [] });
+  const url = await serve(hub, fleet.base);
+  const warnings = async (version: string, env: Record<string, string>): Promise<string[]> => {
+    await fleet.ok("agent", "bundle", "--version", version, "--image", `example.com/agent:1@sha256:${"ab".repeat(32)}`);
+    const err: string[] = [];
+    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
+    expect(await runSkerry(["release", "agent", "--dry-run"], environment), err.join("\n")).toBe(0);
+    return err.filter((line) => line.includes("cannot"));
+  };
+  expect(await warnings("0.5.0", {})).toEqual([]);
+  expect(await warnings("0.4.0", {})).toEqual([
+    expect.stringContaining("cannot name the sites that need an agent newer"),
+  ]);
+  expect(await warnings("0.4.0", { SKERRY_HUB: url })).toEqual([
+    expect.stringContaining("pos 1.2.0 needs agent 0.5.0 or newer, so agent 0.4.0 cannot run these sites: new."),
+  ]);
+});
 
 test("a release names the sites whose agent is too old, or says that it cannot", async () => {
   const fleet = await releaseFleet();
@@ -19,12 +60,8 @@ test("a release names the sites whose agent is too old, or says that it cannot",
     memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
   );
   hub.show({ members, runs: [] });
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
-  const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
-  const connections = () => new Map();
-  const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
-  onTestFinished(() => api.stop());
-  const warnings = async (lines: string, env: Record<string, string> = { SKERRY_HUB: api.url }): Promise<string[]> => {
+  const url = await serve(hub, fleet.base);
+  const warnings = async (lines: string, env: Record<string, string> = { SKERRY_HUB: url }): Promise<string[]> => {
     await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + lines);
     const err: string[] = [];
     const output = { print: () => {}, printError: (line: string) => err.push(line) };
@@ -60,16 +97,12 @@ test.each([
     const fleet = await releaseFleet();
     const hub = rollingHub();
     hub.show({ members: [memberOf("s-1", {}, { site: { ...memberOf("s-1").site, agent } })], runs: [] });
-    for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
-    const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
-    const connections = () => new Map();
-    const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
-    onTestFinished(() => api.stop());
+    const url = await serve(hub, fleet.base);
     rmSync(join(fleet.folder, "bundles/pos"), { recursive: true, force: true });
     if (command === "release") await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML);
     const err: string[] = [];
     const output = { print: () => {}, printError: (line: string) => err.push(line) };
-    const env = hasHub ? { SKERRY_HUB: api.url } : {};
+    const env = hasHub ? { SKERRY_HUB: url } : {};
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
     const args = command === "release" ? ["release", "pos", ...ADA] : ["bundle", "init", "pos"];
     expect(await runSkerry(args, environment), err.join("\n")).toBe(0);
