@@ -20,6 +20,7 @@ import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { factsView } from "./facts.ts";
 import { note, outcome, ranJob, runStatus } from "./run-status.ts";
+import { behindView, standingView } from "./standing.ts";
 
 /**
  * These schemas describe the answers of the hub's API. Validation, the web UI and `skerry` all use
@@ -197,6 +198,8 @@ export const siteView = z.object({
   /** This is left out if the agent or the hub is older than 0.4.0. */
   facts: z.optional(factsView),
   bundles: z.array(bundleView),
+  /** Has an entry for each bundle in which the site is behind. Hubs before 0.6.0 leave it out. */
+  behind: z.optional(z.array(behindView)),
 });
 
 export const waveView = z.object({
@@ -251,6 +254,13 @@ export const reasonView = z.object({ code, words: z.string(), sites: count, firs
  */
 const healthCounts = z.object({ sites: count, unhealthy: count, silent: count, updating: count });
 
+const verdict = z.object({
+  /** Is true if the run was reverted or aborted, or if a gate, a stop or its file has paused it. */
+  hasFailed: z.boolean(),
+  /** Is true if the run waits, and will not continue until a person acts. */
+  needsPerson: z.boolean(),
+});
+
 export const runView = z.object({
   id: dnsLabel,
   rollout: dnsLabel,
@@ -261,6 +271,11 @@ export const runView = z.object({
   values: valuesOf,
   /** Is true if the rollout file was changed to an older version. */
   back: z.boolean(),
+  /**
+   * Is set if the run only brings new site records, and each site keeps its version. `version` is
+   * then the stable version, which may differ from the version in the rollout file.
+   */
+  recordsOnly: z.exactOptional(z.literal(true)),
   startedAt: timestamp,
   phase: z.enum(RUN_PHASES),
   /** Says when the phase, or the current step of the phase, started. */
@@ -272,6 +287,16 @@ export const runView = z.object({
   /** Lists the sites that the rollout selects but that are in no wave. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
   because: runStatus,
+  /**
+   * Lists what keeps the run from giving its version to further sites. The kinds are `person`,
+   * `gate`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`, `after` and `queued`, and
+   * newer hubs may add kinds. It is left out for archived runs, and by hubs before 0.6.0.
+   */
+  blockers: z.exactOptional(z.array(z.object({ kind: z.string() }))),
+  /** It is left out for archived runs, and by hubs before 0.6.0. */
+  verdict: z.exactOptional(verdict),
+  /** Says when the next window opens, if sites of the run wait for one. */
+  opensAt: z.exactOptional(timestamp),
   /**
    * Describes the current health of the run's sites. It is left out for archived runs, and by hubs
    * before 0.5.0.
@@ -344,6 +369,7 @@ export const rolloutView = z.object({
   removed: z.optional(z.boolean()),
   /** Says why the current file starts no run. */
   refused: z.nullable(z.string()),
+  ...z.partial(standingView).shape,
 });
 
 export const freezeDates = z.object({
@@ -454,6 +480,7 @@ export type SiteView = z.infer<typeof siteView>;
 export type PreviewView = z.infer<typeof previewView>;
 export type ReasonView = z.infer<typeof reasonView>;
 export type HealthCounts = z.infer<typeof healthCounts>;
+export type Verdict = z.infer<typeof verdict>;
 export type WaveView = z.infer<typeof waveView>;
 export type RunView = z.infer<typeof runView>;
 export type ReturnView = z.infer<typeof returnView>;
