@@ -96,10 +96,16 @@ export function readsOver(all: Query): Reads {
 }
 
 async function loadMeta(all: Query): Promise<Meta> {
-  type Row = { term: number; restored: string | null; paused: string | null; requests: string | null };
-  const [row] = await all<Row>("SELECT term, restored, paused, requests FROM meta");
+  type Row = {
+    term: number;
+    restored: string | null;
+    paused: string | null;
+    requests: string | null;
+    unconverted: number;
+  };
+  const [row] = await all<Row>("SELECT term, restored, paused, requests, unconverted FROM meta");
   if (row === undefined) return { term: 1, restored: null };
-  const { paused, requests, ...meta } = row;
+  const { paused, requests, unconverted, ...meta } = row;
   const [list] = await all<{ body: string }>("SELECT body FROM freezes");
   const freezes = list === undefined ? [] : (parseRow(list.body) as Freeze[]);
   return {
@@ -107,6 +113,7 @@ async function loadMeta(all: Query): Promise<Meta> {
     ...(paused !== null && { paused: parseRow(paused) as FleetPause }),
     ...(requests !== null && { requests: parseRow(requests) as PastRequest[] }),
     ...(freezes.length > 0 && { freezes }),
+    ...(unconverted === 1 && { isUnconverted: true }),
   };
 }
 

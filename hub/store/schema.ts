@@ -187,6 +187,15 @@ CREATE TABLE IF NOT EXISTS freezes (
  */
 const REQUESTS = "ALTER TABLE meta ADD COLUMN requests TEXT;";
 
+/**
+ * The column is 1 until a hub has converted the facts that an earlier release stored. It is part of
+ * the content, so it survives a restore or a move that happens before the hub's first start.
+ */
+const UNCONVERTED = `
+ALTER TABLE meta ADD COLUMN unconverted INTEGER NOT NULL DEFAULT 0;
+UPDATE meta SET unconverted = 1 WHERE EXISTS (SELECT 1 FROM runs);
+`;
+
 /** The migrations in order. A file's `user_version` says how many of them have been applied. */
 export const MIGRATIONS: readonly string[] = [
   SCHEMA,
@@ -200,4 +209,5 @@ export const MIGRATIONS: readonly string[] = [
   ARCHIVE,
   FREEZES,
   REQUESTS,
+  UNCONVERTED,
 ];

@@ -9,7 +9,14 @@ import type { Changes, Table, Value } from "./table.ts";
  */
 export const TABLES = {
   meta: table({
-    columns: { only: "integer", term: "integer", restored: "text", paused: "text", requests: "text" },
+    columns: {
+      only: "integer",
+      term: "integer",
+      restored: "text",
+      paused: "text",
+      requests: "text",
+      unconverted: "integer",
+    },
     key: ["only"],
     changes: ({ meta }) => ({
       rows: meta && [
@@ -19,6 +26,7 @@ export const TABLES = {
           restored: meta.restored,
           paused: meta.paused ? JSON.stringify(meta.paused) : null,
           requests: meta.requests ? JSON.stringify(meta.requests) : null,
+          unconverted: meta.isUnconverted ? 1 : 0,
         },
       ],
     }),

@@ -48,25 +48,29 @@ async function rollOut(stage: Stage, version: string): Promise<void> {
   await runIs(stage, version, "completed");
 }
 
-test.each(["0.1.0", "0.2.0", "0.3.0", "0.4.0"])("agents of %s with this hub", { timeout: LONG_MS }, async (release) => {
-  const old = releasedPrograms(release, undo);
-  const stage = await play({ agentPrograms: old, hubConfig: [TLS] });
-  if (release !== "0.1.0") await expectObjects(stage);
-  // Another version opens the data of an agent, and goes on.
-  for (const [version, programs] of [
-    ["1.4.0", PRESENT],
-    ["1.5.0", old],
-  ] as const) {
-    for (const site of stage.sites) {
-      await site.kill();
-      site.programs = programs;
-      await site.start();
+test.each(["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"])(
+  "agents of %s with this hub",
+  { timeout: LONG_MS },
+  async (release) => {
+    const old = releasedPrograms(release, undo);
+    const stage = await play({ agentPrograms: old, hubConfig: [TLS] });
+    if (release !== "0.1.0") await expectObjects(stage);
+    // Another version opens the data of an agent, and goes on.
+    for (const [version, programs] of [
+      ["1.4.0", PRESENT],
+      ["1.5.0", old],
+    ] as const) {
+      for (const site of stage.sites) {
+        await site.kill();
+        site.programs = programs;
+        await site.start();
+      }
+      await rollOut(stage, version);
     }
-    await rollOut(stage, version);
-  }
-  expect(stage.sites.flatMap(({ logFile }) => errorsIn(logFile))).toEqual([]);
-  expect(refusalsIn(stage)).toEqual([]);
-});
+    expect(stage.sites.flatMap(({ logFile }) => errorsIn(logFile))).toEqual([]);
+    expect(refusalsIn(stage)).toEqual([]);
+  },
+);
 
 /** Released programs refuse a message that has a field or a code which they do not know. */
 function refusalsIn({ dir, sites }: Stage): string[] {
@@ -82,7 +86,7 @@ async function expectObjects({ hub }: Stage): Promise<void> {
   );
 }
 
-test.each(["0.2.0", "0.3.0", "0.4.0"])(
+test.each(["0.2.0", "0.3.0", "0.4.0", "0.5.0"])(
   "these agents with the hub %s, and its upgrade",
   { timeout: LONG_MS },
   async (release) => {

@@ -63,12 +63,12 @@ describe.runIf(hasPostgres)("PostgreSQL", () => {
     await writer.release();
     await before.close();
     await server.sql(
-      `DROP TABLE archive; DROP INDEX events_by_age; ALTER TABLE meta DROP COLUMN requests;
+      `DROP TABLE archive; DROP INDEX events_by_age; ALTER TABLE meta DROP COLUMN requests, DROP COLUMN unconverted;
        UPDATE programs SET schema = 8`,
       url,
     );
     const store = await open();
-    expect(await store.load()).toMatchObject({ runs: [run("r1")], archive: [] });
+    expect(await store.load()).toMatchObject({ meta: { isUnconverted: true }, runs: [run("r1")], archive: [] });
     await (await writerOf(store)).commit("second", { archive: [archived("r1")] });
     expect(await store.load()).toMatchObject({ runs: [], archive: [archived("r1")] });
     await store.close();

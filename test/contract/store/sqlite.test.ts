@@ -60,11 +60,11 @@ describe("on the disk", () => {
     await store.close();
     expect(before).toMatchObject({ version: 1, tables: { meta: [{ only: 1, term: 1 }] } });
     expect(contentOf(file)).toEqual({
-      version: 11,
+      version: 12,
       tables: {
         ...before.tables,
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
-        meta: [{ only: 1, term: 1, restored: null, paused: null, requests: null }],
+        meta: [{ only: 1, term: 1, restored: null, paused: null, requests: null, unconverted: 1 }],
         join_batches: [],
         join_requests: [],
         sessions: [],
@@ -73,10 +73,10 @@ describe("on the disk", () => {
         alerts: [],
         freezes: [],
         archive: [],
-        programs: [{ schema: 11, version: VERSION }],
+        programs: [{ schema: 12, version: VERSION }],
       },
     });
-    expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null }, 6]);
+    expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null, isUnconverted: true }, 6]);
   });
 
   it("writes nothing without a change", async () => {

@@ -50,7 +50,7 @@ test("the runs in a database of 0.2.0 are archived at the first start", async ()
   const { archive } = lab.hub.read();
   await lab.kill();
   lab.changeStore("DROP TABLE archive; DROP INDEX events_by_age; ALTER TABLE meta DROP COLUMN requests");
-  lab.changeStore("DELETE FROM programs; PRAGMA user_version = 8");
+  lab.changeStore("ALTER TABLE meta DROP COLUMN unconverted; DELETE FROM programs; PRAGMA user_version = 8");
   await lab.start();
   expect((await lab.store.load()).archive).toEqual(archive);
 });
