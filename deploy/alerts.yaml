@@ -30,7 +30,7 @@ groups:
         annotations:
           summary: "{{ $value }} sites do not run what they should"
       - alert: SkerrySitesNeedAPerson
-        expr: skerry_hub_sites_not_healthy{cause=~"cloned|storage|cycle|missing"} > 0
+        expr: skerry_hub_sites_with_cause{cause=~"cloned|storage|cycle|missing"} > 0
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -1,7 +1,8 @@
 import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import type { SiteRow } from "../../hub/common/contract/site.ts";
 import { CONDITION, CONNECTION } from "../../hub/common/texts/labels.ts";
-import { ownCause } from "../../hub/common/texts/site-reason.ts";
+import { causesOf } from "../../hub/common/texts/site-health.ts";
+import { isOwnCause } from "../../hub/common/texts/site-reason.ts";
 import { shownCondition } from "../../hub/common/texts/site-warnings.ts";
 import { describeSuspension } from "../../shared/messages/suspension.ts";
 import { formatCsv, type OutputFormat } from "../../shared/output/formats.ts";
@@ -37,6 +38,7 @@ function rowsOf(sites: readonly SiteRow[]): Cell[][] {
 /** Joins the condition and its remarks, like kubectl's `Ready,SchedulingDisabled`. */
 export function conditionOf(site: SiteView): string {
   const remarks = [
+    shownCondition(site) === "unhealthy" && site.condition !== "unhealthy" && "unhealthy",
     shownCondition(site) === "rolledBack" && "rolled-back",
     shownCondition(site) === "refused" && "refused",
     site.held !== null && site.cause?.code !== "cloned" && "held",
@@ -149,6 +151,7 @@ function reasonsOf(site: SiteRow): string {
  * why.
  */
 export function causeOf(site: SiteRow): string | null {
-  const isSaid = ownCause(site) === null && site.bundles.some(({ why }) => why !== null);
-  return isSaid ? null : (site.cause?.message ?? null);
+  const isExplained = site.bundles.some(({ why }) => why !== null);
+  const unsaid = causesOf(site).filter((cause) => !isExplained || isOwnCause(cause) || cause.code === "node");
+  return unsaid.map(({ message }) => message).join("; ") || null;
 }

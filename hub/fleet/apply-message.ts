@@ -32,7 +32,8 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
   switch (message.kind) {
     case "presence":
       if (!message.body.online && site.boot !== null && message.body.boot !== site.boot) return site;
-      return { ...site, presence: message.body.online ? "online" : "offline" };
+      if (message.body.online) return { ...site, presence: "online" };
+      return site.presence === "offline" ? site : { ...site, presence: "offline", offlineAt: at };
     case "hello":
       return { ...site, boot: message.body.boot, agent: message.body.agent, heardAt: at, presence: "online" };
     case "report": {

@@ -23,7 +23,9 @@ export function fleetMetrics(snapshot: Snapshot): string {
   const last = [...new Map(snapshot.runs.map((each) => [each.run.rollout, each])).values()];
   return [
     metric("sites", "gauge", "Sites by condition.", counts.conditions),
-    metric("sites_not_healthy", "gauge", "Sites that are not healthy, by cause.", counts.causes),
+    metric("sites_not_healthy", "gauge", "Sites that are not healthy, by their first cause.", counts.causes),
+    metric("sites_with_cause", "gauge", "Sites that are not healthy, by each of their causes.", counts.allCauses),
+    metric("sites_unhealthy", "gauge", "Sites that count as unhealthy, for any cause.", [[{}, counts.unhealthy]]),
     metric("sites_with_warning", "gauge", "Sites with a warning about their machines.", counts.warnings),
     metric("sites_held", "gauge", "Sites where people hold updates back.", [[{}, counts.held]]),
     metric("sites_suspended", "gauge", "Sites with a suspended bundle.", [[{}, counts.suspended]]),
@@ -82,13 +84,16 @@ function countSites(snapshot: Snapshot) {
   const known = new Set([...snapshot.bundles.keys(), ...allRuns(snapshot).map(({ target }) => target.bundle)]);
   const conditions = new Map<string, number>(CONDITIONS.map((condition) => [condition, 0]));
   const causes = new Map<string, number>(SITE_CAUSES.map((cause) => [cause, 0]));
+  const allCauses = new Map(causes);
   const warnings = new Map<string, number>(MACHINE_WARNINGS.map((code) => [code, 0]));
   const versions = new Map<string, Map<string, number>>();
-  let [held, suspended, withheld] = [0, 0, 0];
+  let [held, suspended, withheld, unhealthy] = [0, 0, 0, 0];
   for (const member of snapshot.members) {
-    const { condition, cause } = siteCondition(member, context);
+    const { condition, cause, causes: found, health } = siteCondition(member, context);
     increment(conditions, condition);
     if (cause !== null) increment(causes, cause.code);
+    for (const code of new Set(found.map((each) => each.code))) increment(allCauses, code);
+    if (health === "unhealthy") unhealthy += 1;
     for (const { code } of machineWarnings(member, snapshot.now)) increment(warnings, code);
     if (holdReason(member.site) !== null) held += 1;
     const body = member.site.report?.body;
@@ -105,6 +110,8 @@ function countSites(snapshot: Snapshot) {
   return {
     conditions: [...conditions].map(([state, count]): Sample => [{ state }, count]),
     causes: [...causes].map(([cause, count]): Sample => [{ cause }, count]),
+    allCauses: [...allCauses].map(([cause, count]): Sample => [{ cause }, count]),
+    unhealthy,
     warnings: [...warnings].map(([of, count]): Sample => [{ of }, count]),
     versions: [...versions].flatMap(([bundle, counts]) =>
       [...counts].map(([version, count]): Sample => [{ bundle, version }, count]),

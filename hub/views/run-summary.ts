@@ -2,7 +2,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { RunView } from "../common/contract/fleet.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
-import { countHealth, type Health, healthOf } from "../common/texts/site-health.ts";
+import { countHealth, type Health } from "../common/texts/site-health.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { describePause, stepAfterPause } from "../rollout/pause-text.ts";
@@ -35,12 +35,7 @@ export interface FleetFacts {
 export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | null>()): FleetFacts {
   const members = new Map(snapshot.members.map((member) => [member.id, member]));
   const context = conditionContext(snapshot);
-  const compute = (member: FleetMember | undefined) => {
-    if (member === undefined) return null;
-    const { isStale: stale, ...condition } = siteCondition(member, context);
-    const hasAssignment = Object.keys(member.assigned).length > 0;
-    return healthOf({ ...condition, stale }, member.site.report?.body.items ?? [], hasAssignment);
-  };
+  const compute = (member: FleetMember | undefined) => (member ? siteCondition(member, context).health : null);
   return {
     members,
     bundles: snapshot.bundles,

@@ -3,6 +3,7 @@ import { describeBlocked, runningProblem } from "../../shared/messages/blocked.t
 import { describeProblem, isHealthy, isReportOf, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Condition, Connection, SiteCause } from "../common/contract/fleet.ts";
+import { type Health, healthOf } from "../common/texts/site-health.ts";
 import { SILENCE } from "../common/texts/site-reason.ts";
 import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
@@ -30,13 +31,25 @@ export interface ConditionContext {
   /** Holds the runs that have been reverted, including superseded runs. */
   rollbacks: readonly Run[];
   established: readonly EstablishedRollout[];
+  /** Holds the same rollouts, in one list for each bundle. */
+  establishedByBundle: readonly (readonly EstablishedRollout[])[];
   connected: Snapshot["connected"];
 }
 
+/** The message can follow the site's name. */
+interface Cause {
+  code: SiteCause;
+  message: string;
+}
+
 export interface SiteCondition {
+  /** This is the condition of the first cause. */
   condition: Condition;
-  /** Is null for a healthy, empty or retired site. The message can follow the site's name. */
-  cause: { code: SiteCause; message: string } | null;
+  /** This is the first of `causes`, or null for a healthy, empty or retired site. */
+  cause: Cause | null;
+  causes: Cause[];
+  /** All causes count for the health. It is null for a retired site. */
+  health: Health | null;
   connection: Connection;
   /** Is true if the last report is too old to be relied on. */
   isStale: boolean;
@@ -45,11 +58,13 @@ export interface SiteCondition {
 export function conditionContext(snapshot: Snapshot): ConditionContext {
   const { now, runs, connected } = snapshot;
   const rollbacks = runs.map(({ run }) => run).filter(({ revert }) => revert !== undefined);
+  const established = establishedRollouts(snapshot);
   return {
     now,
     runs: runs.filter(({ run }) => !isFinal(run)),
     rollbacks,
-    established: establishedRollouts(snapshot),
+    established,
+    establishedByBundle: [...Map.groupBy(established, ({ last }) => last.target.bundle).values()],
     connected,
   };
 }
@@ -59,81 +74,100 @@ export function siteCondition(member: FleetMember, context: ConditionContext): S
   const validMs = reportValidMs(member, context.runs);
   const isStale = report !== null && context.now - report.at > validMs;
   const connection = connectionOf(member, context, validMs);
-  if (member.retired) return { condition: "retired", cause: null, connection, isStale };
+  if (member.retired) return { condition: "retired", cause: null, causes: [], health: null, connection, isStale };
   const items = report?.body.items ?? [];
-  const facts = { member, items, connection, isStale, context };
-  for (const check of CHECKS) {
-    const found = check(facts);
-    if (found === null) continue;
-    const [condition, code, message] = found;
-    return { condition, cause: { code, message }, connection, isStale };
-  }
-  return { condition: items.length === 0 ? "empty" : "healthy", cause: null, connection, isStale };
+  const failed = failedVersions(member, items, context);
+  const findings = findingsOf({ member, items, failed, connection, isStale, context });
+  const condition = findings[0]?.[0] ?? (items.length === 0 ? "empty" : "healthy");
+  const causes = findings.map(([, code, message]): Cause => ({ code, message }));
+  const health = healthOf({ condition, causes, connection, stale: isStale }, items, Object.keys(member.assigned));
+  return { condition, cause: causes[0] ?? null, causes, health, connection, isStale };
+}
+
+interface FailedVersion {
+  bundle: string;
+  digest: string;
 }
 
 interface Facts extends Pick<SiteCondition, "connection" | "isStale"> {
   member: FleetMember;
   items: readonly ReportItem[];
+  failed: readonly FailedVersion[];
   context: ConditionContext;
 }
 
-type Finding = readonly [Condition, SiteCause, message: string] | null;
+type Finding = readonly [Condition, SiteCause, message: string];
 
-/** The first check that finds something decides. A site is healthy only if none finds anything. */
-const CHECKS: readonly ((facts: Facts) => Finding)[] = [
+/** The checks are ordered by urgency. A site is healthy only if none of them finds anything. */
+const CHECKS: readonly ((facts: Facts) => Finding[])[] = [
   twoMachines,
   agentProblem,
   noRollback,
-  failedVersion,
-  noConnection,
+  failures,
   noFreshReport,
-  unfinishedUpdate,
+  unfinishedUpdates,
   unhealthyObjects,
-  lacksBundle,
+  missingBundles,
   troubledNode,
   delayedUpdate,
 ];
 
+function findingsOf(facts: Facts): Finding[] {
+  const findings: Finding[] = [];
+  for (const check of CHECKS) {
+    const found = check(facts);
+    if (found.length === 0) continue;
+    findings.push(...found);
+    // The later checks describe the present, about which an old report says nothing.
+    if (check === noFreshReport) break;
+  }
+  return findings;
+}
+
 /** This check comes first, because the reports of a cloned site may come from the copy. */
-function twoMachines({ member }: Facts): Finding {
+function twoMachines({ member }: Facts): Finding[] {
   const message = cloneProblem(member.site);
-  return message === null ? null : ["failed", "cloned", message];
+  return message === null ? [] : [["failed", "cloned", message]];
 }
 
-function agentProblem({ member, connection }: Facts): Finding {
+function agentProblem({ member, connection }: Facts): Finding[] {
   const problem = member.site.report?.body.problem;
-  return problem === undefined || connection === "offline" ? null : ["failed", problem.kind, describeProblem(problem)];
+  return problem === undefined || connection === "offline" ? [] : [["failed", problem.kind, describeProblem(problem)]];
 }
 
-function noRollback({ member, context }: Facts): Finding {
+function noRollback({ member, context }: Facts): Finding[] {
   for (const { target, sites } of context.rollbacks) {
     const { returnTo, why } = sites.get(member.id) ?? {};
     if (returnTo === null)
-      return ["failed", "not-reverted", `cannot roll back from ${target.bundle} ${target.version}, because ${why}`];
+      return [["failed", "not-reverted", `cannot roll back from ${target.bundle} ${target.version}, because ${why}`]];
   }
-  return null;
+  return [];
 }
 
-function failedVersion({ member, items, context }: Facts): Finding {
-  const failed =
-    wantedRefusals(member)[0] ??
-    items.find(({ state }) => state === "failed" || state === "stuck") ??
-    failedAssignment(member, context);
-  if (failed === undefined) return null;
-  const { bundle, digest } = failed;
-  const explanation =
-    siteExplanation(member, bundle, digest) ??
-    whyNotStarted(member, bundle) ??
-    // If a rollback is stuck, the site runs a different version from the one that failed.
-    member.site.refusals?.findLast((refusal) => refusal.bundle === bundle)?.words;
-  return ["failed", "failed", explanation ?? `failed or refused a version of ${bundle}`];
+/** Returns at most one version of each bundle. Bundles that no longer work come first. */
+function failedVersions(member: FleetMember, items: readonly ReportItem[], context: ConditionContext): FailedVersion[] {
+  const all = [
+    ...items.filter(({ state }) => state === "failed" || state === "stuck"),
+    ...wantedRefusals(member),
+    ...failedAssignments(member, context),
+  ];
+  return all.filter((version) => version === all.find(({ bundle }) => bundle === version.bundle));
+}
+
+function failures({ member, failed }: Facts): Finding[] {
+  return failed.map(({ bundle, digest }) => {
+    const explanation =
+      siteExplanation(member, bundle, digest) ??
+      whyNotStarted(member, bundle) ??
+      // If a rollback is stuck, the site runs a different version from the one that failed.
+      member.site.refusals?.findLast((refusal) => refusal.bundle === bundle)?.words;
+    return ["failed", "failed", explanation ?? `failed or refused a version of ${bundle}`];
+  });
 }
 
 /** A failure counts as long as the failed revision is assigned to the site and is not running. */
-function failedAssignment(
-  { id, site, assigned }: FleetMember,
-  { runs }: ConditionContext,
-): { bundle: string; digest: string } | undefined {
+function failedAssignments({ id, site, assigned }: FleetMember, { runs }: ConditionContext): FailedVersion[] {
+  const failed: FailedVersion[] = [];
   for (const [bundle, wanted] of Object.entries(assigned)) {
     const item = itemOf(site, bundle);
     if (item !== undefined && isReportOf(item, wanted)) continue;
@@ -145,9 +179,9 @@ function failedAssignment(
       obstacle?.reason === "ended" &&
       runs.some(({ run }) => run.id === wanted.run && run.sites.get(id)?.outcome === "failed");
     if (refuses || hasRefused || failureOf(item, wanted) !== null)
-      return { bundle, digest: shortenDigest(wanted.digest) };
+      failed.push({ bundle, digest: shortenDigest(wanted.digest) });
   }
-  return undefined;
+  return failed;
 }
 
 function whyNotStarted({ site, assigned }: FleetMember, bundle: string): string | null {
@@ -156,25 +190,29 @@ function whyNotStarted({ site, assigned }: FleetMember, bundle: string): string 
   return obstacle === null ? null : describeBlocked(obstacle);
 }
 
-function noConnection({ connection }: Facts): Finding {
-  return connection === "offline" ? ["offline", "offline", SILENCE.offline] : null;
-}
-
-function noFreshReport({ member: { site }, connection, isStale }: Facts): Finding {
-  if (connection === "never") return ["unknown", "no-report", SILENCE.never];
+function noFreshReport({ member: { site }, connection, isStale }: Facts): Finding[] {
+  if (connection === "offline") return [["offline", "offline", SILENCE.offline]];
+  if (connection === "never") return [["unknown", "no-report", SILENCE.never]];
   if (site.report === null || (site.boot !== null && site.report.body.boot !== site.boot))
-    return ["unknown", "no-report", "has not reported since its agent started"];
-  return isStale ? ["unknown", "no-report", SILENCE.stale] : null;
+    return [["unknown", "no-report", "has not reported since its agent started"]];
+  return isStale ? [["unknown", "no-report", SILENCE.stale]] : [];
 }
 
-function unfinishedUpdate({ member, items }: Facts): Finding {
+function unfinishedUpdates({ member, items, failed }: Facts): Finding[] {
   const { site, assigned } = member;
-  const isBehind = ([name, wanted]: [string, Assigned]): boolean => {
-    const item = itemOf(site, name);
-    return (item === undefined || !isReportOf(item, wanted)) && !isDelayed(site, name, wanted);
-  };
-  const bundle = items.find(isMoving)?.bundle ?? Object.entries(assigned).find(isBehind)?.[0];
-  if (bundle === undefined) return null;
+  const bundles = items.filter(isMoving).map(({ bundle }) => bundle);
+  for (const [bundle, wanted] of Object.entries(assigned)) {
+    const item = itemOf(site, bundle);
+    const hasBegun = item !== undefined && (isReportOf(item, wanted) || isMoving(item));
+    if (!hasBegun && !isDelayed(site, bundle, wanted)) bundles.push(bundle);
+  }
+  return bundles
+    .filter((bundle) => !failed.some((version) => version.bundle === bundle))
+    .map((bundle) => unfinishedUpdate(member, bundle));
+}
+
+function unfinishedUpdate(member: FleetMember, bundle: string): Finding {
+  const { site, assigned } = member;
   if (holdReason(site) !== null && itemOf(site, bundle) === undefined) {
     return ["unhealthy", "missing", `lacks the bundle ${bundle}, and gets it when its hold has ended`];
   }
@@ -185,35 +223,41 @@ function unfinishedUpdate({ member, items }: Facts): Finding {
   return ["moving", "updating", `has not finished the update of ${bundle}${why === undefined ? "" : `: ${why}`}`];
 }
 
-function unhealthyObjects({ member, items }: Facts): Finding {
-  const item = items.find((each) => !isHealthy(each));
-  if (item === undefined) return null;
-  const blocked = member.site.report?.body.blocked?.find(({ bundle }) => bundle === item.bundle);
-  return ["unhealthy", "objects", runningProblem({ ...item, blocked }) ?? `${item.bundle} is not healthy`];
+function unhealthyObjects({ member, items }: Facts): Finding[] {
+  return items
+    .filter((item) => (item.state === "committed" || item.state === "reverted") && !isHealthy(item))
+    .map((item) => {
+      const blocked = member.site.report?.body.blocked?.find(({ bundle }) => bundle === item.bundle);
+      return ["unhealthy", "objects", runningProblem({ ...item, blocked }) ?? `${item.bundle} is not healthy`];
+    });
 }
 
-/** A delay may last for days, so this check comes last and does not hide any other problem. */
-function delayedUpdate({ member }: Facts): Finding {
+/** A delay may last for days, so this check comes last. */
+function delayedUpdate({ member }: Facts): Finding[] {
   const [bundle] = Object.entries(member.assigned).find(([name, wanted]) => isDelayed(member.site, name, wanted)) ?? [];
-  if (bundle === undefined) return null;
-  return ["moving", "delayed", `starts the update of ${bundle} later: ${whyNotStarted(member, bundle)}`];
+  if (bundle === undefined) return [];
+  return [["moving", "delayed", `starts the update of ${bundle} later: ${whyNotStarted(member, bundle)}`]];
 }
 
 function isDelayed(site: Site, bundle: string, wanted: Assigned): boolean {
   return obstacleOf(site, bundle, wanted)?.until !== undefined;
 }
 
-function lacksBundle({ member, context }: Facts): Finding {
-  const missing = missingBundle(member, context.established);
-  // A held site waits on purpose, so it is neither moving nor unhealthy.
-  if (missing === null || (missing.isComing && holdReason(member.site) !== null)) return null;
-  return missing.isComing ? ["moving", "updating", missing.message] : ["unhealthy", "missing", missing.message];
+function missingBundles({ member, context }: Facts): Finding[] {
+  const found: Finding[] = [];
+  for (const rollouts of context.establishedByBundle) {
+    const missing = missingBundle(member, rollouts);
+    // A held site waits on purpose, so it is neither moving nor unhealthy.
+    if (missing === null || (missing.isComing && holdReason(member.site) !== null)) continue;
+    found.push(missing.isComing ? ["moving", "updating", missing.message] : ["unhealthy", "missing", missing.message]);
+  }
+  return found;
 }
 
-function troubledNode({ member }: Facts): Finding {
+function troubledNode({ member }: Facts): Finding[] {
   const facts = member.site.report?.body.facts;
   const message = facts === undefined ? null : nodeProblem(facts);
-  return message === null ? null : ["unhealthy", "node", message];
+  return message === null ? [] : [["unhealthy", "node", message]];
 }
 
 function isMoving({ state }: ReportItem): boolean {

@@ -48,9 +48,10 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   const found = snapshot.members
     .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member) && hasImage(member))
     .map((member): Found => ({ member, ...siteCondition(member, context) }))
-    .filter(({ condition }) => conditions.length === 0 || conditions.includes(condition))
+    .filter((site) => conditions.length === 0 || conditions.some((wanted) => isInCondition(site, wanted)))
     .filter(
-      ({ member, cause }) => !waiting || isBehind(cause) || rowOf(member).bundles.some(({ why }) => why !== null),
+      ({ member, causes }) =>
+        !waiting || causes.some(isBehind) || rowOf(member).bundles.some(({ why }) => why !== null),
     );
   const following = found.map(({ member }) => member).filter(({ id }) => id > cursor);
   const page = following.toSorted((a, b) => (a.id < b.id ? -1 : 1)).slice(0, limit);
@@ -60,6 +61,11 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
     ...countConditions(found),
     ...(by !== undefined && { groups: groupByLabel(found, by) }),
   };
+}
+
+/** A site whose first cause is a failure can be unhealthy, offline or unknown as well. */
+function isInCondition({ condition, health }: SiteCondition, wanted: Condition): boolean {
+  return wanted === condition || (wanted === health && health !== "healthy");
 }
 
 /** The cause is checked too, because a missing bundle has no row that could have a `why`. */

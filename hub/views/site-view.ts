@@ -33,7 +33,7 @@ export function siteContext(snapshot: Snapshot, connections: SiteContext["connec
 
 export function siteView(member: FleetMember, context: SiteContext): SiteView {
   const { site } = member;
-  const { condition, cause, connection, isStale } = siteCondition(member, context);
+  const { condition, cause, causes, connection, isStale } = siteCondition(member, context);
   const body = site.report?.body;
   const heldAt = site.cloned?.since ?? site.hold?.at;
   const { displayName, address } = member.description ?? {};
@@ -45,7 +45,9 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     labels: member.labels,
     condition,
     cause,
+    causes,
     connection,
+    offlineSince: connection === "offline" ? formatTimestamp(Math.max(site.heardAt, site.offlineAt ?? 0)) : null,
     lastHeard: site.heardAt === 0 ? null : formatTimestamp(site.heardAt),
     agent: site.agent,
     reportAgeSeconds: site.report === null ? null : Math.max(0, Math.floor((context.now - site.report.at) / 1000)),

@@ -298,7 +298,7 @@ test("hold a site, and see which ones are held", async () => {
 test("what needs me, and is anything about to run out?", async () => {
   const lines = await answer("fleet status");
   expect(lines.slice(0, -3)).toEqual([
-    "No site is unhealthy, and 1 of 5 sites is silent.",
+    "No site is unhealthy, and 1 of 5 sites is offline.",
     "",
     "needs you:",
     "  1 site rolled back after a failed update",

@@ -87,7 +87,7 @@ test("status shows the run, and the exit code tells its progress", async () => {
   const rolling = await skerry("status", "pos");
   expect([rolling.code, ...rolling.out.slice(0, 2)]).toEqual([
     3,
-    "pos-2 pos 1.2.0 rolling: No site is unhealthy, and none is silent.",
+    "pos-2 pos 1.2.0 rolling: No site is unhealthy, and none is offline.",
     'In wave "lab", 0 of 1 sites are updated and healthy. The run waits for s-1 (applying).',
   ]);
   expect(rolling.out.at(-1)).toBe("allowed verbs: pause, promote, skip, revert, abort");

@@ -138,9 +138,9 @@ tests:
         values: 1024x40
       - series: skerry_hub_problem{of="database"}
         values: 0x10 1x30
-      - series: skerry_hub_sites_not_healthy{cause="storage"}
+      - series: skerry_hub_sites_with_cause{cause="storage"}
         values: 3x40
-      - series: skerry_hub_sites_not_healthy{cause="updating"}
+      - series: skerry_hub_sites_with_cause{cause="updating"}
         values: 5x40
       - series: skerry_hub_sites_withheld
         values: 0x2 4x100

@@ -159,7 +159,14 @@ export const siteView = z.object({
   condition: z.enum(CONDITIONS),
   /** This is null for a healthy, empty or retired site. Hubs before 0.3.0 leave it out. */
   cause: z.optional(z.nullable(cause)),
+  /** Lists all causes, beginning with `cause`. Hubs before 0.6.0 leave it out. */
+  causes: z.optional(z.array(cause)),
   connection: z.enum(CONNECTIONS),
+  /**
+   * Says when an offline site's connection ended. If the hub did not see that, this is the time of
+   * the site's last message. Hubs before 0.6.0 leave it out.
+   */
+  offlineSince: z.optional(z.nullable(timestamp)),
   /** Says when the hub received the site's last signed message. */
   lastHeard: z.nullable(timestamp),
   agent: z.nullable(z.string()),
@@ -252,7 +259,15 @@ export const reasonView = z.object({ code, words: z.string(), sites: count, firs
  * Says how many of the `sites` are in each state. The remaining sites are healthy. Retired sites
  * are not counted.
  */
-const healthCounts = z.object({ sites: count, unhealthy: count, silent: count, updating: count });
+const healthCounts = z.object({
+  sites: count,
+  unhealthy: count,
+  /** Counts the sites that are offline or have no recent report. */
+  silent: count,
+  updating: count,
+  /** Counts those of the `silent` sites that are not offline, if there are any. */
+  unknown: z.exactOptional(count),
+});
 
 const verdict = z.object({
   /** Is true if the run was reverted or aborted, or if a gate, a stop or its file has paused it. */

@@ -11,6 +11,7 @@ import {
   type SiteState,
 } from "./labels.ts";
 import { rolloutHref, runHref, sitesHref } from "./links.ts";
+import { causesOf, isBroken } from "./site-health.ts";
 import { reasonsOf } from "./site-reason.ts";
 import { shownCondition, sitesByState } from "./site-warnings.ts";
 import type { WaitingMachine } from "./waiting-machines.ts";
@@ -29,7 +30,7 @@ export interface AttentionItem {
 /** Each text follows a number of sites, as in "3 sites with a wrong clock". */
 const SITE_STATES = [
   ["failed", "failed"],
-  ["unhealthy", "with unhealthy objects"],
+  ["unhealthy", "unhealthy"],
   ["rolledBack", "rolled back after a failed update"],
   ["refused", "refused an update"],
   ["node", "with a node that is not ready or under pressure"],
@@ -68,7 +69,7 @@ const WAITING = { tone: "moving", icon: "clock" } as const satisfies { tone: str
 export function attentionItems(fleet: FleetView, machines: readonly WaitingMachine[]): AttentionItem[] {
   const byState = sitesByState(fleet.sites);
   const alarms = new Set(machines.flatMap(({ alarm }) => alarm ?? []));
-  const byCause = Map.groupBy(fleet.sites, ({ cause }) => cause?.code);
+  const byCause = Map.groupBy(fleet.sites, (site) => causesOf(site).find(({ code }) => SITE_CAUSES.has(code))?.code);
   return [
     ...(fleet.problems ?? []).map(({ code, message }): AttentionItem => {
       const title = HUB_CAUSES.get(code) ?? "The hub has a problem";
@@ -87,7 +88,9 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
     ...refusedRollouts(fleet),
     ...[...SITE_CAUSES].flatMap(([code, text]) => {
       const sites = byCause.get(code) ?? [];
-      return sites[0] === undefined ? [] : [{ ...sitesItem(sites[0].condition, text, sites), key: `cause ${code}` }];
+      return sites[0] === undefined
+        ? []
+        : [{ ...sitesItem(shownCondition(sites[0]), text, sites), key: `cause ${code}` }];
     }),
     ...SITE_STATES.flatMap(([state, text]) => {
       const sites = (byState.get(state) ?? []).filter((site) => !isSaidByCause(site, state));
@@ -104,8 +107,9 @@ function isFrozen({ because }: RunView, { paused }: FleetView): boolean {
   return paused?.by.some((entry) => entry.isFreeze && entry.who === who && entry.reason === reason) === true;
 }
 
-function hasOwnItem({ cause }: SiteView): boolean {
-  return cause?.code === "node" || SITE_CAUSES.has(cause?.code ?? "");
+function hasOwnItem(site: SiteView): boolean {
+  if (SITE_CAUSES.has(site.cause?.code ?? "")) return true;
+  return !site.bundles.some(isBroken) && causesOf(site).some(({ code }) => code === "node" || SITE_CAUSES.has(code));
 }
 
 function isSaidByCause(site: SiteView, state: SiteState): boolean {

@@ -1,7 +1,15 @@
 import { downloadsImages, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { type BundleFlag } from "../../../shared/messages/report.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import type { BundleState, BundleView, Condition, Connection, RunView, SiteView } from "../contract/fleet.ts";
+import type {
+  BundleState,
+  BundleView,
+  Condition,
+  Connection,
+  EventView,
+  RunView,
+  SiteView,
+} from "../contract/fleet.ts";
 import type { RunSummary } from "../contract/rollout.ts";
 import type { Failure, SiteNote } from "../contract/run-status.ts";
 import type { SiteObjectList } from "../contract/site.ts";
@@ -35,21 +43,22 @@ export interface Label {
 
 /** The conditions are ordered by urgency, with the most urgent first. */
 export const CONDITION = {
-  failed: { text: "failed", icon: "cross", tone: "bad" },
   unhealthy: { text: "unhealthy", icon: "bang", tone: "bad" },
+  failed: { text: "failed", icon: "cross", tone: "bad" },
   rolledBack: { text: "rolled back", icon: "undo", tone: "warn" },
   refused: { text: "refused an update", icon: "dash", tone: "warn" },
   unknown: { text: "unknown", icon: "question", tone: "unknown" },
   offline: { text: "offline", icon: "away", tone: "away" },
-  moving: { text: "moving", icon: "arrow", tone: "moving" },
+  moving: { text: "updating", icon: "arrow", tone: "moving" },
+  waiting: { text: "waiting", icon: "clock", tone: "moving" },
   healthy: { text: "healthy", icon: "check", tone: "good" },
   empty: { text: "empty", icon: "ring", tone: "none" },
   retired: { text: "retired", icon: "dash", tone: "none" },
-} as const satisfies Record<Condition | "rolledBack" | "refused", Label>;
+} as const satisfies Record<Condition | "rolledBack" | "refused" | "waiting", Label>;
 
 /**
  * Adds `rolledBack` and `refused` to the API's conditions, because the API calls such a site
- * `failed` even if its applications work.
+ * `failed` even if its applications work. A `waiting` site is `moving`, but installs nothing yet.
  */
 export type ShownCondition = keyof typeof CONDITION;
 
@@ -174,8 +183,8 @@ export const STATE: Readonly<Record<BundleState, string>> = {
   applying: "applying",
   verifying: "verifying",
   committed: "committed",
-  reverting: "reverting",
-  reverted: "reverted",
+  reverting: "rolling back",
+  reverted: "rolled back",
   failed: "failed",
   stuck: "stuck",
   none: "not installed",
@@ -248,7 +257,9 @@ export function formatCount(count: number, noun: string): string {
 }
 
 /** Returns the message of an event without its error code, because the code is shown separately. */
-export function eventText({ code, words }: { code: string | null; words: string | null }): string | null {
+export function eventText({ kind, code, words }: Pick<EventView, "kind" | "code" | "words">): string | null {
+  // Agents send only the number of the assignment, which means nothing to a reader.
+  if (kind === "assigned") return "received new instructions from the hub";
   return code === null ? words : (words?.replace(new RegExp(`(^|: )${code}: `), "$1") ?? null);
 }
 

@@ -1,13 +1,13 @@
 import { isHealthy } from "../../../shared/messages/report.ts";
-import type { BundleState, BundleView, HealthCounts, SiteView } from "../contract/fleet.ts";
+import type { BundleState, BundleView, HealthCounts, SiteCause, SiteView } from "../contract/fleet.ts";
 
 /**
  * Health answers the first question in an incident: do the site's applications work right now? It
  * differs from the site's condition, which is `failed` even after a successful rollback.
  */
-export type Health = "healthy" | "updating" | "unhealthy" | "silent";
+export type Health = "healthy" | "updating" | "unhealthy" | "offline" | "unknown";
 
-type SiteFacts = Pick<SiteView, "condition" | "cause" | "connection" | "stale">;
+type SiteFacts = Pick<SiteView, "condition" | "cause" | "causes" | "connection" | "stale">;
 
 interface RunningBundle extends Partial<Pick<BundleView, "healthyFor" | "wanted">> {
   state: BundleState;
@@ -15,20 +15,32 @@ interface RunningBundle extends Partial<Pick<BundleView, "healthyFor" | "wanted"
 }
 
 /** With these causes, the reports of a site do not prove that anything works there. */
-const AGENT_PROBLEMS: ReadonlySet<string | undefined> = new Set(["cloned", "storage", "cycle"]);
+const AGENT_PROBLEMS: ReadonlySet<string> = new Set<SiteCause>(["cloned", "storage", "cycle"]);
+const CLUSTER_PROBLEMS: ReadonlySet<string> = new Set<SiteCause>(["objects", "missing", "node"]);
+
+/** Hubs before 0.6.0 send only the first cause. */
+export function causesOf({ cause, causes }: Pick<SiteView, "cause" | "causes">): NonNullable<SiteView["causes"]> {
+  return causes ?? (cause == null ? [] : [cause]);
+}
 
 /** Returns null for a retired site, which is not counted. A dry run is not an assignment. */
 export function healthOf(
   site: SiteFacts,
   bundles: readonly RunningBundle[],
-  hasAssignment: boolean = bundles.some(({ wanted }) => wanted != null),
+  assignments: readonly unknown[] = bundles.filter(({ wanted }) => wanted != null),
 ): Health | null {
-  const { condition, cause, connection, stale } = site;
+  const { condition, connection, stale } = site;
   if (condition === "retired") return null;
-  if (stale || connection === "offline" || connection === "never" || condition === "unknown") return "silent";
-  if (condition === "unhealthy" || AGENT_PROBLEMS.has(cause?.code) || bundles.some(isBroken)) return "unhealthy";
+  if (connection === "offline") return "offline";
+  if (stale || connection === "never" || condition === "unknown") return "unknown";
+  const causes = causesOf(site);
+  if (causes.some(({ code }) => AGENT_PROBLEMS.has(code))) return "unhealthy";
+  if (causes.some(({ code }) => code === "no-report")) return "unknown";
+  if (condition === "unhealthy" || causes.some(({ code }) => CLUSTER_PROBLEMS.has(code))) return "unhealthy";
+  if (bundles.some(isBroken)) return "unhealthy";
   // The site has refused its first version, so no application runs there.
-  if (condition === "failed" && hasAssignment && bundles.every(({ state }) => state === "none")) return "unhealthy";
+  if (condition === "failed" && assignments.length > 0 && bundles.every(({ state }) => state === "none"))
+    return "unhealthy";
   return bundles.some(isUpdating) ? "updating" : "healthy";
 }
 
@@ -36,19 +48,20 @@ function isUpdating({ state }: RunningBundle): boolean {
   return state === "applying" || state === "verifying";
 }
 
-function isBroken({ state, objects = null, healthyFor = 0 }: RunningBundle): boolean {
+export function isBroken({ state, objects = null, healthyFor = 0 }: RunningBundle): boolean {
   if (state === "committed" || state === "reverted") return !isHealthy({ objects, healthyFor });
   return state === "reverting" || state === "failed" || state === "stuck";
 }
 
 export function countHealth(all: Iterable<Health | null>): HealthCounts {
-  const counts = { sites: 0, unhealthy: 0, silent: 0, updating: 0 };
+  const counts = { sites: 0, unhealthy: 0, offline: 0, unknown: 0, updating: 0 };
   for (const health of all) {
     if (health === null) continue;
     counts.sites += 1;
     if (health !== "healthy") counts[health] += 1;
   }
-  return counts;
+  const { sites, unhealthy, offline, unknown, updating } = counts;
+  return { sites, unhealthy, silent: offline + unknown, updating, ...(unknown > 0 && { unknown }) };
 }
 
 export function fleetHealth(sites: readonly SiteView[]): HealthCounts {
@@ -57,12 +70,18 @@ export function fleetHealth(sites: readonly SiteView[]): HealthCounts {
 
 export const NONE_UNHEALTHY = "No site is unhealthy";
 
-/** For example: `2 of 40 sites are unhealthy, and 1 is silent.` */
-export function describeHealth({ sites, unhealthy, silent, updating }: HealthCounts): string {
+/** For example: `2 of 40 sites are unhealthy, and 1 is offline.` */
+export function describeHealth({ sites, unhealthy, silent, updating, unknown = 0 }: HealthCounts): string {
   const are = (count: number) => (count === 0 ? "none is" : `${count.toLocaleString("en")} ${isOrAre(count)}`);
   const first = unhealthy === 0 ? NONE_UNHEALTHY : `${sitesOf(unhealthy, sites)} ${isOrAre(unhealthy)} unhealthy`;
-  const second = `${unhealthy === 0 && silent > 0 ? `${sitesOf(silent, sites)} ${isOrAre(silent)}` : are(silent)} silent`;
-  return updating === 0 ? `${first}, and ${second}.` : `${first}, ${second}, and ${are(updating)} updating.`;
+  const offline = silent - unknown;
+  const clauses = [
+    first,
+    `${unhealthy === 0 && offline > 0 ? `${sitesOf(offline, sites)} ${isOrAre(offline)}` : are(offline)} offline`,
+    ...(updating === 0 ? [] : [`${are(updating)} updating`]),
+    ...(unknown === 0 ? [] : [`the state of ${unknown.toLocaleString("en")} is unknown`]),
+  ];
+  return `${clauses.slice(0, -1).join(", ")}, and ${clauses.at(-1)}.`;
 }
 
 /** For example: `2 of 40 sites`. */

@@ -5,6 +5,7 @@ import { describeSuspension, describeSuspensions, suspensionsOf } from "../../..
 import type { BundleView, SiteCause, SiteView } from "../contract/fleet.ts";
 import { CODE_TEXT } from "./code-text.ts";
 import { flagText, hasWantedFailed, headText, isStillFailed, type SiteWarning } from "./labels.ts";
+import { causesOf, isBroken } from "./site-health.ts";
 import { SITE_WARNINGS } from "./site-warnings.ts";
 
 /**
@@ -15,7 +16,7 @@ import { SITE_WARNINGS } from "./site-warnings.ts";
 
 /** These texts say why the hub has no recent report from a site. */
 export const SILENCE = {
-  offline: "is not connected",
+  offline: "is offline",
   never: "has never connected",
   stale: "is connected, but sends no reports",
 } as const;
@@ -41,9 +42,9 @@ const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set<SiteCause>([
   "node",
 ]);
 
-/** Returns the cause of the site's condition, unless another part of the site's view shows it. */
-export function ownCause({ cause }: Pick<SiteView, "cause">): NonNullable<SiteView["cause"]> | null {
-  return cause == null || SHOWN_ELSEWHERE.has(cause.code) ? null : cause;
+/** Whether no other part of the site's view shows this cause. */
+export function isOwnCause({ code }: { code: string }): boolean {
+  return !SHOWN_ELSEWHERE.has(code);
 }
 
 /** Returns the most important reason first. The list is empty if nothing is wrong with the site. */
@@ -57,8 +58,10 @@ export function reasonsOf(site: SiteView): Reason[] {
     add("its site record retires it");
     return found;
   }
-  add(ownCause(site)?.message);
-  for (const bundle of site.bundles) {
+  const causes = causesOf(site);
+  for (const { message } of causes.filter(isOwnCause)) add(message);
+  // Lists show only the first reason, so what is broken comes before a harmless rollback.
+  for (const bundle of site.bundles.toSorted((a, b) => Number(isBroken(b)) - Number(isBroken(a)))) {
     const { bundle: name, objects, since, waitingOn, failed: last } = bundle;
     const isSuspended = bundle.blocked?.reason === "held" && suspensionsOf(site, name).length > 0;
     if (last !== null && isStillFailed(bundle)) add(`${name} ${failedWith(nameOf(last), causeOf(last))}`, { since });
@@ -75,7 +78,8 @@ export function reasonsOf(site: SiteView): Reason[] {
     add(`updates are held: ${site.held}`, { since, warning: since === null ? null : "held" });
   }
   for (const each of site.suspended ?? []) add(describeSuspension(each), { warning: "suspended" });
-  if (site.connection === "offline") add(`${SILENCE.offline}; it keeps running what it has`, { since: site.lastHeard });
+  if (site.connection === "offline")
+    add(`${SILENCE.offline}; it keeps running what it has`, { since: site.offlineSince ?? site.lastHeard });
   if (site.connection === "never") add(SILENCE.never);
   if (site.stale && site.connection === "online") add(SILENCE.stale, { since: site.lastHeard });
   const isExplained = found.some(({ text }) => text === site.cause?.message || !isOfMachine(text));
@@ -87,7 +91,10 @@ export function reasonsOf(site: SiteView): Reason[] {
   }
   if (site.unproven === true) add("connects without proof of its identity", { warning: "unproven" });
   if (site.proxy) add(`a proxy can read the connection: ${site.proxy}`);
-  return found;
+  // A dead node comes first unless something else is broken, or the site's report is old.
+  if (!causes.some(({ code }) => code === "node") || causes.some(isOwnCause) || site.bundles.some(isBroken))
+    return found;
+  return found.toSorted((a, b) => Number(b.warning === "node") - Number(a.warning === "node"));
 }
 
 /** Returns the problems that the site reports for the bundle, except a failure or a suspension. */
@@ -223,8 +230,8 @@ function notHealthy({ objects }: BundleView): string {
     : `${objects.total - objects.healthy} of ${objects.total} objects are not healthy`;
 }
 
-function isAway(version: string, { lastHeard }: SiteView): string {
-  const absence = lastHeard === null ? SILENCE.never : `is offline, last heard ${lastHeard}`;
+function isAway(version: string, { lastHeard, offlineSince }: SiteView): string {
+  const absence = lastHeard === null ? SILENCE.never : `has been offline since ${offlineSince ?? lastHeard}`;
   return `${absence}; gets ${version} when it connects`;
 }
 

@@ -6,10 +6,14 @@ import { healthOf } from "./site-health.ts";
 /** A site has one condition, and any number of warnings. */
 export const SITE_WARNINGS = Object.keys(WARNING) as SiteWarning[];
 
+/** A site that counts as unhealthy is shown as unhealthy, whatever its first cause is. */
 export function shownCondition(site: SiteView): ShownCondition {
   const { condition, cause, bundles } = site;
-  const works = condition === "failed" && cause?.code === "failed" && healthOf(site, bundles) === "healthy";
-  if (!works) return condition;
+  if (condition !== "failed" && condition !== "moving") return condition;
+  const health = healthOf(site, bundles);
+  if (health === "unhealthy") return health;
+  if (condition === "moving") return health === "updating" ? condition : "waiting";
+  if (cause?.code !== "failed" || health === "offline" || health === "unknown") return condition;
   return bundles.some(hasWantedFailed) ? "rolledBack" : "refused";
 }
 
@@ -42,11 +46,16 @@ export function warningsOf({
   return SITE_WARNINGS.filter((warning) => applies[warning]);
 }
 
-/** Each site is in the list of its condition, and in the list of each of its warnings. */
+/**
+ * Each site is in the list of its condition, and in the list of each of its warnings. A site that
+ * has failed and is offline is in both of these lists.
+ */
 export function sitesByState(sites: readonly SiteView[]): ReadonlyMap<SiteState, readonly SiteView[]> {
   const byState = new Map<SiteState, SiteView[]>();
   for (const site of sites) {
-    for (const state of [shownCondition(site), ...warningsOf(site)]) {
+    const states: SiteState[] = [shownCondition(site), ...warningsOf(site)];
+    if (site.condition === "failed" && site.connection === "offline") states.push("offline");
+    for (const state of states) {
       const list = byState.get(state);
       if (list === undefined) byState.set(state, [site]);
       else list.push(site);

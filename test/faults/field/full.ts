@@ -67,7 +67,7 @@ export const full: FieldStory = {
     yield "a hub that Git refuses says so";
 
     await shop.stage.restartHub(() => shop.kill());
-    assert.match(await shop.skerry("site", "ls"), /shop-1 +offline .*is not connected/);
+    assert.match(await shop.skerry("site", "ls"), /shop-1 +offline .*is offline/);
     yield "a site that died while the hub was down is offline";
   },
 };

@@ -101,7 +101,7 @@ test("a problem that came and went while a receiver was away is one message", ()
   expect(alert && notificationOf(alert, { fleet: "shops", page: null, health: HEALTH })).toMatchObject({
     state: "ended",
     lines: [
-      "No site is unhealthy, and 3 of 40 sites are silent.",
+      "No site is unhealthy, and 3 of 40 sites are offline.",
       "Since 1970-01-01T00:00:00Z, until 1970-01-01T00:01:00Z",
     ],
   });

@@ -9,7 +9,7 @@ import { runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 
 const COMMIT = "c".repeat(40);
 const person = { kind: "person", who: "ada", reason: "stock-taking" } as const;
-const WELL = "No site is unhealthy, and none is silent.";
+const WELL = "No site is unhealthy, and none is offline.";
 const BROKEN = { objects: { total: 3, healthy: 1, drifted: 0 } };
 
 interface Scene {
@@ -51,7 +51,7 @@ test("a failure is sent again when its sites have recovered, and not at each cha
   const because = { kind: "failures", wave: "north", failed, ended: 1, over: "0%" } as const;
   const phase = { kind: "paused", because, since: 1 } as const;
   const first = unsent(phase, { members: [siteOf("s-1", BROKEN), siteOf("s-2")] });
-  expect(texts(first)[0]).toMatch(/^failure 1 of 2 sites is unhealthy, and none is silent\. Paused because/);
+  expect(texts(first)[0]).toMatch(/^failure 1 of 2 sites is unhealthy, and none is offline\. Paused because/);
   expect(unsent(phase, { members: [siteOf("s-1", BROKEN), siteOf("s-2", BROKEN)], sent: first })).toEqual([]);
 
   const second = unsent(phase, { sent: first });

@@ -160,7 +160,7 @@ describe("a hello", () => {
 describe("presence", () => {
   it.each([true, false])("online: %s does not count as a message of the site", (online) => {
     const before = after([hello(), report(4)]);
-    const expected = { ...before, presence: online ? "online" : "offline" };
+    const expected = { ...before, ...(online ? { presence: "online" } : { presence: "offline", offlineAt: 60_000 }) };
     expect(applyMessage(before, presence(online), 60_000)).toEqual(expected);
   });
 

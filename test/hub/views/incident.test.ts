@@ -43,7 +43,7 @@ async function failInTheFirstWave(): Promise<void> {
 test("a failed rollout says that its sites work, what happened, and what to do", async () => {
   await failInTheFirstWave();
   const run = lastRun();
-  expect(run.health).toBe("No site is unhealthy, and none is silent.");
+  expect(run.health).toBe("No site is unhealthy, and none is offline.");
   expect(run.words).toMatch(/^Paused because 1\.1\.0 failed at 2 of 2 sites in wave "lab"/);
   expect(run.words).toMatch(/ Both have rolled back to 1\.0\.0 and are healthy\.$/);
   expect(run.next).toMatch(
@@ -72,7 +72,7 @@ test("a site that is silent after its rollback is not called healthy", async () 
   await lab.site("s-2").say("presence", { boot: lab.site("s-2").boot, online: false });
   lab.site("s-2").dark = true;
   await lab.pass(2);
-  expect(lastRun().health).toBe("No site is unhealthy, and 1 of 4 sites is silent.");
+  expect(lastRun().health).toBe("No site is unhealthy, and 1 of 4 sites is offline.");
   expect(lastRun().words).toMatch(/ s-1 has rolled back to 1\.0\.0 and is healthy\.$/);
   expect(describeHealth(fleetHealth(fleet().sites))).toBe(lastRun().health);
 });
@@ -110,8 +110,8 @@ test("a held site that waits for its first version of a bundle is not moving", a
 });
 
 test.each([
-  ["its first version", "", "1 of 1 sites is unhealthy, and none is silent."],
-  ["only the dry run of its first version", "prepare: { ready: 100% }", "No site is unhealthy, and none is silent."],
+  ["its first version", "", "1 of 1 sites is unhealthy, and none is offline."],
+  ["only the dry run of its first version", "prepare: { ready: 100% }", "No site is unhealthy, and none is offline."],
 ])("the health of a site that refuses %s", async (_what, prepare, expected) => {
   await lab.end();
   lab = new HubLab();

@@ -36,7 +36,7 @@ it.each<[string, FleetMember, readonly Run[], string | null]>([
     "it is away",
     refused,
     during("offline"),
-    "is offline, last heard 2026-11-02T07:59:59Z; gets 1.2.0 when it connects",
+    "has been offline since 2026-11-02T07:59:59Z; gets 1.2.0 when it connects",
   ],
   ["it was left out", siteOf("s-1"), during("skipped"), "was taken out of pos-2, which brings 1.2.0"],
   [

@@ -17,5 +17,5 @@ test.each([
   ["rollout pos: record: it is too old", "rollout pos: it is too old"],
   ["the site record: too old", "the site record: too old"],
 ])("the event %j does not repeat its code", (words, text) => {
-  expect(eventText({ code: "record", words })).toBe(text);
+  expect(eventText({ kind: "refused", code: "record", words })).toBe(text);
 });

@@ -1,0 +1,140 @@
+import { expect, test } from "vitest";
+import { problemsOf } from "../../../hub/alerts/problems.ts";
+import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-health.ts";
+import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
+import { sitesByState } from "../../../hub/common/texts/site-warnings.ts";
+import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
+import type { Run } from "../../../hub/rollout/run.ts";
+import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetFacts } from "../../../hub/views/run-summary.ts";
+import { siteList } from "../../../hub/views/site-list.ts";
+import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import type { Report, ReportItem } from "../../../shared/messages/report.ts";
+import { nodeOf } from "../../support/facts.ts";
+import { samplesOf } from "../metrics/samples.ts";
+import { digestOf, targetOf } from "../rollout/samples.ts";
+import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
+
+/** A trouble that concerns a bundle has a bundle of its own, with the name of the trouble. */
+interface Trouble {
+  name: string;
+  code: string;
+  /** People must be told this text. By default it is the name. */
+  text?: string;
+  item?: Partial<ReportItem>;
+  assigned?: number;
+  report?: Partial<Report>;
+  site?: Partial<FleetMember["site"]>;
+  runs?: Run[];
+}
+
+const NEW = digestOf(2).slice(0, 32);
+const HALF = { total: 2, healthy: 1, drifted: 0 };
+
+function completedWithout(bundle: string, outcome: "offline" | "ineligible"): Run[] {
+  const names = { id: `${bundle}-1`, rollout: bundle, target: { ...targetOf(1), bundle } };
+  return [runOf({ "s-1": [1, outcome] }, { ...names, phase: { kind: "completed", at: NOW } })];
+}
+
+const ROLLBACK: Trouble = {
+  name: "rollback",
+  code: "failed",
+  item: { state: "reverted", failed: { digest: NEW, code: "unhealthy" } },
+  assigned: 2,
+};
+const HARMLESS: readonly Trouble[] = [
+  ROLLBACK,
+  {
+    name: "refusal",
+    code: "failed",
+    item: {},
+    assigned: 2,
+    report: { refused: [{ bundle: "refusal", digest: NEW, code: "threshold" }] },
+  },
+  { name: "install", code: "updating", item: { state: "verifying", digest: NEW, objects: HALF }, assigned: 2 },
+  { name: "unbegun", code: "updating", item: {}, assigned: 2 },
+  { name: "coming", code: "updating", runs: completedWithout("coming", "offline") },
+];
+const HARMFUL: readonly Trouble[] = [
+  {
+    name: "worker",
+    code: "node",
+    report: { facts: { nodes: [nodeOf("worker", { notReadySince: "2026-11-02T07:00:00Z" })] } },
+  },
+  { name: "stuck", code: "failed", item: { state: "stuck", failed: { digest: NEW, code: "kube" } } },
+  { name: "sick", code: "objects", item: { objects: HALF, healthyFor: 0 } },
+  { name: "absent", code: "missing", runs: completedWithout("absent", "ineligible") },
+  { name: "disk", code: "storage", report: { problem: { kind: "storage", message: "the disk is full" } } },
+  { name: "copy", code: "cloned", text: "two machines", site: { cloned: { since: NOW, connectedAt: NOW } } },
+];
+
+function withTrouble(member: FleetMember, { name, item, assigned = 1, report, site }: Trouble): FleetMember {
+  const other = siteOf("s-1", { ...item, bundle: name }, { assigned });
+  const [known, added, wanted] = [member.site.report, other.site.report, other.assigned["pos"]];
+  if (known === null || added === null || wanted === undefined) throw new Error("the sample site is incomplete");
+  const items = [...known.body.items, ...(item === undefined ? [] : added.body.items)];
+  return {
+    ...member,
+    bundles: [...member.bundles, name],
+    site: { ...member.site, ...site, report: { ...known, body: { ...known.body, ...report, items } } },
+    assigned: { ...member.assigned, ...(item && { [name]: wanted }) },
+  };
+}
+
+function fleetWith(...troubles: Trouble[]): Snapshot {
+  const runs = troubles.flatMap((trouble) => trouble.runs ?? []).map((run) => seen(run));
+  return snapshotOf({ members: [troubles.reduce(withTrouble, siteOf("s-1"))], runs });
+}
+
+function listed(snapshot: Snapshot, condition: "unhealthy" | "offline" | "unknown"): number {
+  return siteList(snapshot, new Map(), { selector: {}, conditions: [condition], waiting: false, limit: 9 }).total;
+}
+
+const ALL = [...HARMLESS, ...HARMFUL];
+const PAIRS = ALL.flatMap((a) => ALL.filter((b) => b !== a).map((b) => [a.name, b.name, [a, b]] as const));
+
+test.each(PAIRS)("neither of the causes %s and %s hides the other", (_a, _b, pair) => {
+  const snapshot = fleetWith(...pair);
+  const { sites } = fleetView(snapshot);
+  const metrics = samplesOf(fleetMetrics(snapshot));
+  const harmful = pair.filter((trouble) => HARMFUL.includes(trouble));
+  const count = Math.min(1, harmful.length);
+  expect({
+    firstLine: fleetHealth(sites).unhealthy,
+    runs: Number(fleetFacts(snapshot).healthOf("s-1") === "unhealthy"),
+    list: listed(snapshot, "unhealthy"),
+    page: sitesByState(sites).get("unhealthy")?.length ?? 0,
+    metric: metrics.get("skerry_hub_sites_unhealthy"),
+  }).toEqual({ firstLine: count, runs: count, list: count, page: count, metric: count });
+
+  const hub = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
+  const alerts = problemsOf(snapshot, hub, { offline: 1, stuck: 1, backup: 1, certificate: 1 });
+  const reasons = sites.flatMap(reasonsOf).map(({ text }) => text);
+  for (const { name, code, text = name } of harmful) {
+    expect(metrics.get(`skerry_hub_sites_with_cause{cause="${code}"}`)).toBe(1);
+    expect(alerts.stuck.get("s-1")?.words).toContain(text);
+    expect(harmful.length === 1 ? reasons[0] : reasons.join()).toContain(text);
+  }
+});
+
+test.each(ALL)("$name alone is one cause", (trouble) => {
+  expect(fleetView(fleetWith(trouble)).sites).toMatchObject([{ causes: [{ code: trouble.code }] }]);
+});
+
+test.each([
+  ["offline", { presence: "offline" }, "No site is unhealthy, and 1 of 1 sites is offline."],
+  ["unknown", { boot: "f".repeat(16) }, "No site is unhealthy, none is offline, and the state of 1 is unknown."],
+] as const)("a rollback does not hide that a site is %s", (condition, site, line) => {
+  const snapshot = fleetWith({ ...ROLLBACK, site });
+  expect(describeHealth(fleetHealth(fleetView(snapshot).sites))).toBe(line);
+  expect(listed(snapshot, condition)).toBe(1);
+});
+
+test.each([
+  ["when its connection ended", { presence: "offline", offlineAt: NOW }, "2026-11-02T08:00:00Z"],
+  ["its last message, if the hub missed the end", { presence: "offline", offlineAt: 1 }, "2026-11-02T07:59:59Z"],
+  ["no time once it is back", { offlineAt: 1 }, null],
+] as const)("a site is offline since %s", (_title, site, offlineSince) => {
+  expect(fleetView(snapshotOf({ members: [siteOf("s-1", {}, { site })] })).sites).toMatchObject([{ offlineSince }]);
+});
