@@ -7,10 +7,10 @@ import { versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
 import { mayGoDown } from "../rollout/admission.ts";
 import type { BundleFacts } from "../rollout/bundle-facts.ts";
-import type { Desired } from "../rollout/desired-version.ts";
+import { type Desired, preparingRun } from "../rollout/desired-version.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
 import type { Revision } from "../rollout/revision.ts";
-import { isUnderWay, openWave, type Run } from "../rollout/run.ts";
+import { isUnderWay, openWave, type Run, rulesOf } from "../rollout/run.ts";
 import { failureOf, isSent, type SiteState, siteState } from "../rollout/sites/evidence.ts";
 import { preparation, retryName } from "../rollout/sites/readiness.ts";
 
@@ -71,7 +71,7 @@ function toRun(
     record,
     ended: mayStart ? undefined : true,
     reportEvery: run && reportInterval(run, member.id),
-    emergency: run?.spec.lane === "emergency" && knows("0.3.0") ? true : undefined,
+    emergency: run && rulesOf(run).lane === "emergency" && knows("0.3.0") ? true : undefined,
     notAfter: startBefore !== undefined && knows("0.5.0") ? formatTimestamp(startBefore) : undefined,
   } satisfies Record<string, Assignment[keyof Assignment]>;
   if (CHANGING.every((key) => item[key] === changing[key])) return { item, assigned };
@@ -88,8 +88,9 @@ const CHANGING = ["record", "ended", "reportEvery", "emergency", "notAfter"] as 
 
 function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"] {
   if (reason === "pinned" || reason === "going-back") return "return";
+  if (reason === "admitted" || reason === "catching-up") return undefined;
   // An update that the site started without reporting it counts for the run that wants the update.
-  return reason === "admitted" || (reason === "finishing" && run === owner?.run.id) ? undefined : "repeat";
+  return reason === "finishing" && run === owner?.run.id ? undefined : "repeat";
 }
 
 /**
@@ -97,7 +98,7 @@ function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"]
  */
 function isIntroduced(desired: Desired, revision: Revision, before: Assignment, site: SiteState): boolean {
   const { target, record, retry = 0 } = revision;
-  if (desired.reason === "admitted") return isSent(revision, undefined, site);
+  if (desired.reason === "admitted" || desired.reason === "catching-up") return isSent(revision, undefined, site);
   if (desired.reason === "pinned" || desired.reason === "going-back") {
     return isSent(revision, "return", site) && (before.back === true) === revision.mayGoDown;
   }
@@ -141,16 +142,17 @@ function introduce(
 }
 
 function toPrepare(
-  { owner }: Desired,
+  desired: Desired,
   before: Assignment | undefined,
   site: SiteState,
   facts: BundleFacts,
 ): Assignment | undefined {
   const { member, item } = site;
-  const progress = owner?.run.spec.prepare && facts.runs.get(owner.run.id)?.run.sites.get(member.id);
+  const owner = preparingRun(desired);
+  const progress = owner && rulesOf(owner.run).prepare && facts.runs.get(owner.run.id)?.run.sites.get(member.id);
   if (owner === undefined || progress === undefined) return undefined;
   const { run } = owner;
-  const wanted = preparation(run, progress, owner.blockers.length > 0);
+  const wanted = preparation(owner, progress);
   const name = progress.askedAgain === undefined ? run.id : retryName(progress.askedAgain);
   if (wanted !== "ask") return wanted === "keep" && before?.digest === run.target.digest ? before : undefined;
   // Agents before 0.5.0 repeat a dry run immediately only if they first get a set without the

@@ -2,11 +2,11 @@ import { AppError } from "../../shared/errors.ts";
 import { withLocation } from "../common/repository/open-rollout-file.ts";
 import { approvalWarnings } from "../common/waves/approvals.ts";
 import type { Fleet } from "../fleet/site.ts";
-import { withoutUnaccepted } from "../rollout/apply-action.ts";
+import { supersededBy } from "../rollout/apply-action.ts";
 import { factsOfBundle, type HubFacts } from "../rollout/bundle-facts.ts";
-import { goesBack, goesUp, revertedByFile, whyNoRun } from "../rollout/file-change.ts";
+import { goesUp, isEarlier, revertedByFile, stepsBack, whyNoRun } from "../rollout/file-change.ts";
 import type { Run } from "../rollout/run.ts";
-import { runNumber } from "../rollout/run-id.ts";
+import { nextRunId } from "../rollout/run-id.ts";
 import { describeJobs } from "../rollout/run-status.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import { startRun } from "../rollout/start-run.ts";
@@ -54,7 +54,7 @@ export function applyChanges(
   return applied;
 }
 
-/** Returns the runs that change, with the new run last. If no run starts, `result` is a refusal. */
+/** Returns the runs to store, with the new run last. If no run starts, `result` is a refusal. */
 function start(
   change: Extract<RolloutChange, { kind: "start" }>,
   hub: HubFacts,
@@ -65,23 +65,24 @@ function start(
   const { name: rollout, commit } = seen;
   const facts = factsOfBundle(target.bundle, hub, now);
   const { history } = facts;
-  const last = [...hub.runs.values()].findLast((run) => run.rollout === rollout);
-  const replaced = (run: Run) => (goesBack(run, target, history) ? revertedByFile(run, target, facts, fleet) : run);
+  const own = [...hub.runs.values()].filter((run) => run.rollout === rollout);
+  const last = own.findLast(({ keepsVersions }) => !keepsVersions);
+  const replaced = (run: Run) => (stepsBack(run, target, history) ? revertedByFile(run, target, facts, fleet) : run);
   const refused = (result: RolloutChange) => ({ runs: last === undefined ? [] : [replaced(last)], result });
   const liftsStops =
     order.reason !== undefined ||
     goesUp(last, target, history) ||
-    (change.wentUp && !(last && goesBack(last, target, history)));
+    (change.wentUp && !(last && isEarlier(last, target, history)));
   const reason = liftsStops || last === undefined ? null : whyNoRun(last, target, history);
   if (reason !== null)
     return refused({ kind: "stopped", seen: { ...seen, refused: reason }, message: reason, code: null });
-  const id = `${rollout}-${runNumber(last?.id ?? "-0") + 1}`;
+  const id = nextRunId(rollout, own.at(-1));
   // The seed depends on the file alone, so `skerry rollout plan` shows the same plan.
   const seed = seen.sha256 ?? commit;
   try {
     const run = startRun({ ...order, id, rollout, commit, target, seed, liftsStops }, facts, [...fleet.values()]);
-    const superseded = last && replaced({ ...withoutUnaccepted(last, now), superseded: { by: id, at: now } });
-    return { runs: superseded === undefined ? [run] : [superseded, run], result: change };
+    const ended = own.map((each) => (each.superseded === undefined ? supersededBy(each, run) : each));
+    return { runs: [...ended.map((each) => (each.id === last?.id ? replaced(each) : each)), run], result: change };
   } catch (error) {
     const refusal = withLocation(error, change.where);
     if (!(refusal instanceof AppError)) throw refusal;
@@ -89,19 +90,20 @@ function start(
   }
 }
 
-function startNotices(run: Run): Notice[] {
+export function startNotices(run: Run): Notice[] {
   const { id, spec, plan, startedAt, startedBy } = run;
   const warnings = approvalWarnings(spec, plan).map((warning) => notice(startedAt, "run", `${id}: ${warning}`));
   return [notice(startedAt, "run", describeStart(run), { who: startedBy }), ...warnings];
 }
 
 /** Returns a text such as `pos-2 planned: pos 1.1.0 for 3 sites in 2 waves; committed by ada`. */
-function describeStart({ id, target, plan, sites, startedBy, reason, ran = [] }: Run): string {
+function describeStart({ id, target, plan, sites, startedBy, reason, keepsVersions, ran = [] }: Run): string {
   const { waves, left } = plan;
   const excluded = left.length === 0 ? "" : `, ${left.length} left out`;
   const count = `${sites.size} ${sites.size === 1 ? "site" : "sites"}`;
   const size = `${count} in ${waves.length} ${waves.length === 1 ? "wave" : "waves"}`;
   const starter = startedBy === undefined ? "" : `; ${reason === undefined ? "committed" : "started"} by ${startedBy}`;
   const why = reason === undefined ? "" : `: ${reason}`;
-  return `${id} planned: ${target.bundle} ${target.version} for ${size}${excluded}${starter}${why}${describeJobs(ran)}`;
+  const what = keepsVersions ? "new site records" : `${target.bundle} ${target.version}`;
+  return `${id} planned: ${what} for ${size}${excluded}${starter}${why}${describeJobs(ran)}`;
 }

@@ -1,5 +1,6 @@
 import type { ArchivedRun } from "../rollout/archived-run.ts";
 import { finalStatus } from "../rollout/phase.ts";
+import type { Run } from "../rollout/run.ts";
 import { runFromStore } from "../rollout/stored-run.ts";
 import type { Store } from "../store/store.ts";
 import type { RunSnapshot } from "../views/snapshot.ts";
@@ -36,6 +37,13 @@ export class ArchiveReader {
       this.#remember(found);
     }
     return page;
+  }
+
+  /** Reads a run that will change again, and so must not stay in the cache. */
+  async take(archived: ArchivedRun): Promise<Run | undefined> {
+    const found = await this.#read(archived);
+    this.#cache.delete(archived.id);
+    return found?.run;
   }
 
   async #read(archived: ArchivedRun): Promise<RunSnapshot | null> {

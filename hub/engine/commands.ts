@@ -3,12 +3,16 @@ import { isVerbAllowed, type RunVerb, VERBS } from "../../shared/run-verbs.ts";
 import { versionKey } from "../fleet/commits.ts";
 import { isRepeated, withRequest } from "../fleet/requests.ts";
 import type { RunCommand } from "../people/commands.ts";
-import { applyAction } from "../rollout/apply-action.ts";
-import { factsOfBundle } from "../rollout/bundle-facts.ts";
+import { applyAction, supersededBy } from "../rollout/apply-action.ts";
+import { isStop } from "../rollout/blockers.ts";
+import { type BundleFacts, factsOfBundle } from "../rollout/bundle-facts.ts";
+import { resumeCatchUp } from "../rollout/catch-up.ts";
 import { hasPause, type Run } from "../rollout/run.ts";
+import { startRunOfRecords } from "../rollout/start-run.ts";
 import { refusalReason, whyNotNow } from "../rollout/verb-rules.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
+import { startNotices } from "./apply-changes.ts";
 import type { AuditedCommand } from "./audit-entries.ts";
 import type { DecisionInput } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
@@ -46,7 +50,8 @@ export function planCommand(command: RunCommand, state: EngineState, now: number
 
 /** A revert is about the version, so it must still work if the file was edited just before. */
 function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run {
-  const isSame = ({ rollout, target }: Run) => rollout === run.rollout && versionKey(target) === versionKey(run.target);
+  const isSame = ({ rollout, target, keepsVersions }: Run) =>
+    rollout === run.rollout && keepsVersions === run.keepsVersions && versionKey(target) === versionKey(run.target);
   return [...runs.values()].findLast(isSame) ?? run;
 }
 
@@ -60,11 +65,16 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   if (verb !== "pause" && isRepeated(run.requests, request)) return { input: null, result };
   const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);
   const refusal = refusalReason(run, command, facts.runs.get(run.id)?.blockers ?? []);
-  if (refusal !== null) throw new AppError("usage", refusal, { where: run.id });
-  const applied = applyAction(run, command, facts, state.members);
+  // If the run itself has no pause to end, `resume` is for the sites that catch up.
+  const stable = verb === "resume" && refusal !== null ? resumeCatchUp(run.rollout, facts) : null;
+  if (refusal !== null && stable === null) throw new AppError("usage", refusal, { where: run.id });
+  const applied =
+    stable === null
+      ? applyAction(run, command, facts, state.members)
+      : { run: stable.id === run.id ? stable : run, news: `${stable.id}: the catching up was resumed` };
   if (verb === "pause" && applied.run === run) return { input: null, result };
   const notices = applied.news === null ? [] : [notice(now, "run", `${applied.news} by ${who}: ${reason}`, { who })];
-  const runs = [{ ...applied.run, requests: withRequest(run.requests, request) }];
+  const runs = [...(stable ? [stable] : []), { ...applied.run, requests: withRequest(run.requests, request) }];
   const endsRestore = hasPause(run, "restore") && !hasPause(applied.run, "restore");
   return {
     input: { runs, notices, command: auditedCommand({ ...command, run: run.id }) },
@@ -79,9 +89,12 @@ function planStart(run: Run, command: RunCommand, state: EngineState, now: numbe
   const { rollout } = run;
   const lastRun = () => [...state.runs.values()].findLast((other) => other.rollout === rollout) ?? run;
   const last = lastRun();
-  const blockers = factsOfBundle(last.target.bundle, state.hubFacts(), now).runs.get(last.id)?.blockers ?? [];
-  const mayStart = isVerbAllowed("start", last.phase.kind) && whyNotNow("start", last, blockers) === null;
-  const isOwn = last.startedBy === who && last.reason === reason;
+  const facts = factsOfBundle(last.target.bundle, state.hubFacts(), now);
+  const blockers = facts.runs.get(last.id)?.blockers ?? [];
+  const mayStart =
+    (isVerbAllowed("start", last.phase.kind) && whyNotNow("start", last, blockers) === null) ||
+    (command.recordsOnly === true && blockers.some(isStop));
+  const isOwn = last.startedBy === who && last.reason === reason && last.keepsVersions === command.recordsOnly;
   if (isOwn && (last.id !== run.id || !mayStart)) return { input: null, result: () => last };
   if (last.id !== run.id) {
     throw new AppError("usage", `rollout ${rollout} has a newer run: ${last.id}`, { where: run.id });
@@ -90,8 +103,11 @@ function planStart(run: Run, command: RunCommand, state: EngineState, now: numbe
     const phases = VERBS.start.filter((phase) => phase !== "paused").join(" or ");
     throw new AppError("usage", `start is for runs that are ${phases}`, { where: last.id });
   }
+  const start = command.recordsOnly
+    ? runOfRecords(last, command, facts, state)
+    : { changes: [restartRollout(rollout, { who, reason }, state)] };
   return {
-    input: { changes: [restartRollout(rollout, { who, reason }, state)], command: auditedCommand(command) },
+    input: { ...start, command: auditedCommand(command) },
     more: endRestore(state),
     result: () => {
       const started = lastRun();
@@ -100,6 +116,16 @@ function planStart(run: Run, command: RunCommand, state: EngineState, now: numbe
       throw new AppError("usage", `rollout ${rollout} does not start: ${refused}`, { where: rollout });
     },
   };
+}
+
+function runOfRecords(last: Run, command: RunCommand, facts: BundleFacts, { members }: EngineState): DecisionInput {
+  try {
+    const run = startRunOfRecords(last, command, facts, [...members.values()]);
+    return { runs: [supersededBy(last, run), run], notices: startNotices(run) };
+  } catch (cause) {
+    if (!(cause instanceof AppError)) throw cause;
+    throw new AppError("usage", `rollout ${last.rollout} does not start: ${cause.message}`, { where: last.id, cause });
+  }
 }
 
 function auditedCommand({ verb, run, site, who, reason, origin }: RunCommand): AuditedCommand {

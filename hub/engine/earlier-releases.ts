@@ -31,7 +31,7 @@ type OldPhase =
       resume: { wave: number; before?: "planned" | "preparing"; to?: OldPhase };
     }
   | ({ kind: "reverting"; since: number } & OldRollback)
-  | ({ kind: "reverted"; at: number; forNewSites?: number | null } & OldRollback)
+  | ({ kind: "reverted"; at: number } & OldRollback)
   | { kind: "superseded"; by: string; at: number; rollback?: OldRollback };
 
 type OldRun = Omit<StoredRun["run"] | ArchivedRun, "phase" | "stage"> & {
@@ -163,7 +163,7 @@ function pauseOf(because: PauseReason, { paused }: Meta): Pause | null {
 }
 
 function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: Meta): Revert | undefined {
-  const { target, known = [], milestones, takesBack, repeats, back } = old;
+  const { target, milestones, takesBack, repeats, back } = old;
   const isPaused = old.phase.kind === "paused" || meta.restored !== null;
   const common = {
     at: "since" in phase ? phase.since : "at" in phase ? phase.at : old.startedAt,
@@ -185,7 +185,6 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
     wave = null,
   } = rollback ?? {};
   const isPartial = takesBack === false || repeats === "records" || isAutomatic({ because });
-  const forNewSites = phase.kind === "reverted" ? [...known, target][phase.forNewSites ?? -1] : undefined;
   return {
     because,
     covers: wave ?? (isPartial ? "changed" : "rollout"),
@@ -193,7 +192,6 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
     ...common,
     ...finished,
     ...(phase.kind === "aborted" && { isAborted: true }),
-    ...(forNewSites && { forNewSites: { digest: forNewSites.digest, values: forNewSites.values } }),
   };
 }
 

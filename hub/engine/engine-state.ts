@@ -14,9 +14,12 @@ import { SiteGroups } from "../preview/site-groups.ts";
 import type { AcceptedHead, AcceptedRecord, RepositoryState } from "../repository/repository-state.ts";
 import type { ArchivedRun } from "../rollout/archived-run.ts";
 import { factsOfBundle, type HubFacts } from "../rollout/bundle-facts.ts";
+import { finalStatus } from "../rollout/phase.ts";
 import { type RollbackPreview, rollbackPreview } from "../rollout/revert.ts";
 import type { Run } from "../rollout/run.ts";
+import { runNumber } from "../rollout/run-id.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import type { Standing } from "../rollout/standing.ts";
 import type { RunState } from "../rollout/step.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../rollout/stored-run.ts";
 import { availableVerbs } from "../rollout/verb-rules.ts";
@@ -49,6 +52,7 @@ export class EngineState {
   readonly rollouts = new Map<string, SeenRollout>();
   /** Holds the status of each run as of its last step. */
   private readonly runStatuses = new Map<string, Omit<RunState, "run">>();
+  private standings: readonly Standing[] = [];
   private published: ReadonlyMap<string, Target> = new Map();
   /** Holds the converted data of an earlier release, which must be stored before anything else. */
   converted: Batch | null;
@@ -153,6 +157,7 @@ export class EngineState {
       runs,
       archive: [...this.archive.values()],
       rollouts: [...this.rollouts.values()],
+      standings: this.standings,
       bundles: this.bundles,
       rolloutFiles: this.rolloutFiles,
       mainCommits: this.mainCommits,
@@ -208,6 +213,21 @@ export class EngineState {
     for (const run of runs) this.runs.set(run.id, run);
   }
 
+  /** A revert can make the version of an archived run the stable one again. */
+  archivedStableRuns(): ArchivedRun[] {
+    return this.standings.flatMap(({ stable }) => this.archive.get(stable?.run ?? "") ?? []);
+  }
+
+  /** Puts the run before the later runs of its rollout. */
+  unarchive(run: Run): void {
+    const runs = [...this.runs.values()];
+    const later = runs.findIndex(({ id, rollout }) => rollout === run.rollout && runNumber(id) > runNumber(run.id));
+    this.archive.delete(run.id);
+    this.runs.clear();
+    this.setRuns(runs.toSpliced(later, 0, run));
+    this.runStatuses.set(run.id, { status: finalStatus(run), blockers: [] });
+  }
+
   private addDiff(run: string, hash: string): void {
     this.diffs.set(run, (this.diffs.get(run) ?? new Set()).add(hash));
   }
@@ -244,6 +264,7 @@ export class EngineState {
     this.setRuns(runs);
     for (const { run, ...state } of states) this.runStatuses.set(run.id, state);
     this.decisionCache = cache;
+    this.standings = [...cache.steps.values()].flatMap(({ standings }) => standings);
   }
 
   applyRepository(

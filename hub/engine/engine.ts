@@ -329,6 +329,7 @@ export class Engine implements HubPort, BusEvents {
     const { fleet: fleetName, lifetimeMs, clock, log } = this.options;
     let nextDecisionMs = FOLLOW_UP_MS;
     try {
+      for (const archived of state.archivedStableRuns()) await this.unarchive(archived);
       const returning = this.reconnectWait.status(clock.monotonic());
       const { members, root: rootNumber } = state;
       const fleetState = {
@@ -357,6 +358,14 @@ export class Engine implements HubPort, BusEvents {
       const freezeMs = nextFreezeChange(clock.now(), state.meta) - clock.now();
       this.wakeTimer.wakeWithin(Math.min(nextDecisionMs, freezeMs, this.reconnectWait.remainingMs(clock.monotonic())));
     }
+  }
+
+  /** The run's rows are written again, because an earlier release may have stored them. */
+  private async unarchive(archived: ArchivedRun): Promise<void> {
+    const { state } = this;
+    const run = await this.archiveReader.take(archived);
+    if (run === undefined) return;
+    await this.commit("decide", { runs: state.runRows([run]), unarchived: [run.id] }, () => state.unarchive(run));
   }
 
   /**
@@ -463,7 +472,7 @@ export class Engine implements HubPort, BusEvents {
     notices.push(...refusals.newFileRefusals(read.refusals));
     const sites = records.flatMap(([site, { record }]) => {
       const before = state.record(site)?.record;
-      return (before && withChangedValues(state.site(site), before, record)) ?? [];
+      return (before && withChangedValues(state.site(site), before, record, now)) ?? [];
     });
     await this.commit("follow", {
       notices,

@@ -9,6 +9,7 @@ import type { Site } from "../fleet/site.ts";
 import { openAckProof, requireAssignmentProof } from "../messages/hello-proof.ts";
 import type { ReceivedMessage, VerifiedMessage } from "../messages/open-message.ts";
 import type { TrustVersions } from "../messages/trust-frame.ts";
+import { withEndedPins } from "../rollout/pin.ts";
 import type { Batch } from "../store/store.ts";
 import type { EngineState } from "./engine-state.ts";
 
@@ -123,6 +124,7 @@ class MessageProcessor {
         break;
       }
       case "report":
+        after = withEndedPins(after, this.state.assignments.get(site)?.assigned ?? {}, this.state.runs);
         this.acks.set(site, { boot: message.body.boot, full: false });
         if (after.report !== before.report)
           this.addTrustVersions(site, { ...message.body, head: message.body.head ?? 0 }, false);

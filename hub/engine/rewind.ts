@@ -63,7 +63,8 @@ function moveAll({ meta, runs, sites, assignments }: TimedState, move: Move, now
 }
 
 function moveSite(before: Site, move: Move): Site {
-  const site = update(moveKeys(before, ["heardAt"], move), "report", (report) => moveKeys(report, ["at"], move));
+  const heard = update(moveKeys(before, ["heardAt"], move), "valuesChangedAt", (times) => updateEach(times, move));
+  const site = update(heard, "report", (report) => moveKeys(report, ["at"], move));
   return update(site, "asked", (asked) =>
     updateEach(asked, (one) => update(one, "pin", (pin) => moveKeys(pin, ["at"], move))),
   );
@@ -76,7 +77,7 @@ function moveRun(before: Run, move: Move, now: number): Run {
     const next = update(past, "dueAt", (dueAt) => Math.min(dueAt, latestDeadline));
     return next === progress ? [] : [[site, next]];
   });
-  let run = moveKeys(before, ["startedAt", "begunAt", "place"], move);
+  let run = moveKeys(before, ["startedAt", "begunAt", "place", "catchUpResumedAt"], move);
   for (const key of ["phase", "stage", "revert", "abort", "superseded"] as const) {
     run = update(run, key, (fact) => moveKeys(fact as typeof fact & Timed, ["since", "at", "finishedAt"], move));
   }

@@ -7,6 +7,7 @@ import { type AuthorizedContent, refuseOlderAuthorization } from "../../shared/v
 import { withLocation } from "../common/repository/open-rollout-file.ts";
 import { checkHubValues } from "../common/waves/hub-values.ts";
 import type { Target } from "../common/waves/plan.ts";
+import { compareVersions } from "../common/waves/version-order.ts";
 import type { BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
 import type { Run } from "../rollout/run.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
@@ -50,7 +51,7 @@ export function rolloutChanges(
   past: ProcessedRollouts,
 ): RolloutChange[] {
   if (rollouts === null) return [];
-  const latest = new Map([...past.runs].map((run) => [run.rollout, run]));
+  const latest = new Map([...past.runs].filter((run) => !run.keepsVersions).map((run) => [run.rollout, run]));
   const deleted = [...past.seen.values()].filter(({ name, sha256 }) => sha256 !== null && !rollouts.has(name));
   const changes = deleted.map((seen): RolloutChange => {
     const message = `rollouts/${seen.name}.yaml was deleted`;
@@ -135,7 +136,7 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
     const target = resolveTarget(spec, bundles, where);
     const startedBy = authorName(file.author, people);
     const committedAt = file.author?.at;
-    const isNew = last?.target.bundle !== target.bundle || compareVersionOrder(target.pair, last.target.pair) > 0;
+    const isNew = last?.target.bundle !== target.bundle || compareVersions(target, last.target) > 0;
     // An author without a token may be a pipeline, so the author of the version is recorded too.
     const author = isNew && !people.some((person) => person.name === startedBy) ? sourceAuthor(target, context) : null;
     const order = {
@@ -144,8 +145,9 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
       ...(author !== null && { author }),
       ...(committedAt !== undefined && { committedAt }),
     };
-    const before = bundles.get(target.bundle)?.get(seen?.version ?? "");
-    const wentUp = before?.kind === "accepted" && compareVersionOrder(target.pair, before.pair) > 0;
+    const version = seen?.version ?? "";
+    const before = bundles.get(target.bundle)?.get(version);
+    const wentUp = before?.kind === "accepted" && compareVersions(target, { version, pair: before.pair }) > 0;
     return { kind: "start", seen: next, target, order, wentUp, where };
   } catch (error) {
     if (error instanceof AppError) return refusedChange(next, error);

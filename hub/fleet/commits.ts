@@ -87,8 +87,9 @@ function previousOf({ previous, previousValues = "" }: ReportItem): Commit | und
   return previous === undefined ? undefined : { digest: previous, values: previousValues };
 }
 
-function isSameVersion(a: Commit | undefined, b: Commit): boolean {
-  return a?.digest === b.digest && a.values === b.values;
+/** `a` has the short digest of a report, and `b` may have the full digest. */
+export function isSameVersion(a: Commit | undefined, b: Commit): boolean {
+  return a?.values === b.values && b.digest.startsWith(a.digest);
 }
 
 function isSameCommit(a: Commit | undefined, b: Commit): boolean {

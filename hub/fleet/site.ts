@@ -43,10 +43,17 @@ export interface Site {
   requests?: readonly PastRequest[];
   /** Gives for each bundle the number of the site record in which its values last changed. */
   valuesSince?: Readonly<Record<string, number>>;
+  /** Says for each bundle when the hub saw that change. Hubs before 0.6.0 did not keep the time. */
+  valuesChangedAt?: Readonly<Record<string, number>>;
 }
 
 export interface Asked {
   pin?: Pin;
+  /**
+   * The rules of a newer hub would give the site this version (a `versionKey`) in the name of `run`,
+   * which the previous hub would not have done. The site waits until a person resumes.
+   */
+  upgrade?: { run: string; version: string };
   /**
    * Records a `site retry` or `site redeploy` of the version (a `versionKey`) that `run` assigned.
    */
@@ -64,6 +71,8 @@ export interface Pin {
   at: number;
   /** This was the hub's term. After a restore, a pin from an earlier term waits for a person. */
   term: number;
+  /** An ended pin is kept, because the site must not catch up to the version that it left. */
+  ended?: true;
 }
 
 /** A site commits a version once the version has been healthy for long enough. */

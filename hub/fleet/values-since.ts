@@ -11,13 +11,19 @@ type Values = Pick<SiteRecord, "values" | "number">;
  * Records in which site record the values of each bundle last changed, because the hub keeps only
  * the newest record. Returns null if there is nothing new to record.
  */
-export function withChangedValues(site: Site, before: Values, after: Values): Site | null {
+export function withChangedValues(site: Site, before: Values, after: Values, now: number): Site | null {
   const [old, next] = [valuesByBundle(before), valuesByBundle(after)];
   const news = [...new Set([...old.keys(), ...next.keys()])].flatMap((bundle) => {
     if (old.get(bundle) !== next.get(bundle)) return [[bundle, after.number] as const];
     return ownValue(site.valuesSince, bundle) === undefined ? [[bundle, before.number] as const] : [];
   });
-  return news.length === 0 ? null : { ...site, valuesSince: { ...site.valuesSince, ...Object.fromEntries(news) } };
+  if (news.length === 0) return null;
+  const times = news.flatMap(([bundle]) => (old.get(bundle) === next.get(bundle) ? [] : [[bundle, now] as const]));
+  return {
+    ...site,
+    valuesSince: { ...site.valuesSince, ...Object.fromEntries(news) },
+    valuesChangedAt: { ...site.valuesChangedAt, ...Object.fromEntries(times) },
+  };
 }
 
 /**

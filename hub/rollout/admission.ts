@@ -10,14 +10,17 @@ import { ownValue } from "../../shared/own-value.ts";
 import { earliestStart } from "../../shared/verify/bundle.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Target } from "../common/waves/plan.ts";
-import { commitsOf, versionKey } from "../fleet/commits.ts";
+import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned } from "../fleet/site.ts";
+import { isStop } from "./blockers.ts";
 import { type BundleFacts, contentOf, type RunFacts } from "./bundle-facts.ts";
-import { completionsOf, type History } from "./history.ts";
+import { completionsOf, type History, stopsReaching } from "./history.ts";
+import { compareRunning, exclusion } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
-import { isStopped, isUnderWay, lastOpenedWave, type Run } from "./run.ts";
+import { isReplaced, isRevertedAt } from "./rollback-plan.ts";
+import { isStopped, isUnderWay, lastOpenedWave, plannedSites, type Run, rulesOf } from "./run.ts";
 import { rolloutOf } from "./run-id.ts";
 import {
   assignmentOfRun,
@@ -30,57 +33,26 @@ import {
   requestFor,
   type SiteState,
   valuesSince,
+  waitsAfterUpgrade,
 } from "./sites/evidence.ts";
 import { isReady, preparesFirst } from "./sites/readiness.ts";
 import type { SiteProgress } from "./sites/site-progress.ts";
-
-/** Says why a site does not get a version at the moment. */
-export interface Wait {
-  reason:
-    | "pinned"
-    | "skipped"
-    | "ineligible"
-    | "ahead"
-    | "blocked"
-    | "gave-up"
-    | "wave"
-    | "not-ready"
-    | "held"
-    | "deferred"
-    | "offline"
-    | "pace";
-  code?: ErrorCode;
-  /** Explains the wait to people if the reason and the code do not say enough. */
-  why?: string;
-  /** Says when the wait ends, if it only depends on time. */
-  until?: number;
-}
-
-/**
- * Returns the run that decides what a site runs. Among the runs whose file selects the site, this
- * is the one that began last. However, a run that is under way keeps the sites that it has updated,
- * and a stopped run keeps only those sites.
- */
-export function ownerOf(site: SiteState, facts: BundleFacts): RunFacts | undefined {
-  const { member, sent } = site;
-  const selecting = facts.current.filter(({ run }) => run.sites.has(member.id));
-  if (selecting.length < 2) return selecting[0];
-  const hasSent = ({ run }: RunFacts) => sent !== undefined && rolloutOf(sent.run) === run.rollout;
-  const possible = selecting.filter(
-    (each) => exclusion(each.run, site, facts) === null && (!isStopped(each.run) || hasSent(each)),
-  );
-  return possible.find(({ run }) => run.id === sent?.run && isUnderWay(run)) ?? possible[0] ?? selecting[0];
-}
+import type { Wait } from "./wait.ts";
 
 /** Returns the revision that the run gives the site, or the first reason why it gives none. */
 export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Revision | Wait {
-  const { run, windows } = owner;
+  const { run, windows, blockers } = owner;
   const { target, stage } = run;
   const { member, item } = site;
-  const progress = run.sites.get(member.id) as SiteProgress;
+  const progress = run.sites.get(member.id);
   const excluded = exclusion(run, site, facts);
   if (excluded !== null) return excluded;
-  if (owner.blockers.length > 0 || stage.kind === "planned") return { reason: "blocked" };
+  if (progress === undefined) return { reason: "late" };
+  // Even a stopped version, and even outside the window, is better than no application at all.
+  const isFirstInstall = runsNothing(site, facts) && facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
+  const isBlocked = isFirstInstall ? !blockers.every(isStop) : blockers.length > 0;
+  if (waitsAfterUpgrade(site, run.id, target)) return { reason: "upgrade" };
+  if (isBlocked || stage.kind === "planned") return { reason: "blocked" };
 
   const request = requestFor(site, run.id, target);
   const own = assignmentOfRun(run, site);
@@ -91,25 +63,29 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   );
   const isAskedAgain = (retry ?? 0) > (own?.retry ?? 0) || (request?.record ?? 0) > (own?.record ?? 0);
   if (progress.outcome === "reverted" && !isAskedAgain) return { reason: "gave-up" };
+  const hasBegunIt = own !== undefined && !isAskedAgain && hasBegun(item, own);
+  const isMoved = item !== undefined && !hasBegunIt && request === undefined;
+  if (run.catchUpPause !== undefined && isMoved) return { reason: "failures" };
 
-  const skipsGates = run.back && isOnItsWayDown(run, site, facts.history) && hasProved(target, site, facts.history);
+  // A site that is still below the version of a return has to upgrade, and so waits for its wave.
+  const skipsGates = run.back && compareRunning(site, target, facts) >= 0 && hasProved(run, site, facts.history);
   if (progress.wave > lastOpenedWave(run) && !skipsGates) return { reason: "wave" };
   const needsDryRun = preparesFirst(run) && progress.assignedAt === null && progress.retriedAt === undefined;
-  if (needsDryRun && !isReady(run, progress, site)) return { reason: "not-ready" };
+  // A stopped run asks no site to prepare.
+  if (needsDryRun && blockers.length === 0 && !isReady(run, progress, site)) return { reason: "not-ready" };
   if (holdOfBundle(member.site, target.bundle) !== null) return { reason: "held" };
 
-  const ignoresWindows = skipsGates || request !== undefined || run.spec.lane === "emergency";
+  const ignoresWindows = skipsGates || isFirstInstall || request !== undefined || rulesOf(run).lane === "emergency";
   const closesAt = ignoresWindows ? Number.POSITIVE_INFINITY : windows.closesAt(member.labels);
   if (closesAt === null) return { reason: "deferred" };
   const deferred = item?.digest === shortenDigest(target.digest) ? null : signedWait(target, site, facts);
   if (deferred !== null) return deferred;
 
-  // An agent keeps only the newest site record and the records that it has used.
-  const hasBegunIt = own !== undefined && !isAskedAgain && hasBegun(item, own);
   const taken = own === undefined && !isAskedAgain ? takenUnreported(owner, site) : null;
+  const isLate = stage.kind === "completed" && request === undefined && progress.retriedAt === undefined;
   const revision: Revision = {
     target,
-    record: hasBegunIt ? own.record : (taken ?? member.record),
+    record: hasBegunIt ? own.record : (taken ?? (isLate ? completedRecord(run, site, facts) : member.record)),
     run: run.id,
     mayStart: true,
     mayGoDown: mayGoDown(run, site, facts.history),
@@ -121,12 +97,39 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
 }
 
 /**
- * Says whether the site may downgrade to the run's target. The site may have committed a higher
- * version of this rollout even if no report shows that.
+ * Returns true if the site has reported that it lacks the bundle, and is not a replaced machine
+ * with a good version to get back.
  */
-export function mayGoDown({ rollout, target }: Run, { item }: SiteState, { rollouts }: History): boolean {
-  const isHigher = (pair = target.pair) => compareVersionOrder(pair, target.pair) > 0;
-  return isHigher(rollouts.get(rollout)?.highest) || isHigher(item?.marks?.[0]);
+export function runsNothing(site: SiteState, facts: BundleFacts): boolean {
+  const { member, item, bundle } = site;
+  if (item !== undefined || member.site.report === null) return false;
+  return commitsOf(member.site, bundle).every((commit) => isRevertedAt(commit, site, facts));
+}
+
+/**
+ * Returns the site record with which a site catches up to a completed run. Values that have not
+ * passed the waves must not reach a late site first. Such a site keeps the record that it runs,
+ * because an agent has only its newest record and those that it has used. A site that is new to the
+ * rollout has no earlier values there.
+ */
+export function completedRecord(run: Run, site: SiteState, { history }: BundleFacts): number {
+  const { member, item, bundle } = site;
+  const changedAt = ownValue(member.site.valuesChangedAt, bundle) ?? 0;
+  if (item === undefined || changedAt <= (history.rollouts.get(run.rollout)?.completedAt ?? 0)) return member.record;
+  const isNew = (run.sites.indexOf(member.id) ?? Number.POSITIVE_INFINITY) >= plannedSites(run);
+  const isForbidden = item.record < (ownValue(member.recordFloors, bundle) ?? 0);
+  return (isNew || isForbidden) && !isSameVersion(item, run.target) ? member.record : item.record;
+}
+
+/**
+ * Says whether the site may start the run's target after committing a version that was published
+ * later. The site may have committed such a version of this rollout even if no report shows that.
+ * It keeps that version if it is only to catch up, or to get a newer site record.
+ */
+export function mayGoDown(run: Run, { item }: SiteState, { rollouts }: History): boolean {
+  const { rollout, target, catchUp, keepsVersions } = run;
+  const isLater = (pair = target.pair) => compareVersionOrder(pair, target.pair) > 0;
+  return isLater(item?.marks?.[0]) || (!catchUp && !keepsVersions && isLater(rollouts.get(rollout)?.lastPublished));
 }
 
 /**
@@ -135,30 +138,8 @@ export function mayGoDown({ rollout, target }: Run, { item }: SiteState, { rollo
  * other sites keep theirs.
  */
 function takenUnreported({ run, version }: RunFacts, { member, item }: SiteState): number | null {
-  if (run.stage.kind !== "completed" || item === undefined || versionKey(item) !== version) return null;
+  if (run.stage.kind !== "completed" || run.catchUp || item === undefined || versionKey(item) !== version) return null;
   return ownValue(run.plan.had, member.id) === undefined ? item.record : null;
-}
-
-/** Returns the reason why the run cannot include the site at all, or null if it can. */
-export function exclusion(run: Run, site: SiteState, facts: BundleFacts): Wait | null {
-  const { member } = site;
-  if (run.sites.get(member.id)?.outcome === "skipped") return { reason: "skipped" };
-  const ineligible = ineligibleReason(member, run.target);
-  if (ineligible !== null) return { reason: "ineligible", ...ineligible };
-  if (!matchesLabels(run.spec.sites, member.labels)) {
-    return { reason: "ineligible", code: "record", why: "the rollout no longer selects its labels" };
-  }
-  return isAhead(run, site, facts) ? { reason: "ahead" } : null;
-}
-
-/** Returns true if the site keeps a newer version from another rollout or from a USB drive. */
-function isAhead({ rollout, target }: Run, { item, sent }: SiteState, { hub, history }: BundleFacts): boolean {
-  if (item === undefined || target.digest.startsWith(item.digest)) return false;
-  const running =
-    (history.lastRuns.get(versionKey(item))?.target ?? contentOf(item.digest, hub))?.pair ?? item.marks?.[0];
-  if (running === undefined || compareVersionOrder(running, target.pair) <= 0) return false;
-  if (sent !== undefined && rolloutOf(sent.run) !== rollout) return true;
-  return compareVersionOrder(running, history.rollouts.get(rollout)?.highest ?? target.pair) > 0;
 }
 
 /**
@@ -166,24 +147,19 @@ function isAhead({ rollout, target }: Run, { item, sent }: SiteState, { hub, his
  * completed for a selector that matches the site. Neither counts while the version is stopped, or
  * if it would give the site new values.
  */
-export function hasProved(target: Target, site: SiteState, history: History): boolean {
+export function hasProved(
+  { rollout, target }: Pick<Run, "rollout" | "target">,
+  site: SiteState,
+  history: History,
+): boolean {
   const { member, item } = site;
   const version = versionKey(target);
-  if (history.stops.has(version) || (item !== undefined && item.record < valuesSince(site))) return false;
+  if (stopsReaching(history, version, rollout).length > 0 || (item !== undefined && item.record < valuesSince(site)))
+    return false;
   return (
     commitsOf(member.site, target.bundle).some((commit) => versionKey(commit) === version) ||
     completionsOf(history, target).some(({ selector }) => selector && matchesLabels(selector, member.labels))
   );
-}
-
-/**
- * A site that is still below the version of a return has to upgrade to it, and so waits for its
- * wave.
- */
-function isOnItsWayDown({ target }: Run, { item }: SiteState, history: History): boolean {
-  if (item === undefined) return false;
-  const running = history.lastRuns.get(versionKey(item))?.target.pair ?? item.marks?.[0];
-  return running !== undefined && compareVersionOrder(running, target.pair) >= 0;
 }
 
 /** The `start` command asks the sites at which the version had failed to try it once more. */
@@ -225,8 +201,9 @@ export function waitForPace(
   const progress = (found?.returnTo != null) === (kind === "return") ? found : undefined;
   const assignedAt = progress?.assignedAt ?? null;
   const hasIt = isSent(revision, kind, site);
-  if (run?.spec.pace === undefined) return hasIt || takeSlot !== null ? null : { reason: "pace" };
-  const offlineAfter = durationMs(run.spec.site.offlineAfter);
+  if (run === undefined || rulesOf(run).pace === undefined)
+    return hasIt || takeSlot !== null ? null : { reason: "pace" };
+  const offlineAfter = durationMs(rulesOf(run).site.offlineAfter);
   const { heardAt, presence } = member.site;
   if (assignedAt === null) {
     if (progress?.outcome === "offline" && heardAt <= progress.since) return { reason: "offline" };

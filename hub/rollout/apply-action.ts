@@ -103,11 +103,15 @@ function retried(
   return { ...pendingProgress(wave, now), retriedAt: member ? nextRetry(siteState(member, bundle), now) : now };
 }
 
+export function supersededBy(run: Run, { id, startedAt }: Run): Run {
+  return { ...withoutUnaccepted(run, startedAt), superseded: { by: id, at: startedAt } };
+}
+
 /**
  * A run that ends keeps its outcomes, but sites that have not accepted the version become pending
  * again.
  */
-export function withoutUnaccepted(run: Run, now: number): Run {
+function withoutUnaccepted(run: Run, now: number): Run {
   if (run.abort !== undefined) return run;
   const waiting = [...run.sites].filter(
     ([, { outcome, returnTo }]) => returnTo === undefined && (outcome === "notified" || outcome === "offline"),

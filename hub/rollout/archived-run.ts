@@ -14,8 +14,9 @@ const LIVE_RUNS = 2;
 export type OutcomeCounts = Partial<Record<SiteOutcome, number>>;
 
 /**
- * Summarizes a run that will never change again. The summary's size does not depend on the fleet,
- * because the plan and the sites stay in the store.
+ * Summarizes a run that moves no site any more. The summary's size does not depend on the fleet,
+ * because the plan and the sites stay in the store. The hub loads the run again if a revert makes
+ * its version the stable one.
  */
 export interface ArchivedRun extends Omit<Run, "spec" | "plan" | "sites" | "given" | "ran" | "requests"> {
   /** This is `sites` from the rollout file. Hubs before 0.5.0 did not keep it. */
@@ -33,8 +34,11 @@ export function runsToArchive(runs: readonly Run[], counts: ReadonlyMap<string, 
   const old = [...Map.groupBy(runs, ({ rollout }) => rollout).values()].flatMap((all) => all.slice(0, -LIVE_RUNS));
   // The last run of a bundle stays, because only bundles with a run in memory are reconciled.
   const isLastOfBundle = (run: Run) => runs.findLast(({ target }) => target.bundle === run.target.bundle) === run;
+  const isOfFile = (run: Run) => runs.findLast((each) => each.rollout === run.rollout && !each.keepsVersions) === run;
   return old.flatMap((run) =>
-    isLastOfBundle(run) || isSendingBack(run, runs, counts.get(run.id)) ? [] : (summarize(run) ?? []),
+    run.catchUp || isOfFile(run) || isLastOfBundle(run) || isSendingBack(run, runs, counts.get(run.id))
+      ? []
+      : (summarize(run) ?? []),
   );
 }
 
@@ -46,7 +50,7 @@ function isSendingBack(run: Run, runs: readonly Run[], counts: SiteCounts | unde
   if (run.revert === undefined || counts === undefined) return run.revert !== undefined;
   const isOwed = counts.ofRoles(["back", "stays"]) > counts.count(null, ["reverted"], ["back"]);
   const isLater = ({ id, rollout }: Run) => rollout === run.rollout && runNumber(id) > runNumber(run.id);
-  return isOwed || !runs.some((other) => isLater(other) && other.stage.kind === "completed");
+  return isOwed || !runs.some((other) => isLater(other) && !other.keepsVersions && other.stage.kind === "completed");
 }
 
 function summarize(run: Run): ArchivedRun | null {

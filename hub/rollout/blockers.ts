@@ -3,7 +3,7 @@ import type { BlockingRun, PauseReason, RunStatus } from "../common/contract/run
 import { versionKey } from "../fleet/commits.ts";
 import type { PauseEntry } from "../fleet/pause-entry.ts";
 import { completedAt, type History, stopsOf } from "./history.ts";
-import { isFinal, isStopped, isUnderWay, type Pause, type Run } from "./run.ts";
+import { isFinal, isStopped, isUnderWay, type Pause, type Run, rulesOf } from "./run.ts";
 import { describeStop } from "./run-status.ts";
 import type { SeenRollout } from "./seen-rollout.ts";
 
@@ -35,6 +35,8 @@ export interface BlockerFacts {
   /** These are the pauses of the fleet and the freezes that are in effect. */
   fleetPauses: readonly PauseEntry[];
   files: ReadonlyMap<string, SeenRollout>;
+  /** Says why a restored hub starts nothing yet, or is null. */
+  restored: string | null;
   now: number;
 }
 
@@ -43,7 +45,34 @@ export interface BlockerFacts {
  * the list is empty.
  */
 export function blockers(run: Run, facts: BlockerFacts): Blocker[] {
+  if (run.catchUp !== undefined) return blockersOfCatchUp(run, facts);
   return [...ownBlockers(run, facts), ...otherRollout(run, facts)];
+}
+
+/**
+ * What pauses the candidate does not concern the stable version, except for a restore, in which a
+ * revert of the stable version may have been lost.
+ */
+function blockersOfCatchUp(run: Run, facts: BlockerFacts): Blocker[] {
+  const last = facts.runs.findLast(({ rollout }) => rollout === run.rollout) as Run;
+  const restores =
+    facts.restored === null ? (isFinal(last) ? {} : last) : { pauses: [restorePause(run, facts.restored)] };
+  return [
+    ...storedPauses(restores, "restore"),
+    ...pausesOfFleet(run, facts.fleetPauses),
+    ...precedingRollouts(run, facts).filter(({ id }) => run.passes?.includes(id) !== true),
+    ...stoppedVersion(run, facts),
+  ];
+}
+
+export function restorePause({ rollout }: Run, cause: string): Pause {
+  const reason = `${cause}; to continue, run \`skerry rollout resume ${rollout} --reason TEXT\``;
+  return { kind: "restore", because: { kind: "person", who: "hub", reason } };
+}
+
+/** Returns true if a rollout has reverted or aborted the run's version or its content. */
+export function isStop({ kind }: Blocker): boolean {
+  return kind === "stopped" || kind === "staging";
 }
 
 /** Returns true if the blocker is a pause of the whole fleet or a freeze. */
@@ -64,19 +93,19 @@ function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
   return all.filter(({ id }) => run.passes?.includes(id) !== true);
 }
 
-function storedPauses({ pauses = [] }: Run, kind: Pause["kind"]): Blocker[] {
+function storedPauses({ pauses = [] }: Pick<Run, "pauses">, kind: Pause["kind"]): Blocker[] {
   return pauses.filter((pause) => pause.kind === kind).map((pause, index) => ({ ...pause, id: `${kind} ${index}` }));
 }
 
 /** An emergency run ignores freezes, because it has to wait for its approvals anyway. */
-export function pausesOfFleet({ spec }: Pick<Run, "spec">, entries: readonly PauseEntry[]): PausingBlocker[] {
+export function pausesOfFleet(run: Pick<Run, "spec" | "catchUp">, entries: readonly PauseEntry[]): PausingBlocker[] {
   const ofKind = (kind: "fleet" | "freeze") =>
     entries
       .filter(({ isFreeze = false }) => isFreeze === (kind === "freeze"))
       .map(({ who, reason }): PausingBlocker => {
         return { kind, id: `${kind} ${who} ${reason}`, because: { kind: "person", who, reason } };
       });
-  return [...ofKind("fleet"), ...(spec.lane === "emergency" ? [] : ofKind("freeze"))];
+  return [...ofKind("fleet"), ...(rulesOf(run).lane === "emergency" ? [] : ofKind("freeze"))];
 }
 
 /**
@@ -90,11 +119,11 @@ export function withoutEndedPasses(run: Run, fleetPauses: readonly PauseEntry[])
   return passes.length === run.passes.length ? run : { ...run, passes };
 }
 
-/** A run that has passed all waves no longer needs its file. */
-function invalidFile({ rollout, stage }: Run, { files }: BlockerFacts): Blocker[] {
+/** A run does not need its file if it has passed all waves, or gives no version of the file. */
+function invalidFile({ rollout, stage, keepsVersions }: Run, { files }: BlockerFacts): Blocker[] {
   const file = files.get(rollout);
   const message = file?.sha256 === null ? `rollouts/${rollout}.yaml was deleted` : (file?.refused ?? null);
-  if (message === null || stage.kind === "completed") return [];
+  if (message === null || stage.kind === "completed" || keepsVersions) return [];
   return [{ kind: "file", id: `file ${file?.commit} ${file?.sha256}`, because: { kind: "file", words: message } }];
 }
 
@@ -115,8 +144,8 @@ function precedingRollouts({ spec, back, stage, target }: Run, { history, now }:
     }
     // If the values are the same too, `stoppedVersion` already blocks the run.
     const stop = (at === undefined ? [...history.stops.values()].flat() : []).find(
-      ({ run }) =>
-        run.rollout === rollout && run.target.digest === target.digest && run.target.values !== target.values,
+      ({ run, target: { digest, values } }) =>
+        run.rollout === rollout && digest === target.digest && values !== target.values,
     );
     if (stop === undefined) return [];
     const because = {
@@ -128,8 +157,14 @@ function precedingRollouts({ spec, back, stage, target }: Run, { history, now }:
   });
 }
 
+export function precedingOf({ spec }: Pick<Run, "spec">): string[] {
+  return (spec.after ?? []).map(({ rollout }) => rollout);
+}
+
 function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
-  const stopped = isStopped(run) ? run : stopsOf(history, versionKey(run.target), run.rollout)[0]?.run;
+  const preceding = run.stage.kind === "completed" ? [] : precedingOf(run);
+  const [stop] = run.keepsVersions ? [] : stopsOf(history, versionKey(run.target), run.rollout, ...preceding);
+  const stopped = isStopped(run) ? run : stop && { ...stop.run, target: stop.target };
   if (stopped === undefined) return [];
   const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
   const because = { kind: "person", who: `rollout ${stopped.rollout}`, reason } as const;

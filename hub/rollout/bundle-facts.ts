@@ -6,7 +6,7 @@ import type { Assigned } from "../fleet/site.ts";
 import type { ArchivedRun } from "./archived-run.ts";
 import { type Blocker, blockers } from "./blockers.ts";
 import { type History, historyOf } from "./history.ts";
-import { hasPause, type Run } from "./run.ts";
+import { hasPause, type Run, rulesOf } from "./run.ts";
 import type { SeenRollout } from "./seen-rollout.ts";
 import { type WindowStates, windowsAt } from "./windows.ts";
 
@@ -64,14 +64,19 @@ export function bundleFacts(
   const historyKey = runs.map(historyKeyOf).join();
   const archived = () => [...hub.archive.values()].filter(({ target }) => target.bundle === bundle);
   const history = before?.historyKey === historyKey ? before.history : historyOf([...archived(), ...runs]);
-  const facts = { runs, history, fleetPauses: hub.fleetPauses, files: hub.files, now };
+  const facts = { runs, history, fleetPauses: hub.fleetPauses, files: hub.files, restored: hub.restored, now };
   const all = runs.map((run): RunFacts => {
-    const isCurrent = run.superseded === undefined;
+    const isServing = run.superseded === undefined || run.catchUp !== undefined;
+    const last = before?.runs.get(run.id);
     return {
       run,
       version: versionKey(run.target),
-      blockers: isCurrent ? blockers(run, facts) : [],
-      windows: windowsAt(isCurrent ? run.spec.windows : undefined, now, before?.runs.get(run.id)?.windows ?? null),
+      blockers: isServing ? blockers(run, facts) : [],
+      windows: windowsAt(
+        isServing ? rulesOf(run).windows : undefined,
+        now,
+        last?.run.catchUp === run.catchUp ? (last?.windows ?? null) : null,
+      ),
     };
   });
   const begunAt = ({ run }: RunFacts) => history.rollouts.get(run.rollout)?.begunAt ?? 0;
@@ -80,6 +85,8 @@ export function bundleFacts(
     run.stage,
     run.confirmedIn,
     run.provenFrom,
+    run.catchUp,
+    run.catchUpPause?.kind,
     held.map(({ id }) => id),
   ]);
   return {
@@ -94,10 +101,11 @@ export function bundleFacts(
   };
 }
 
-function historyKeyOf({ id, begunAt, stage, revert, abort, superseded }: Run): string {
+function historyKeyOf({ id, begunAt, stage, revert, passed, abort, superseded }: Run): string {
   const reverted =
-    revert && `${revert.because.kind} ${revert.covers} ${revert.term} ${revert.finishedAt} ${revert.isAborted}`;
-  return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${abort?.at} ${superseded?.by}`;
+    revert &&
+    `${revert.because.kind} ${revert.covers} ${revert.term} ${revert.finishedAt} ${revert.isAborted} ${revert.isLocal}`;
+  return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${passed?.length} ${abort?.at} ${superseded?.by}`;
 }
 
 /** Builds the facts from scratch, for commands and previews that have no earlier pass to reuse. */
@@ -108,6 +116,12 @@ export function factsOfBundle(bundle: string, hub: HubFacts, now: number): Bundl
 
 export function lastRunOf({ current }: BundleFacts, rollout: string): Run | undefined {
   return current.find(({ run }) => run.rollout === rollout)?.run;
+}
+
+/** Is like `lastRunOf`, but looks past the runs that keep each site's version. */
+export function runOfFile(facts: BundleFacts, rollout: string): Run | undefined {
+  const last = lastRunOf(facts, rollout);
+  return last?.keepsVersions ? facts.runs.get(facts.history.rollouts.get(rollout)?.newest ?? "")?.run : last;
 }
 
 /**

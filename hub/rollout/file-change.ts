@@ -1,11 +1,13 @@
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { Target } from "../common/waves/plan.ts";
+import { compareVersions } from "../common/waves/version-order.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
-import { completedAt, type History, stopsOf } from "./history.ts";
+import { completedAt, completionsOf, type History, type RolloutHistory, stopsOf, stopsReaching } from "./history.ts";
 import { withRevert } from "./revert.ts";
 import { isAutomatic, isStopped, type Run } from "./run.ts";
+import { runNumber } from "./run-id.ts";
 import { describeStop } from "./run-status.ts";
 
 /**
@@ -13,26 +15,33 @@ import { describeStop } from "./run-status.ts";
  * run.
  */
 
-/**
- * Returns true if this target goes back from the last run, to a lower version or to earlier values.
- */
-export function goesBack(last: Run, target: Target, history: History): boolean {
-  if (last.target.bundle !== target.bundle) return false;
-  if (last.target.digest !== target.digest) return compareVersionOrder(target.pair, last.target.pair) < 0;
-  const version = versionKey(target);
-  // Values that were only replaced by a Git commit are an ordinary choice, such as a number of
-  // replicas, so choosing them again is not a return.
-  const wasReplaced = history.stops.get(version)?.every(({ run }) => run.revert?.because.kind === "file") === true;
-  const named = [...(history.rollouts.get(last.rollout)?.versions.keys() ?? [])];
-  return !wasReplaced && named.includes(version) && named.indexOf(version) < named.indexOf(versionKey(last.target));
+/** A file steps back if it names a lower version number, or earlier values that had completed. */
+export function stepsBack(last: Run, target: Target, history: History): boolean {
+  if (!isEarlier(last, target, history)) return false;
+  return (
+    last.target.digest !== target.digest ||
+    history.rollouts.get(last.rollout)?.completed.has(versionKey(target)) === true
+  );
 }
 
-/**
- * Returns true if the file asks for a version that the last run did not have, without going back.
- */
+/** Returns true for a lower version, and for values that the file has had before the last run's. */
+export function isEarlier(last: Run, target: Target, history: History): boolean {
+  const [version, lastVersion] = [versionKey(target), versionKey(last.target)];
+  if (last.target.bundle !== target.bundle || version === lastVersion) return false;
+  if (last.target.digest !== target.digest) return compareVersions(target, last.target) < 0;
+  if (completionsOf(history, target).some(({ rollout }) => rollout === last.rollout)) return true;
+  // Values that were only replaced by a Git commit are an ordinary choice, such as a number of
+  // replicas, so the file may choose them again.
+  if (stopsReaching(history, version, last.rollout).every(({ run }) => run.revert?.because.kind === "file"))
+    return false;
+  const versions = [...(history.rollouts.get(last.rollout)?.versions.keys() ?? [])];
+  return versions.slice(0, versions.indexOf(lastVersion)).includes(version);
+}
+
+/** Returns true if the file asks for a later version or later values than the last run had. */
 export function goesUp(last: Run | undefined, target: Target, history: History): boolean {
   if (last?.target.bundle !== target.bundle || versionKey(last.target) === versionKey(target)) return false;
-  return !goesBack(last, target, history) && !repeatsStopped(last, target, history);
+  return !isEarlier(last, target, history) && !repeatsStopped(last, target, history);
 }
 
 /** Content that was stopped and has never completed stays stopped, even with other values. */
@@ -41,13 +50,35 @@ function repeatsStopped(last: Run, target: Target, history: History): boolean {
   return last.target.values === target.values || completedAt(history, last.rollout, target) === undefined;
 }
 
-/** A file that goes back reverts the run that it replaces, even if the file cannot start a run. */
-export function revertedByFile(last: Run, target: Target, facts: BundleFacts, fleet: Fleet): Run {
+/**
+ * A file that steps back reverts the run that it replaces and every version that it passes, even if
+ * the file cannot start a run.
+ */
+export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts, fleet: Fleet): Run {
+  const passed = passedRuns(replaced, target, facts.history);
+  const last = passed.length === 0 ? replaced : { ...replaced, passed: [...(replaced.passed ?? []), ...passed] };
   const { revert } = last;
+  const isSameContent = target.digest === last.target.digest;
+  // A version that a person or a failure has stopped stays stopped for all rollouts.
+  const isLocal = isSameContent && (!isStopped(last) || revert?.isLocal === true);
   const isReverted = revert?.covers === "rollout" && !isAutomatic(revert) && revert.isAborted !== true;
-  if (isReverted && (revert.term === facts.hub.term || revert.because.kind === "file")) return last;
-  const message = `the file went back to ${target.digest === last.target.digest ? "earlier values" : target.version}`;
-  return withRevert(last, { because: { kind: "file", words: message }, covers: "rollout" }, facts, fleet);
+  const isCurrent = isReverted && (revert.term === facts.hub.term || revert.because.kind === "file");
+  if (isCurrent && isLocal === (revert.isLocal === true)) return last;
+  const message = `the file went back to ${isSameContent ? "earlier values" : target.version}`;
+  const because = { kind: "file", words: message } as const;
+  return withRevert(last, { because, covers: "rollout", ...(isLocal && { isLocal }) }, facts, fleet);
+}
+
+/** Lists the last run of each version between the target and the last run that is not reverted yet. */
+function passedRuns(last: Run, target: Target, history: History): NonNullable<Run["passed"]> {
+  const { versions, reverted, completed } = history.rollouts.get(last.rollout) as RolloutHistory;
+  const own = completed.has(versionKey(target)) ? versions.get(versionKey(target)) : undefined;
+  return [...versions].flatMap(([version, { id, target: other }]) => {
+    if (id === last.id || reverted.has(version)) return [];
+    if (other.digest !== target.digest)
+      return compareVersions(other, target) > 0 && compareVersions(other, last.target) <= 0 ? [{ run: id }] : [];
+    return own !== undefined && runNumber(id) > runNumber(own.id) ? [{ run: id, isLocal: true }] : [];
+  });
 }
 
 /**
@@ -59,15 +90,15 @@ export function whyNoRun(last: Run, target: Target, history: History): string | 
   const fix = `name another version, or start it again: \`skerry rollout start ${rollout} --reason TEXT\``;
   if (repeatsStopped(last, target, history))
     return `${describeStop(last)}; an edit of another line does not start it again; ${fix}`;
-  if (!goesBack(last, target, history)) return null;
+  if (!isEarlier(last, target, history)) return null;
   const isSuspect = target.digest !== last.target.digest && completedAt(history, rollout, target) === undefined;
   const versions = isSuspect ? [...history.stops.keys()] : [versionKey(target)];
   const stop = versions
     .flatMap((version) => stopsOf(history, version, rollout))
-    .find(({ run }) => run.target.digest === target.digest);
+    .find((each) => each.target.digest === target.digest);
   if (stop === undefined) return null;
   // Everybody who may see this rollout reads the reason, and the other one may be another team's.
   const how = stop.run.revert ? "reverted" : "aborted";
   const elsewhere = `${target.bundle} ${target.version} was ${how} in another rollout`;
-  return `${stop.run.rollout === rollout ? describeStop(stop.run) : elsewhere}; a file that goes back to it starts no run; ${fix}`;
+  return `${stop.run.rollout === rollout ? describeStop({ ...stop.run, target }) : elsewhere}; a file that goes back to it starts no run; ${fix}`;
 }

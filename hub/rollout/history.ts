@@ -1,6 +1,9 @@
 import { compareVersionOrder, type LabelSelector, type VersionOrder } from "../../shared/documents/schema-types.ts";
-import { versionKey } from "../fleet/commits.ts";
+import type { Target } from "../common/waves/plan.ts";
+import { compareVersions } from "../common/waves/version-order.ts";
+import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "./archived-run.ts";
+import { isWhollyReverted } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 
 /**
@@ -20,13 +23,14 @@ export interface History {
   rollouts: ReadonlyMap<string, RolloutHistory>;
 }
 
-/**
- * Records that a run was reverted or aborted, so that no rollout gives its version to further
- * sites.
- */
+/** Records that a version was reverted or aborted, so that no further site gets it. */
 export interface Stop {
   id: string;
   run: AnyRun;
+  /** This is the run's target, or an earlier version that the file passed when it stepped back. */
+  target: Target;
+  /** A local stop reaches only its own rollout, and the candidates that wait for it by `after`. */
+  isLocal: boolean;
   /** In these rollouts, a person has asked for the version again. */
   liftedIn: ReadonlySet<string>;
 }
@@ -43,20 +47,30 @@ export interface RolloutHistory {
   /**
    * This is the rollout's highest version. The rollout may downgrade sites from versions up to it.
    */
-  highest: VersionOrder;
+  highest: Target;
+  /** Among the rollout's versions, this one was published last. Sites check this order. */
+  lastPublished: VersionOrder;
+  /** This run has completed the newest version that the rollout has not reverted since. */
+  stable: AnyRun | undefined;
+  /** This is the id of the newest run that had a version of the file. */
+  newest: string;
+  /** The values that site records had at this time have passed all waves. */
+  completedAt: number;
+  /** Holds the versions that have ever completed. */
+  completed: ReadonlySet<string>;
+  /** Holds the versions that the rollout has reverted, and has not run again. */
+  reverted: ReadonlySet<string>;
   /** Says when a run of the rollout last began, or is 0 if none has begun. */
   begunAt: number;
   /** The file has named the same version since the run with this number. */
   sameVersionSince: number;
-  /**
-   * Maps each version to the id of its last run, in the order in which the file first named the
-   * versions.
-   */
-  versions: ReadonlyMap<string, string>;
+  /** Maps each version to its last run, in the order in which the file first named the versions. */
+  versions: ReadonlyMap<string, AnyRun>;
 }
 
 export function historyOf(runsOfBundle: Iterable<AnyRun>): History {
-  const runs = [...runsOfBundle].toSorted((a, b) => runNumber(a.id) - runNumber(b.id));
+  const all = [...runsOfBundle].toSorted((a, b) => runNumber(a.id) - runNumber(b.id));
+  const runs = all.filter(({ keepsVersions }) => !keepsVersions);
   const lifting = Map.groupBy(
     runs.flatMap((run) => (run.lifts ?? []).map((id) => ({ id, run }))),
     ({ id }) => id,
@@ -64,33 +78,84 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>): History {
   const stops = new Map<string, Stop[]>();
   const completions = new Map<string, Completion[]>();
   const lastRuns = new Map<string, AnyRun>();
-  const rollouts = new Map<string, RolloutHistory & { last: string; versions: Map<string, string> }>();
   for (const run of runs) {
-    const { rollout, target, stage, begunAt } = run;
+    const { rollout, target, stage } = run;
     const version = versionKey(target);
-    let completed = completions.get(target.digest) ?? [];
-    if (stopsVersion(run)) {
-      const id = stopId(run);
-      const lifters = (lifting.get(id) ?? []).map((each) => each.run);
-      const stop = { id, run, liftedIn: new Set(lifters.map((each) => each.rollout)) };
-      if (!lifters.some((each) => each.stage.kind === "completed"))
-        stops.set(version, [...(stops.get(version) ?? []), stop]);
-      completed = completed.filter((each) => each.rollout !== rollout || each.version !== version);
-    } else if (stage.kind === "completed") {
-      completed.push({ rollout, version, at: stage.at, selector: "spec" in run ? run.spec.sites : run.selector });
+    if (stage.kind === "completed") {
+      const completion = { rollout, version, at: stage.at, selector: selectorOf(run) };
+      completions.set(target.digest, [...(completions.get(target.digest) ?? []), completion]);
     }
-    completions.set(target.digest, completed);
+    for (const stop of stopsBy(run, runs)) {
+      const [stopped, { digest }] = [versionKey(stop.target), stop.target];
+      const lifters = (lifting.get(stop.id) ?? []).map((each) => each.run);
+      const liftedIn = new Set(lifters.map((each) => each.rollout));
+      if (!lifters.some((each) => each.stage.kind === "completed"))
+        stops.set(stopped, [...(stops.get(stopped) ?? []), { ...stop, liftedIn }]);
+      const others = completions.get(digest)?.filter((each) => each.rollout !== rollout || each.version !== stopped);
+      completions.set(digest, others ?? []);
+    }
     if (run.startedAt >= (lastRuns.get(version)?.startedAt ?? 0)) lastRuns.set(version, run);
-    const before = rollouts.get(rollout);
-    rollouts.set(rollout, {
-      highest: before && compareVersionOrder(before.highest, target.pair) > 0 ? before.highest : target.pair,
-      begunAt: begunAt ?? before?.begunAt ?? 0,
-      sameVersionSince: before?.last === version ? before.sameVersionSince : runNumber(run.id),
-      versions: (before?.versions ?? new Map<string, string>()).set(version, run.id),
-      last: version,
-    });
   }
+  const byRollout = [...Map.groupBy(all, ({ rollout }) => rollout)];
+  const rollouts = new Map(byRollout.map(([rollout, own]) => [rollout, historyOfRollout(own)]));
   return { stops, completions, lastRuns, rollouts };
+}
+
+/** `runs` are sorted oldest first, and the first of them has a version of the file. */
+function historyOfRollout(runs: readonly AnyRun[]): RolloutHistory {
+  const [versions, completed, reverted] = [new Map<string, AnyRun>(), new Set<string>(), new Set<string>()];
+  let newest = runs[0] as AnyRun;
+  let [highest, lastPublished, sameVersionSince, begunAt] = [
+    newest.target,
+    newest.target.pair,
+    runNumber(newest.id),
+    0,
+  ];
+  let good: AnyRun[] = [];
+  for (const run of runs) {
+    const { target, stage, revert } = run;
+    if (stage.kind === "completed" && revert === undefined) good.push(run);
+    if (run.keepsVersions) continue;
+    const version = versionKey(target);
+    if (stage.kind === "completed") completed.add(version);
+    if (compareVersions(target, highest) > 0) highest = target;
+    if (compareVersionOrder(target.pair, lastPublished) > 0) lastPublished = target.pair;
+    if (versionKey(newest.target) !== version) sameVersionSince = runNumber(run.id);
+    [newest, begunAt] = [run, run.begunAt ?? begunAt];
+    versions.set(version, run);
+    reverted.delete(version);
+    for (const { target: bad } of isWhollyReverted(run) ? stopsBy(run, runs) : []) {
+      reverted.add(versionKey(bad));
+      good = good.filter((each) => each.keepsVersions || !isSameVersion(each.target, bad));
+    }
+  }
+  const stage = good.at(-1)?.stage;
+  return {
+    highest,
+    lastPublished,
+    stable: good.findLast(({ keepsVersions }) => !keepsVersions),
+    newest: newest.id,
+    completedAt: stage?.kind === "completed" ? stage.at : 0,
+    completed,
+    reverted,
+    begunAt,
+    sameVersionSince,
+    versions,
+  };
+}
+
+/** Returns undefined for a run that a hub before 0.5.0 has archived. */
+export function selectorOf(run: AnyRun): LabelSelector | undefined {
+  return "spec" in run ? run.spec.sites : run.selector;
+}
+
+function stopsBy(run: AnyRun, runs: readonly AnyRun[]): Omit<Stop, "liftedIn">[] {
+  if (!stopsVersion(run)) return [];
+  const passed = (run.passed ?? []).map(({ run: id, isLocal = false }) => {
+    const { target } = runs.find((each) => each.id === id) as AnyRun;
+    return { id: `${stopId(run)} ${id}`, run, target, isLocal };
+  });
+  return [{ id: stopId(run), run, target: run.target, isLocal: run.revert?.isLocal === true }, ...passed];
 }
 
 /** A revert after an abort is a new stop. */
@@ -103,17 +168,22 @@ function stopsVersion({ revert, abort, repeats }: AnyRun): boolean {
   return repeats === "records" ? revert?.covers === "rollout" : revert !== undefined || abort !== undefined;
 }
 
-/** Returns the stops that keep this version from the sites of a rollout. */
-export function stopsOf({ stops }: History, version: string, rollout: string): readonly Stop[] {
-  return stops.get(version)?.filter(({ liftedIn }) => !liftedIn.has(rollout)) ?? [];
+/** Returns the stops of this version that reach one of these rollouts, even if they were lifted. */
+export function stopsReaching({ stops }: History, version: string, ...rollouts: string[]): readonly Stop[] {
+  return stops.get(version)?.filter(({ run, isLocal }) => !isLocal || rollouts.includes(run.rollout)) ?? [];
 }
 
 /**
- * Returns each time that this version passed all waves, or nothing while it is stopped anywhere.
+ * Returns the stops that keep this version from the sites of a rollout. For a candidate,
+ * `preceding` names the rollouts in its `after`.
  */
+export function stopsOf(history: History, version: string, rollout: string, ...preceding: string[]): readonly Stop[] {
+  return stopsReaching(history, version, rollout, ...preceding).filter(({ liftedIn }) => !liftedIn.has(rollout));
+}
+
+/** Returns each time that this version passed all waves of a rollout that has not stopped it. */
 export function completionsOf(history: History, target: { digest: string; values: string }): readonly Completion[] {
   const version = versionKey(target);
-  if (history.stops.has(version)) return [];
   return (history.completions.get(target.digest) ?? []).filter((each) => each.version === version);
 }
 

@@ -47,6 +47,12 @@ function describeChange(before: Run, after: Run): string | null {
   if (was !== null && wave !== null && wave < was) {
     return `${id}: site records have new values, so wave ${plan.waves[wave]?.name} gets them first`;
   }
+  if (after.catchUpPause !== undefined && before.catchUpPause === undefined) {
+    const details = pauseDetails(after.catchUpPause);
+    return [`${id}: no further site catches up to ${target.version}, because too many have failed`, ...details].join(
+      ". ",
+    );
+  }
   if (before.phase === phase) return null;
   const isNew = before.phase.kind !== phase.kind;
   switch (phase.kind) {

@@ -1,4 +1,4 @@
-import type { Run } from "./run.ts";
+import { type Run, rulesOf } from "./run.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 import { UPDATING } from "./sites/site-progress.ts";
 
@@ -23,7 +23,7 @@ export interface CountedRun {
  */
 export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: number): number {
   const { run, counts } = own;
-  const { pace } = run.spec;
+  const { pace } = rulesOf(run);
   if (pace === undefined) return Number.POSITIVE_INFINITY;
   const { concurrent = Number.POSITIVE_INFINITY, perMinute = Number.POSITIVE_INFINITY, ramp } = pace;
   const done = counts.count(null, [run.revert === undefined ? "succeeded" : "reverted"]);
@@ -42,7 +42,7 @@ function sitesOnTheirWay({ run, counts }: CountedRun): number {
 }
 
 export function recordAssignments(run: Run, count: number, now: number): Run {
-  if (run.spec.pace?.perMinute === undefined || count === 0) return run;
+  if (rulesOf(run).pace?.perMinute === undefined || count === 0) return run;
   return { ...run, given: [...recentAssignments(run, now), ...Array.from({ length: count }, () => now)] };
 }
 

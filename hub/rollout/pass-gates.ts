@@ -4,7 +4,7 @@ import { exceeds } from "../common/waves/percent.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { missingApproval } from "./approvals.ts";
-import { isOfFleet } from "./blockers.ts";
+import { isOfFleet, isStop } from "./blockers.ts";
 import { type BundleFacts, isFromBackup, type RunFacts } from "./bundle-facts.ts";
 import { readyGate } from "./gates/ready-gate.ts";
 import {
@@ -17,7 +17,7 @@ import {
 } from "./gates/wave-gate.ts";
 import { stopsOf } from "./history.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
-import { mostCommonVersion, withRevert } from "./revert.ts";
+import { withRevert } from "./revert.ts";
 import { enterWave, hasPause, isFailure, type Revert, type Run, withPause } from "./run.ts";
 import { preparesFirst } from "./sites/readiness.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
@@ -62,7 +62,7 @@ export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContex
   if (stage.kind === "completed" && !hasPause(run, "restore")) return { status: completedStatus(seen, counts, facts) };
   // Failures count during a pause too, but not after a restore, when the reports may be outdated.
   const isJudged = stage.kind === "rolling" && reconnecting === null && !hasPause(run, "restore");
-  const verdict = isJudged ? judgeWaves(run, stage.wave, counts, blockers.length > 0) : null;
+  const verdict = isJudged ? judgeWaves(seen, stage.wave, counts) : null;
   const stopped = verdict?.kind === "pause" ? afterFailures(run, verdict.because, context) : run;
   if (stopped !== run) return { run: stopped };
   if (blockers.length > 0) return { status: blockedStatus(seen, counts, facts) };
@@ -83,7 +83,8 @@ function leavePreparing(run: Run, counts: SiteCounts, now: number): Transition {
 }
 
 /** Failures in earlier waves also stop the run. For a blocked run, only failures matter. */
-function judgeWaves(run: Run, current: number, counts: SiteCounts, isBlocked: boolean): GateVerdict | null {
+function judgeWaves({ run, blockers }: RunFacts, current: number, counts: SiteCounts): GateVerdict | null {
+  const isBlocked = blockers.length > 0;
   const offline = isBlocked ? null : tooManyOffline(run, counts);
   if (offline !== null) return { kind: "pause", because: offline };
   for (const [index, { name }] of run.plan.waves.slice(0, current).entries()) {
@@ -138,10 +139,9 @@ function sitesKeeping({ target, rollout }: Run, counts: SiteCounts, { history }:
   return keeping !== undefined && keeping.count > 0 ? { keeping } : {};
 }
 
-function followRevert(run: Run, revert: Revert, counts: SiteCounts, { facts, fleet }: GateContext): Transition {
+function followRevert(run: Run, revert: Revert, counts: SiteCounts, { facts }: GateContext): Transition {
   if (revert.finishedAt === undefined && counts.count(null, ["pending", ...UPDATING], ["back"]) === 0) {
-    const forNewSites = mostCommonVersion(run, facts, fleet);
-    return { run: { ...run, revert: { ...revert, finishedAt: facts.now, ...(forNewSites && { forNewSites }) } } };
+    return { run: { ...run, revert: { ...revert, finishedAt: facts.now } } };
   }
   const left = counts.list(null, ["ineligible"], ["stays"]).map(({ site }) => site);
   const back = counts.count(null, ["reverted"], ["back"]);
@@ -157,7 +157,7 @@ function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts:
   const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
   const behind = counts.sample(null, unfinished);
   const isHeldBack = behind.count > 0 && blockers.some(isOfFleet);
-  const stop = blockers.find(({ kind }) => kind === "stopped" || kind === "staging");
+  const stop = blockers.find(isStop);
   return {
     kind: "completed",
     healthy,

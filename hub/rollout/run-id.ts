@@ -7,3 +7,7 @@ export function rolloutOf(id: string): string {
 export function runNumber(id: string): number {
   return Number(id.slice(id.lastIndexOf("-") + 1));
 }
+
+export function nextRunId(rollout: string, last: { id: string } | undefined): string {
+  return `${rollout}-${last === undefined ? 1 : runNumber(last.id) + 1}`;
+}

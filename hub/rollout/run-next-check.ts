@@ -1,7 +1,7 @@
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import { completedAt, type History } from "./history.ts";
 import { nextFreeSlot } from "./pace.ts";
-import type { Run } from "./run.ts";
+import { type Run, rulesOf } from "./run.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 import { changeOnWholeMinutes } from "./windows.ts";
 
@@ -25,8 +25,9 @@ function endOfSoaks({ stage, spec, target }: Run, history: History, now: number)
   return Math.min(Number.POSITIVE_INFINITY, ...ends.filter((end) => end > now));
 }
 
-function nextWindow({ spec }: Run, now: number): number {
-  if (spec.windows === undefined) return Number.POSITIVE_INFINITY;
-  const every = changeOnWholeMinutes(spec.windows) ? MINUTE_MS : SECOND_MS;
+function nextWindow(run: Run, now: number): number {
+  const { windows } = rulesOf(run);
+  if (windows === undefined) return Number.POSITIVE_INFINITY;
+  const every = changeOnWholeMinutes(windows) ? MINUTE_MS : SECOND_MS;
   return (Math.floor(now / every) + 1) * every;
 }

@@ -59,12 +59,20 @@ export interface Run {
    */
   passes?: readonly string[];
   revert?: Revert;
+  /** A file that stepped back from this run has also reverted the versions of these earlier runs. */
+  passed?: readonly { run: string; isLocal?: true }[];
   abort?: { who: string; reason: string; at: number };
   /**
    * In a return, this is the term in which a person's `revert` let the sites continue the return.
    */
   confirmedIn?: number;
   superseded?: { by: string; at: number };
+  /** While a superseded run has the stable version, sites catch up under these rules of the file. */
+  catchUp?: SiteRules;
+  /** Names the failures after the run's completion that keep further sites from catching up. */
+  catchUpPause?: PauseReason;
+  /** Says when a person last ended that pause. */
+  catchUpResumedAt?: number;
   requests?: readonly PastRequest[];
   /**
    * Lists when sites took a slot in the last minute. It is kept only if the pace has `perMinute`.
@@ -76,6 +84,14 @@ export interface Run {
   /** Summarizes these facts for people. The phase is stored because it records when it started. */
   phase: Phase;
   milestones?: Milestones;
+}
+
+/** These settings of a rollout file say when a site starts, and how its result is judged. */
+export type SiteRules = Pick<Rollout, "windows" | "pace" | "prepare" | "failure" | "site" | "late"> &
+  Partial<Pick<Rollout, "lane">>;
+
+export function rulesOf({ catchUp, spec }: Pick<Run, "catchUp" | "spec">): SiteRules {
+  return catchUp ?? spec;
 }
 
 /** Says how far a run has come. A pause, a revert or a newer run does not change the stage. */
@@ -109,8 +125,8 @@ export interface Revert {
   isAborted?: true;
   /** Says when no site was rolling back any more. Offline and held sites roll back later. */
   finishedAt?: number;
-  /** Sites that join later get this version, which most sites ran when the rollback finished. */
-  forNewSites?: Pick<Target, "digest" | "values">;
+  /** Is set if the file only stepped back to other values, which concerns no other rollout. */
+  isLocal?: true;
 }
 
 /**
@@ -148,9 +164,7 @@ export type Phase =
   | { kind: "aborted"; who: string; reason: string; at: number }
   | { kind: "superseded"; by: string; at: number };
 
-/**
- * Returns true if the run will never give its version to a site again, whatever command follows.
- */
+/** Returns true if no command can continue the run. Sites may still catch up to its version. */
 export function isFinal({ abort, superseded }: Pick<Run, "abort" | "superseded">): boolean {
   return abort !== undefined || superseded !== undefined;
 }
@@ -163,6 +177,16 @@ export function isStopped({ revert, abort }: Pick<Run, "revert" | "abort">): boo
 /** Returns the index of the open wave, even while the run is paused, or null if no wave is open. */
 export function openWave(run: Pick<Run, "stage" | "revert" | "abort" | "superseded">): number | null {
   return run.stage.kind === "rolling" && run.revert === undefined && !isFinal(run) ? run.stage.wave : null;
+}
+
+/** The sites of the plan come first in `sites`, and those that joined later follow. */
+export function plannedSites({ plan }: Pick<Run, "plan">): number {
+  return plan.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
+}
+
+/** Returns true if the revert marks the version as bad at all sites of the rollout. */
+export function isWhollyReverted({ revert, repeats }: Pick<Run, "revert" | "repeats">): boolean {
+  return revert?.covers === "rollout" || (revert?.covers === "changed" && repeats === undefined);
 }
 
 /** Returns -1 before the first wave has opened. */

@@ -2,11 +2,14 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Fleet } from "../fleet/site.ts";
+import { whyBehind } from "./behind.ts";
+import { isStop } from "./blockers.ts";
 import type { BundleFacts, RunFacts } from "./bundle-facts.ts";
 import { type Desired, desiredVersion } from "./desired-version.ts";
 import { soakOf } from "./gates/wave-gate.ts";
 import { freeSlots, recordAssignments, type TakeSlot } from "./pace.ts";
-import { isFinal, lastOpenedWave, type Run } from "./run.ts";
+import type { ReconnectStatus } from "./reconnect-status.ts";
+import { isFinal, lastOpenedWave, type Run, rulesOf } from "./run.ts";
 import { rolloutOf } from "./run-id.ts";
 import { type SiteState, siteState } from "./sites/evidence.ts";
 import { nextProgress } from "./sites/outcome.ts";
@@ -15,6 +18,7 @@ import type { SiteContext } from "./sites/site-context.ts";
 import { SiteCounts } from "./sites/site-counts.ts";
 import { nextSiteCheck } from "./sites/site-next-check.ts";
 import { FAILURES, pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
+import type { Behind } from "./standing.ts";
 
 /**
  * Tracks a run whose sites can still change their outcome, with the changes of the current batch.
@@ -26,6 +30,14 @@ interface Tracked {
   changes: [site: string, progress: SiteProgress][];
 }
 
+/** Each step updates these tallies in place for the next step. */
+export interface Tallies {
+  /** The keys are run ids. */
+  counts: ReadonlyMap<string, SiteCounts>;
+  /** Holds the sites that are behind, by rollout and site. */
+  behind: ReadonlyMap<string, Map<string, Behind>>;
+}
+
 /**
  * During one step, the evaluator computes the sites' desired versions for one bundle, and derives
  * their progress in the bundle's runs. It writes the progress into the runs of `facts`.
@@ -33,16 +45,17 @@ interface Tracked {
 export class SiteEvaluator {
   /** Holds the desired version of each evaluated site that has anything to do with the bundle. */
   readonly desired = new Map<string, Desired>();
-  /** The keys are run ids. */
-  readonly counts = new Map<string, SiteCounts>();
+  readonly counts: Map<string, SiteCounts>;
+  behind: Tallies["behind"];
   readonly #fleet: Fleet;
   readonly #mayStart: boolean;
 
-  /** `mayStart` is false while a hub that has just started waits for its sites. */
-  constructor(fleet: Fleet, mayStart: boolean, counts: ReadonlyMap<string, SiteCounts> = new Map()) {
+  /** No site starts anything while a hub that has just started waits for its sites. */
+  constructor(fleet: Fleet, reconnecting: ReconnectStatus | null, previous?: Tallies) {
     this.#fleet = fleet;
-    this.#mayStart = mayStart;
-    for (const [run, ofRun] of counts) this.counts.set(run, ofRun);
+    this.#mayStart = reconnecting === null;
+    this.counts = new Map(previous?.counts);
+    this.behind = previous?.behind ?? new Map();
   }
 
   /**
@@ -50,10 +63,13 @@ export class SiteEvaluator {
    * evaluates the whole fleet.
    */
   evaluate(facts: BundleFacts, changed: Iterable<string> | null): void {
-    const runs = [...facts.runs.values()].filter(({ run }) => run.revert !== undefined || !isFinal(run));
+    const runs = [...facts.runs.values()].filter(
+      ({ run }) => (run.revert ?? run.catchUp) !== undefined || !isFinal(run),
+    );
     const isCounted = changed !== null && runs.every(({ run }) => this.counts.get(run.id)?.sites === run.sites);
     if (!isCounted) {
       this.counts.clear();
+      this.behind = new Map(facts.current.map(({ run }) => [run.rollout, new Map()]));
       for (const { run } of runs) this.counts.set(run.id, new SiteCounts(run, (wave) => soakOf(run, wave)));
     }
     const sites = isCounted ? new Set(changed) : new Set(this.#fleet.keys());
@@ -64,10 +80,10 @@ export class SiteEvaluator {
       for (const index of due) sites.add(run.sites.idAt(index));
     }
     // Sites that have finished or are offline free their slots, so they are evaluated first.
-    this.#evaluateSites(facts, runs, sites, (run) => run.spec.pace === undefined);
+    this.#evaluateSites(facts, runs, sites, (run) => rulesOf(run).pace === undefined);
     // The newest run comes first, so that a fix does not wait for the end of a long rollback.
     for (const seen of this.#mayStart ? runs.toReversed() : []) {
-      if (seen.run.spec.pace !== undefined) this.#startWaitingSites(facts, runs, seen);
+      if (rulesOf(seen.run).pace !== undefined) this.#startWaitingSites(facts, runs, seen);
     }
   }
 
@@ -84,8 +100,8 @@ export class SiteEvaluator {
         yield seen.run.sites.idAt(index);
       }
     }
-    this.#evaluateSites(facts, runs, sites(), ({ id, spec }) => {
-      if (id !== seen.run.id || started === free) return spec.pace === undefined;
+    this.#evaluateSites(facts, runs, sites(), (run) => {
+      if (run.id !== seen.run.id || started === free) return rulesOf(run).pace === undefined;
       started += 1;
       return true;
     });
@@ -101,7 +117,7 @@ export class SiteEvaluator {
     const takeSlot: TakeSlot = this.#mayStart ? hasCapacity : null;
     const tracked = runs.map((seen): Tracked => {
       const { run, blockers } = seen;
-      const { deadline, offlineAfter, reportEvery } = run.spec.site;
+      const { deadline, offlineAfter, reportEvery } = rulesOf(run).site;
       const timeouts = {
         deadline: durationMs(deadline),
         offlineAfter: durationMs(offlineAfter),
@@ -128,18 +144,23 @@ export class SiteEvaluator {
     const site = member && siteState(member, facts.bundle);
     const desired = site && desiredVersion(site, facts, takeSlot);
     if (desired && (desired.owner ?? desired.revision ?? site.sent ?? member.prepares)) this.desired.set(id, desired);
+    const behind = desired && whyBehind(site, desired, facts);
+    for (const sites of this.behind.values()) sites.delete(id);
+    if (behind) this.behind.get(desired.owner?.run.rollout as string)?.set(id, behind);
     let hasNewFact = false;
     for (const { counts, context, changes } of tracked) {
       const { run, now } = context;
       const index = run.sites.indexOf(id);
       if (index === undefined) {
-        const wave = desired ? waveToJoin(run, site, desired) : null;
+        const wave = desired ? waveToJoin(run, desired) : null;
         if (wave !== null) changes.push([id, pendingProgress(wave, now)]);
         hasNewFact ||= wave !== null;
         continue;
       }
       const before = run.sites.at(index);
       const after = desired ? nextProgress(before, site, desired, context) : withoutRecord(before, now);
+      // Most sites had the stable version before the candidate came, and need not be counted again.
+      if (run.catchUp && after === before && isEarlierSuccess(before, run)) continue;
       counts.update(index, after, member, facts.bundle);
       if (desired) counts.deadlines.add(index, nextSiteCheck(after, member, desired, context));
       if (after === before) continue;
@@ -154,6 +175,10 @@ export class SiteEvaluator {
   }
 }
 
+function isEarlierSuccess({ outcome, since }: SiteProgress, { stage }: Run): boolean {
+  return outcome === "succeeded" && stage.kind === "completed" && since <= stage.at;
+}
+
 /** A skipped site that leaves the fleet and comes back stays skipped. */
 function withoutRecord(before: SiteProgress, now: number): SiteProgress {
   if (before.outcome === "skipped" || (before.outcome === "ineligible" && before.code === "record")) return before;
@@ -165,22 +190,25 @@ function withoutRecord(before: SiteProgress, now: number): SiteProgress {
  * yet. The site enters a wave that has not opened, or waits until the run has completed, so it
  * never affects the gate of an open wave.
  */
-function waveToJoin(run: Run, { member, sent }: SiteState, { rollbackPlan }: Desired): number | null {
-  const { spec, stage, plan } = run;
+function waveToJoin(run: Run, { owner, waits, rollbackPlan, catchUp }: Desired): number | null {
+  const { stage, plan } = run;
+  const { late } = rulesOf(run);
   const last = plan.waves.length - 1;
   if (run.revert !== undefined) return rollbackPlan?.run.id === run.id ? last : null;
-  if (stage.kind === "planned" || spec.late === "ignore" || !matchesLabels(spec.sites, member.labels)) return null;
-  const isTaken = sent !== undefined && rolloutOf(sent.run) !== run.rollout && sent.at > (run.begunAt ?? 0);
-  if (isTaken || ineligibleReason(member, run.target) !== null) return null;
+  const isOwn = owner?.run.id === run.id && waits?.reason !== "ineligible";
+  const catchesUp = catchUp?.stable.run.id === run.id && catchUp.waits?.reason === "late";
+  if (stage.kind === "planned" || late === "ignore" || !(isOwn || catchesUp)) return null;
   if (stage.kind === "completed") return last;
   const opened = lastOpenedWave(run);
-  return opened >= last ? null : spec.late === "last" ? last : opened + 1;
+  return opened >= last ? null : late === "last" ? last : opened + 1;
 }
 
 /** Yields the sites that would start if the pace allowed it, wave by wave. */
 function* waitingSites({ run, blockers }: RunFacts, counts: SiteCounts): Generator<number> {
-  if (run.revert !== undefined) yield* counts.indexes(null, ["pending"], ["back"]);
-  if (blockers.length > 0 || isFinal(run) || run.stage.kind === "planned") return;
+  if (run.revert !== undefined) return yield* counts.indexes(null, ["pending"], ["back"]);
+  // A site that runs nothing gets the stable version even if it is stopped.
+  const isBlocked = run.stage.kind === "completed" ? !blockers.every(isStop) : blockers.length > 0;
+  if (isBlocked || run.stage.kind === "planned") return;
   const opened = lastOpenedWave(run);
   for (let wave = 0; wave < run.plan.waves.length; wave += 1) {
     if (wave <= opened) yield* counts.indexes(wave, ["pending", "ready"], ["out"]);

@@ -4,11 +4,13 @@ import type { Plan, Target } from "../common/waves/plan.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { hasProved } from "./admission.ts";
-import { type BundleFacts, lastRunOf } from "./bundle-facts.ts";
-import { goesBack } from "./file-change.ts";
-import { completionsOf } from "./history.ts";
-import { isFinal, type Pause, type Run, withoutPauses } from "./run.ts";
-import { siteState } from "./sites/evidence.ts";
+import { precedingOf } from "./blockers.ts";
+import { type BundleFacts, runOfFile } from "./bundle-facts.ts";
+import { stepsBack } from "./file-change.ts";
+import { completionsOf, type History, stopsReaching } from "./history.ts";
+import { isFinal, isStopped, type Pause, type Run, withoutPauses } from "./run.ts";
+import { nextRunId } from "./run-id.ts";
+import { itemOf, siteState } from "./sites/evidence.ts";
 import { ProgressMap } from "./sites/progress-map.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 
@@ -32,22 +34,22 @@ export function startRun(
   const { rollout, spec, target } = order;
   const { history, now } = facts;
   const version = versionKey(target);
-  const last = lastRunOf(facts, rollout);
+  const last = runOfFile(facts, rollout);
   const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
   // A new run with the same version continues the change that an unfinished run began.
   const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
   const plan = createPlan(spec, target, fleet, seed);
   const members = new Map(fleet.map((member) => [member.id, member]));
   const isProven = (site: string) =>
-    hasProved(target, siteState(members.get(site) as FleetMember, target.bundle), history);
-  const hasCompleted = completionsOf(history, target).some((each) => each.rollout === rollout);
-  const isBack = continued?.back ?? (last !== undefined && goesBack(last, target, history));
+    hasProved(order, siteState(members.get(site) as FleetMember, target.bundle), history);
+  const stops = stopsReaching(history, version, rollout);
+  const isBack = continued?.back ?? (last !== undefined && stepsBack(last, target, history));
   const provenFrom = isBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : undefined;
-  const back = isBack && !history.stops.has(version) && (hasCompleted || provenFrom === 0);
-  const had = continued === undefined ? sitesWith(target, hasCompleted, facts, fleet) : continued.plan.had;
-  const repeats = continued === undefined ? repeatedFor(order, hasCompleted, had, members) : continued.repeats;
+  const back = isBack && stops.length === 0 && (hasCompleted(order, history) || provenFrom === 0);
+  const had = continued === undefined ? sitesWith(order, facts, fleet) : continued.plan.had;
+  const repeats = continued === undefined ? repeatedFor(order, history, had, members) : continued.repeats;
   const ran = back ? jobsOfDowngrades(plan, fleet, target) : [];
-  const lifts = liftsStops ? (history.stops.get(version) ?? []).map(({ id }) => id) : [];
+  const lifts = liftsStops ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id) : [];
   const pauses = last === undefined || order.reason !== undefined ? [] : inheritedPauses(last, target);
   return {
     ...order,
@@ -63,8 +65,61 @@ export function startRun(
     startedAt: now,
     stage: { kind: "planned" },
     phase: { kind: "planned" },
+    sites: withInheritedSkips(initialProgress(plan, now), last, order),
+  };
+}
+
+/**
+ * Creates a run that brings each site its newest site record with the version that the site runs.
+ * It has the waves, windows and pace of the rollout's last run. Throws the errors of `createPlan`.
+ */
+export function startRunOfRecords(
+  last: Run,
+  { who, reason }: { who: string; reason: string },
+  { history, bundle, now }: BundleFacts,
+  fleet: readonly FleetMember[],
+): Run {
+  const { rollout, commit } = last;
+  const { after: _after, prepare: _prepare, lane: _lane, ...spec } = last.spec;
+  const target = history.rollouts.get(rollout)?.stable?.target ?? last.target;
+  // No site gets the target, so neither its scope nor a site's floor keeps a site out of the plan.
+  const { scope: _scope, ...anywhere } = target;
+  const plan = createPlan(spec, { ...anywhere, pair: [Number.MAX_SAFE_INTEGER, 1] }, fleet, last.plan.seed);
+  const had = fleet.map(({ id, site, record }) => [id, itemOf(site, bundle)?.record ?? record]);
+  return {
+    id: nextRunId(rollout, last),
+    rollout,
+    commit,
+    spec,
+    target,
+    startedBy: who,
+    reason,
+    back: false,
+    repeats: "records",
+    keepsVersions: true,
+    plan: { ...plan, had: Object.fromEntries(had) },
+    startedAt: now,
+    stage: { kind: "planned" },
+    phase: { kind: "planned" },
     sites: initialProgress(plan, now),
   };
+}
+
+/** An edit of another line of the file does not bring back the sites that a person has skipped. */
+function withInheritedSkips(
+  sites: ProgressMap,
+  last: Run | undefined,
+  { target, reason }: Pick<Run, "target" | "reason">,
+): ProgressMap {
+  if (last === undefined || reason !== undefined || versionKey(last.target) !== versionKey(target)) return sites;
+  const skipped = [...sites].filter(([site]) => last.sites.get(site)?.outcome === "skipped");
+  return sites.with(skipped.map(([site, progress]) => [site, { ...progress, outcome: "skipped" }]));
+}
+
+/** Returns true if the rollout has completed with this target, and no stop has reached it since. */
+function hasCompleted({ rollout, target }: Pick<Run, "rollout" | "target">, history: History): boolean {
+  if (stopsReaching(history, versionKey(target), rollout).length > 0) return false;
+  return completionsOf(history, target).some((each) => each.rollout === rollout);
 }
 
 /**
@@ -81,17 +136,21 @@ function inheritedPauses({ pauses = [], target, revert, abort }: Run, next: Targ
  * the version is stopped, or if the site got it from a run that never completed.
  */
 function sitesWith(
-  target: Target,
-  hasCompleted: boolean,
+  order: Pick<Run, "rollout" | "target">,
   facts: BundleFacts,
   fleet: readonly FleetMember[],
 ): Plan["had"] {
+  const { rollout, target } = order;
   const version = versionKey(target);
-  if (facts.history.stops.get(version)?.some(({ run }) => run.revert !== undefined && run.repeats === undefined))
+  if (
+    stopsReaching(facts.history, version, rollout).some(
+      ({ run }) => run.revert !== undefined && run.repeats === undefined,
+    )
+  )
     return undefined;
-  const unfinished = hasCompleted
+  const unfinished = hasCompleted(order, facts.history)
     ? undefined
-    : [...facts.runs.values()].findLast((each) => each.version === version)?.run;
+    : [...facts.runs.values()].findLast((each) => each.version === version && !each.run.keepsVersions)?.run;
   const had = fleet.flatMap(({ id, site }) => {
     if (unfinished?.sites.has(id) === true && !Object.hasOwn(unfinished.plan.had ?? {}, id)) return [];
     const commit = commitsOf(site, target.bundle).at(-1);
@@ -101,15 +160,15 @@ function sitesWith(
 }
 
 function repeatedFor(
-  { reason }: Pick<Run, "reason">,
-  hasCompleted: boolean,
+  order: Pick<Run, "rollout" | "target" | "reason">,
+  history: History,
   had: Plan["had"],
   members: ReadonlyMap<string, FleetMember>,
 ): Run["repeats"] {
-  if (!hasCompleted) return undefined;
+  if (!hasCompleted(order, history)) return undefined;
   const hasNewRecord = Object.entries(had ?? {}).some(([site, record]) => members.get(site)?.record !== record);
   // Only a run that a person began with `start` has a reason.
-  return reason !== undefined && hasNewRecord ? "records" : "sites";
+  return order.reason !== undefined && hasNewRecord ? "records" : "sites";
 }
 
 /**

@@ -1,16 +1,19 @@
 import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
-import { type Blocker, withoutEndedPasses } from "./blockers.ts";
-import { type BundleFacts, bundleFacts, type HubFacts } from "./bundle-facts.ts";
+import { standingsOf } from "./behind.ts";
+import { type Blocker, restorePause, withoutEndedPasses } from "./blockers.ts";
+import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./bundle-facts.ts";
+import { followFile, judgeLateSites } from "./catch-up.ts";
 import type { Desired } from "./desired-version.ts";
-import { begin, passGate } from "./pass-gates.ts";
+import { begin, type GateContext, passGate, type Transition } from "./pass-gates.ts";
 import { finalStatus, withPhase } from "./phase.ts";
 import type { ReconnectStatus } from "./reconnect-status.ts";
 import { hasPause, isFinal, openWave, type Run, withPause } from "./run.ts";
-import { SiteEvaluator } from "./site-evaluator.ts";
+import { SiteEvaluator, type Tallies } from "./site-evaluator.ts";
 import { siteState, valuesSince } from "./sites/evidence.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
+import type { Standing } from "./standing.ts";
 
 export interface StepInput {
   bundle: string;
@@ -23,14 +26,13 @@ export interface StepInput {
   now: number;
 }
 
-export interface Step {
+export interface Step extends Tallies {
   /** A run that has not changed is the same object as before. */
   runs: readonly RunState[];
   /** Holds only the sites that the step evaluated. */
   desired: ReadonlyMap<string, Desired>;
   facts: BundleFacts;
-  /** The keys are run ids. The next step changes these counts in place. */
-  counts: ReadonlyMap<string, SiteCounts>;
+  standings: readonly Standing[];
   wasReconnecting: boolean;
 }
 
@@ -42,7 +44,7 @@ export interface RunState {
 
 /** Lets a step evaluate only the sites that have changed since the previous step. */
 export interface PreviousStep {
-  step: Pick<Step, "facts" | "counts" | "wasReconnecting">;
+  step: Pick<Step, "facts" | "counts" | "behind" | "wasReconnecting">;
   changed: ReadonlySet<string>;
 }
 
@@ -54,7 +56,7 @@ export interface PreviousStep {
  */
 export function step(input: StepInput, previous?: PreviousStep): Step {
   const { bundle, hub, fleet, reconnecting, now } = input;
-  const evaluator = new SiteEvaluator(fleet, reconnecting === null, previous?.step.counts);
+  const evaluator = new SiteEvaluator(fleet, reconnecting, previous?.step);
   let runs = input.runs.map((run) =>
     withNewValues(afterRestore(withoutEndedPasses(run, hub.fleetPauses), hub), fleet, previous?.changed, now),
   );
@@ -65,28 +67,41 @@ export function step(input: StepInput, previous?: PreviousStep): Step {
     facts = bundleFacts(bundle, runs, hub, now, facts);
     const context = { facts, fleet, reconnecting };
     const states: RunState[] = [];
-    let next = facts.current.map((seen) => begin(seen, context)).find((run) => run !== null);
+    const begun = facts.current.map((seen) => begin(seen, context));
+    let next = [...begun, ...runs.map((run) => followFile(run, context.facts))].find((run) => run !== null);
     if (next === undefined) {
       evaluator.evaluate(facts, evaluated !== undefined && isSameForSites(facts, evaluated) ? changed : null);
       [evaluated, changed] = [facts, []];
       for (const seen of facts.runs.values()) {
-        const found = isFinal(seen.run)
-          ? { status: finalStatus(seen.run) }
-          : passGate(seen, evaluator.counts.get(seen.run.id) as SiteCounts, context);
+        const found = transition(seen, evaluator.counts.get(seen.run.id), context);
         if ("run" in found) next ??= found.run;
         else states.push({ run: withPhase(seen.run, found.status, now), ...found, blockers: seen.blockers });
       }
     }
-    const { desired, counts } = evaluator;
-    if (next === undefined) return { runs: states, desired, facts, counts, wasReconnecting: reconnecting !== null };
+    if (next === undefined) {
+      const { desired, counts, behind } = evaluator;
+      const standings = standingsOf(facts, behind);
+      return { runs: states, desired, facts, counts, behind, standings, wasReconnecting: reconnecting !== null };
+    }
     const moved = next;
     runs = [...facts.runs.values()].map(({ run }) => (run.id === moved.id ? moved : run));
   }
 }
 
+/** Only the runs whose sites can still change have counts. */
+function transition(seen: RunFacts, counts: SiteCounts | undefined, context: GateContext): Transition {
+  const { run } = seen;
+  const isStable = context.facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
+  const judged = counts && isStable ? judgeLateSites(run, counts) : null;
+  if (judged !== null) return { run: judged };
+  return isFinal(run) ? { status: finalStatus(run) } : passGate(seen, counts as SiteCounts, context);
+}
+
 function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {
   if (facts.fingerprint !== before.fingerprint || facts.hub.published !== before.hub.published) return false;
-  return !facts.current.some(({ run, windows }) => windows.changedSince(before.runs.get(run.id)?.windows ?? null));
+  return ![...facts.runs.values()].some(({ run, windows }) =>
+    windows.changedSince(before.runs.get(run.id)?.windows ?? null),
+  );
 }
 
 /**
@@ -94,8 +109,7 @@ function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {
  */
 function afterRestore(run: Run, { restored }: HubFacts): Run {
   if (restored === null || isFinal(run) || hasPause(run, "restore")) return run;
-  const reason = `${restored}; to continue, run \`skerry rollout resume ${run.rollout} --reason TEXT\``;
-  return withPause(run, { kind: "restore", because: { kind: "person", who: "hub", reason } });
+  return withPause(run, restorePause(run, restored));
 }
 
 /**

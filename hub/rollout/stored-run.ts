@@ -1,4 +1,4 @@
-import type { Run } from "./run.ts";
+import { plannedSites, type Run } from "./run.ts";
 import type { SiteProgress } from "./sites/site-progress.ts";
 import { initialProgress } from "./start-run.ts";
 
@@ -16,7 +16,7 @@ export interface StoredRun {
  * stored yet.
  */
 export function changesToStore({ sites, ...run }: Run, before: Run | undefined): StoredRun {
-  const planned = run.plan.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
+  const planned = plannedSites(run);
   const isInitial = (index: number) => index < planned && !hasBegun(sites.at(index), run);
   const changed = sites.changedSince(before?.sites).filter((index) => before !== undefined || !isInitial(index));
   return { run, sites: changed.map((index) => [sites.idAt(index), sites.at(index)]) };

@@ -104,7 +104,9 @@ function whyNoRevert(run: Run): string | null {
   if (back && revert === undefined) {
     const isHeld =
       superseded === undefined && ((abort !== undefined && confirmedIn === undefined) || hasPause(run, "restore"));
-    return isHeld ? null : `${id} is a return to an older version: change the version in its file`;
+    return isHeld
+      ? null
+      : `the file has already stepped back to ${run.target.version}, which reverted the later versions; to go back further, name a lower version in the file`;
   }
   const isComplete =
     revert !== undefined && !isAutomatic(revert) && revert.isAborted !== true && phase.kind !== "paused";

@@ -143,6 +143,8 @@ export interface Batch {
   runs?: readonly StoredRun[];
   /** Summaries of stored runs. `load` then returns them in place of the runs. */
   archive?: readonly ArchivedRun[];
+  /** The ids of archived runs that `load` returns whole again. */
+  unarchived?: readonly string[];
   assignments?: readonly SiteAssignment[];
   rollouts?: readonly SeenRollout[];
   statuses?: readonly CommitStatus[];

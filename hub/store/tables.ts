@@ -93,7 +93,10 @@ export const TABLES = {
     columns: { id: "text", body: "text" },
     key: ["id"],
     byArrival: true,
-    changes: ({ archive }) => ({ rows: archive?.map((run) => ({ id: run.id, body: JSON.stringify(run) })) }),
+    changes: ({ archive, unarchived }) => ({
+      rows: archive?.map((run) => ({ id: run.id, body: JSON.stringify(run) })),
+      deleted: { id: unarchived },
+    }),
   }),
   assignments: table({
     columns: { site: "text", body: "text", assigned: "text", frame: "bytes", published: "integer" },

@@ -4,12 +4,14 @@ import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/repor
 import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
-import { versionKey } from "../../fleet/commits.ts";
+import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
-import { exclusion, type Wait } from "../admission.ts";
-import type { Desired } from "../desired-version.ts";
+import { type Desired, isCatchingUp } from "../desired-version.ts";
+import { stopsReaching } from "../history.ts";
+import { exclusion, selects } from "../membership.ts";
 import type { Revision } from "../revision.ts";
 import { isFinal, isUnderWay, lastOpenedWave, openWave, type Run } from "../run.ts";
+import type { Wait } from "../wait.ts";
 import {
   assignmentOfRun,
   failureOf,
@@ -55,21 +57,46 @@ export function nextProgress(
   }
   if (before.returnTo !== undefined) {
     const { sent } = site;
-    const isReturning =
+    const isRollingBack =
       before.returnTo !== null &&
       sent?.kind === "return" &&
       desired.revision?.run === run.id &&
       isSent(desired.revision, "return", site);
-    if (isReturning) return withVerdict(before, followAssignment(before, sent, site, context), site, context);
+    if (isRollingBack) return withVerdict(before, followAssignment(before, sent, site, context), site, context);
+    // A site may go on to the stable version as soon as it has rolled back.
+    if (desired.reason === "catching-up" && before.returnTo !== null && isSameVersion(site.item, before.returnTo))
+      return withVerdict(before, assignedAs("reverted"), site, context);
     // Another run has taken over the site.
     return before.outcome === "reverted"
       ? before
       : nextProgress(pendingProgress(before.wave, now), site, desired, context);
   }
-  if (isFinal(run) || before.outcome === "skipped") return before;
-  return withVerdict(before, evaluate(before, site, desired, context), site, context);
+  if (before.outcome === "skipped") return before;
+  if (run.catchUp !== undefined) return progressOfCatchUp(before, site, desired, context);
+  return isFinal(run) ? before : withVerdict(before, evaluate(before, site, desired, context), site, context);
 }
 
+/** A superseded run follows only the sites that catch up, and keeps its results for the others. */
+function progressOfCatchUp(
+  before: SiteProgress,
+  site: SiteState,
+  desired: Desired,
+  context: SiteContext,
+): SiteProgress {
+  const { catchUp } = desired;
+  if (catchUp?.stable.run.id === context.run.id && isCatchingUp(catchUp)) {
+    const served = { ...desired, owner: catchUp.stable, waits: catchUp.waits };
+    return withVerdict(before, evaluate(before, site, served, context), site, context);
+  }
+  if (before.outcome === "succeeded") return before;
+  const own = assignmentOfRun(context.run, site);
+  if (own !== undefined && hasBegun(site.item, own))
+    return withVerdict(before, followAssignment(before, own, site, context), site, context);
+  return UNFINISHED.has(before.outcome) ? withVerdict(before, PENDING, site, context) : before;
+}
+
+const UNFINISHED: ReadonlySet<SiteOutcome> = new Set([...UPDATING, "preparing", "offline", "timedOut"]);
+const NOT_SELECTED: Wait = { reason: "ineligible", code: "record", why: "the rollout no longer selects its labels" };
 const PENDING: SiteVerdict = { outcome: "pending", code: null };
 /** A site that waits for one of these reasons will not get the version from this run. */
 const EXCLUDED: ReadonlySet<Wait["reason"]> = new Set(["pinned", "ineligible", "ahead"]);
@@ -78,9 +105,9 @@ function evaluate(before: SiteProgress, site: SiteState, desired: Desired, conte
   const { run } = context;
   const { member, item } = site;
   const isOwner = desired.owner?.run.id === run.id;
-  if (isOwner && desired.reason === "admitted")
+  if (isOwner && desired.waits === null)
     return onItsWay(before, desired.revision as Revision, undefined, site, context);
-  const waits = isOwner ? (desired.waits as Wait) : (exclusion(run, site, context.facts) ?? takenBy(desired));
+  const waits = isOwner ? (desired.waits as Wait) : whyNotOwner(site, desired, context);
   if (waits.reason === "pinned" || !isAllowedByRecord(member, site.bundle)) return verdictOfWait(waits);
   // The reports may come from a copy of the site's disk.
   if (member.site.cloned !== undefined && before.outcome !== "pending") return { outcome: "held", code: null };
@@ -100,11 +127,14 @@ function evaluate(before: SiteProgress, site: SiteState, desired: Desired, conte
   // A failure still counts after the site has lost its assignment. A site that timed out without
   // starting gets the whole deadline again after a pause.
   if (before.outcome === "timedOut" && waits.reason === "blocked") return { outcome: "timedOut", code: before.code };
+  const isTaken = !isOwner && desired.owner !== undefined;
   const hasFailed =
-    (before.outcome === "failed" || before.outcome === "reverted") && !(isOwner && EXCLUDED.has(waits.reason));
+    (before.outcome === "failed" || before.outcome === "reverted") && (isTaken || !EXCLUDED.has(waits.reason));
   // The run keeps the result of a site that another rollout has taken over since.
   const hasSucceeded =
-    before.outcome === "succeeded" && !isOwner && !context.facts.history.stops.has(versionKey(run.target));
+    before.outcome === "succeeded" &&
+    isTaken &&
+    stopsReaching(context.facts.history, versionKey(run.target), run.rollout).length === 0;
   if (hasFailed || hasSucceeded) return { ...before, isAssigned: true };
   const isClosed = run.stage.kind === "planned" || (before.wave > lastOpenedWave(run) && !preparesFirst(run));
   if (EXCLUDED.has(waits.reason) && (waits.reason !== "ahead" || !isClosed)) return verdictOfWait(waits);
@@ -122,8 +152,9 @@ function finishesUpdateOf({ id }: Run, { item, sent }: SiteState): boolean {
   );
 }
 
-function takenBy({ owner }: Desired): Wait {
-  return { reason: owner !== undefined && isUnderWay(owner.run) ? "blocked" : "ahead" };
+function whyNotOwner(site: SiteState, { owner }: Desired, { run, facts }: SiteContext): Wait {
+  if (owner === undefined || !selects(run, site)) return NOT_SELECTED;
+  return exclusion(run, site, facts) ?? { reason: isUnderWay(owner.run) ? "blocked" : "ahead" };
 }
 
 function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
@@ -157,7 +188,7 @@ function followAssignment(
   const { now, timeouts } = context;
   if ("introduced" in assigned && hasAcknowledged(member.site, assigned)) {
     const verdict = evaluateReport(before, assigned, site, context);
-    if (before.returnTo !== undefined) verdict.outcome = AFTER_RETURN[verdict.outcome] ?? verdict.outcome;
+    if (before.returnTo !== undefined) verdict.outcome = AFTER_ROLLBACK[verdict.outcome] ?? verdict.outcome;
     return verdict;
   }
   // A refusal stays in effect until the site has seen the assignment again.
@@ -171,7 +202,7 @@ function followAssignment(
  * Translates outcomes during a rollback. A site that gives up the rollback runs the reverted
  * version again, which is a failure.
  */
-const AFTER_RETURN: Partial<Record<SiteOutcome, SiteOutcome>> = { succeeded: "reverted", reverted: "failed" };
+const AFTER_ROLLBACK: Partial<Record<SiteOutcome, SiteOutcome>> = { succeeded: "reverted", reverted: "failed" };
 
 function assignedAs(outcome: SiteOutcome, code: ErrorCode | null = null): SiteVerdict {
   return { outcome, code, isAssigned: true };

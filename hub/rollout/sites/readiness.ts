@@ -1,14 +1,16 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import { isStopped, type Run } from "../run.ts";
+import type { RunFacts } from "../bundle-facts.ts";
+import { isStopped, type Run, rulesOf } from "../run.ts";
 import { holdOfBundle, isDownloading, refusalCode, type SiteState } from "./evidence.ts";
 import type { SiteContext } from "./site-context.ts";
 import type { SiteProgress, SiteVerdict } from "./site-progress.ts";
 
 /** Returns to an older version and emergency runs skip the preparation. */
-export function preparesFirst({ spec, back }: Pick<Run, "spec" | "back">): boolean {
-  return spec.prepare !== undefined && !back && spec.lane !== "emergency";
+export function preparesFirst(run: Pick<Run, "spec" | "catchUp" | "back">): boolean {
+  const { prepare, lane } = rulesOf(run);
+  return prepare !== undefined && !run.back && lane !== "emergency";
 }
 
 /** A site that did not answer gets this error code. */
@@ -97,10 +99,10 @@ const LEFT_OUT: ReadonlySet<SiteOutcome> = new Set(["ahead", "skipped", "ineligi
  * Decides whether the site should prepare the run's target. `keep` means that an existing request
  * stays, but that the site gets no new one.
  */
-export function preparation(run: Run, progress: SiteProgress, isBlocked: boolean): "ask" | "keep" | null {
+export function preparation({ run, blockers }: RunFacts, progress: SiteProgress): "ask" | "keep" | null {
   const { outcome, assignedAt, notReady: isNotReady = false } = progress;
   const isOver = isStopped(run) || run.stage.kind === "planned";
   if (!preparesFirst(run) || isOver || assignedAt !== null || (LEFT_OUT.has(outcome) && !isNotReady)) return null;
   const isAsked = isNotReady || outcome === "preparing" || outcome === "ready" || outcome === "offline";
-  return isAsked && !isBlocked ? "ask" : "keep";
+  return isAsked && blockers.length === 0 ? "ask" : "keep";
 }

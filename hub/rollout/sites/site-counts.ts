@@ -43,13 +43,18 @@ export class SiteCounts {
    * site that joined later.
    */
   readonly #begins: readonly number[];
+  /** Results after this time belong to sites that catch up. */
+  readonly #lateAfter: number;
+  readonly #lateFailures = new Set<number>();
+  readonly #lateSuccesses = new Set<number>();
   #kinds = new Uint8Array(0);
   #waveOf = new Uint16Array(0);
   #soakStepOf = new Int16Array(0);
   #isOffline = new Uint8Array(0);
 
-  constructor({ plan, sites }: Run, soakSeconds: (wave: PlannedWave) => number) {
+  constructor({ plan, sites, stage, catchUpResumedAt }: Run, soakSeconds: (wave: PlannedWave) => number) {
     this.sites = sites;
+    this.#lateAfter = stage.kind === "completed" ? (catchUpResumedAt ?? stage.at) : Number.POSITIVE_INFINITY;
     this.#waves = plan.waves.map((wave) => new WaveCounts(soakSeconds(wave)));
     let begin = 0;
     this.#begins = [0, ...plan.waves.map((wave) => (begin += wave.sites.length))];
@@ -110,7 +115,10 @@ export class SiteCounts {
     const { wave, outcome } = progress;
     const counts = this.#waves[wave];
     if (counts === undefined) throw new RangeError(`the run has no wave with the index ${wave}`);
-    this.#updateOffline(index, isOffline(progress, member));
+    const offline = isOffline(progress, member) ? 1 : 0;
+    this.offline += offline - (this.#isOffline[index] ?? 0);
+    this.#isOffline[index] = offline;
+    if (progress.since > this.#lateAfter) this.#updateLate(index, outcome);
     const kind = kindOf(outcome, roleOf(progress));
     const isHealthy = outcome === "succeeded" && member !== undefined;
     const soakStep = isHealthy ? counts.soakStep(itemOf(member.site, bundle)?.healthyFor ?? 0) : -1;
@@ -128,10 +136,16 @@ export class SiteCounts {
     return Array.from(this.#isOffline.keys()).filter((index) => this.#isOffline[index] === 1);
   }
 
-  #updateOffline(index: number, offline: boolean): void {
-    const number = offline ? 1 : 0;
-    this.offline += number - (this.#isOffline[index] ?? 0);
-    this.#isOffline[index] = number;
+  /** Lists the failures, and counts all results, of the sites that finished after the run. */
+  lateResults(): { failed: Failure[]; ended: number } {
+    const failed = [...this.#lateFailures].toSorted((a, b) => a - b).map((index) => this.#describe(index));
+    return { failed, ended: failed.length + this.#lateSuccesses.size };
+  }
+
+  /** A timeout is not counted, because it is also the outcome of a site that falls ill much later. */
+  #updateLate(index: number, outcome: SiteOutcome): void {
+    this.#lateFailures[outcome === "failed" || outcome === "reverted" ? "add" : "delete"](index);
+    this.#lateSuccesses[outcome === "succeeded" ? "add" : "delete"](index);
   }
 
   #describe(index: number): Failure {

@@ -14,13 +14,14 @@ import type { SiteProgress } from "./site-progress.ts";
 export function nextSiteCheck(
   progress: SiteProgress,
   member: FleetMember,
-  { waits, rollbackPlan }: Pick<Desired, "waits" | "rollbackPlan">,
+  { waits, rollbackPlan, catchUp }: Desired,
   { run, timeouts, now }: SiteContext,
 ): number {
   const { outcome, code, since, assignedAt, dueAt } = progress;
   const { heardAt } = member.site;
   const moments: number[] = [];
   if (waits?.until !== undefined) moments.push(waits.until);
+  if (catchUp?.waits?.until !== undefined) moments.push(catchUp.waits.until);
   if (rollbackPlan?.kind === "back" && rollbackPlan.waits?.until !== undefined) moments.push(rollbackPlan.waits.until);
   if (dueAt !== null) moments.push(dueAt);
   // A site that timed out before it acknowledged becomes offline when it has been silent for long

@@ -4,11 +4,12 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
-import { ownerOf } from "../admission.ts";
 import { isOfFleet } from "../blockers.ts";
 import { type BundleFacts, lastRunOf, targetOf } from "../bundle-facts.ts";
-import { activePin, type Desired, desiredVersion } from "../desired-version.ts";
+import { type Desired, desiredVersion } from "../desired-version.ts";
+import { ownerOf } from "../membership.ts";
 import { describePause } from "../pause-text.ts";
+import { activePin } from "../pin.ts";
 import { lastKnownGood } from "../rollback-plan.ts";
 import { rolloutOf } from "../run-id.ts";
 import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "./evidence.ts";
@@ -33,7 +34,7 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const refuse = (why: string) => new AppError("usage", `${member.id} cannot go back with ${bundle}: ${why}`);
   if (item === undefined) throw refuse("it does not run this bundle");
   const owner = ownerOf(site, facts);
-  if (activePin(site, facts) !== undefined) throw refuse("it was sent back already");
+  if (activePin(site) !== undefined) throw refuse("it was sent back already");
   if (sent !== undefined && versionKey(sent) !== versionKey(item)) {
     throw refuse("it does not run the version that it is assigned");
   }
@@ -42,7 +43,9 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const run = owner?.run ?? lastRunOf(facts, rolloutOf(sent?.run ?? ""));
   const from = targetOf(item, sent, facts);
   if (run === undefined || from === undefined) throw refuse("no rollout selects it any more");
-  const isOnlyRecord = run.repeats === "records" && versionKey(run.target) === versionKey(item);
+  const isOnlyRecord = run.keepsVersions
+    ? sent?.run === run.id
+    : run.repeats === "records" && versionKey(run.target) === versionKey(item);
   const older = isOnlyRecord ? ownValue(run.plan.had, member.id) : undefined;
   const isForbidden = (older ?? 0) < (ownValue(member.recordFloors, bundle) ?? 0);
   const found =
@@ -63,19 +66,24 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
  * version with its newest site record. Returns null if there is nothing to do for this bundle.
  */
 export function askAgain(verb: "retry" | "redeploy", site: SiteState, facts: BundleFacts): Answer | null {
-  const { member, bundle, item, sent } = site;
+  const { member, bundle, item } = site;
   const { id, record } = member;
-  if (verb === "retry" && activePin(site, facts) !== undefined) {
+  const catchUp = verb === "retry" ? desiredVersion(site, facts, () => true).catchUp : null;
+  if ((verb === "retry" && activePin(site) !== undefined) || catchUp?.waits?.reason === "pinned") {
     return { asked: {}, message: `${bundle} follows its rollout again` };
   }
-  if (sent === undefined) return null;
+  if (site.sent === undefined) return null;
+  // The assignment may no longer name a stable version that failed before the candidate came.
+  const givenUp = catchUp?.waits?.reason === "gave-up" ? catchUp.stable.run : undefined;
+  const sent = givenUp ? { ...site.sent, ...givenUp.target, run: givenUp.id } : site.sent;
+  const isFailed = givenUp !== undefined || hasFailed(site, sent);
   const isDeployed = item?.state === "committed" && isReportOf(item, { ...sent, record });
-  if (verb === "retry" ? !hasFailed(site, sent) : isDeployed) return null;
+  if (verb === "retry" ? !isFailed : isDeployed) return null;
   const reported = member.site.report?.body.record ?? 0;
   if (reported > record) return { refusal: `${id} has site record ${reported}, which this hub has not read yet` };
   // A retry is sent only after a failure. An agent before 0.4.0 would use an earlier retry to start
   // the version again when it fails.
-  const isRetry = hasFailed(site, sent) || hasFailed(site, { ...sent, record });
+  const isRetry = isFailed || hasFailed(site, { ...sent, record });
   const again = {
     run: sent.run,
     version: versionKey(sent),
@@ -97,7 +105,10 @@ function hasFailed({ member, bundle, item }: SiteState, assigned: Assigned): boo
   return refusalCode(member.site, bundle, assigned.digest) !== undefined;
 }
 
-function whyNotAgain({ owner, waits }: Desired, { member, bundle }: SiteState, sent: Assigned): string {
+function whyNotAgain(desired: Desired, { member, bundle }: SiteState, sent: Assigned): string {
+  const { catchUp } = desired;
+  const [owner, waits] =
+    catchUp?.stable.run.id === sent.run ? [catchUp.stable, catchUp.waits] : [desired.owner, desired.waits];
   const held = holdOfBundle(member.site, bundle);
   if (held !== null) return `${member.id} is held: ${held}`;
   const blocker = owner?.blockers.find((each) => "because" in each);

@@ -1,0 +1,117 @@
+/**
+ * The run that completed a rollout's stable version keeps serving the sites that missed it, even
+ * after a newer run has superseded it. This file says which sites those are, and `admission` says
+ * when they start.
+ */
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { isSettled } from "../../shared/messages/report.ts";
+import { exceeds } from "../common/waves/percent.ts";
+import { isSameVersion, versionKey } from "../fleet/commits.ts";
+import { completedRecord, runsNothing } from "./admission.ts";
+import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "./bundle-facts.ts";
+import { compareRunning, selects } from "./membership.ts";
+import { isUnderWay, type Run, rulesOf, type SiteRules } from "./run.ts";
+import { rolloutOf, runNumber } from "./run-id.ts";
+import { assignmentOfRun, isUpdating, requestFor, type SiteState, valuesSince } from "./sites/evidence.ts";
+import type { SiteCounts } from "./sites/site-counts.ts";
+import type { Wait } from "./wait.ts";
+
+/** Returns the superseded run whose stable version the site lacks, if there is one. */
+export function missedRun(rollout: string, site: SiteState, facts: BundleFacts): RunFacts | undefined {
+  const stable = facts.runs.get(facts.history.rollouts.get(rollout)?.stable?.id ?? "");
+  if (stable?.run.catchUp === undefined) return undefined;
+  return lacksRevision(stable.run, site, facts) && selects(stable.run, site) ? stable : undefined;
+}
+
+function lacksRevision(run: Run, site: SiteState, facts: BundleFacts): boolean {
+  const { member, item } = site;
+  // A replaced machine gets its site's last known good version first.
+  if (item === undefined) return runsNothing(site, facts);
+  if (!isSameVersion(item, run.target)) return !isUpdating(item);
+  if (!isSettled(item)) return assignmentOfRun(run, site) !== undefined;
+  // The site may have missed a run that only brought new values in its site record.
+  if (item.record >= valuesSince(site) || run.sites.get(member.id)?.outcome === "succeeded") return false;
+  return completedRecord(run, site, facts) > item.record;
+}
+
+/** Returns the reason why the site does not catch up to the stable version, or null if it does. */
+export function whyNoCatchUp({ run, version }: RunFacts, site: SiteState, facts: BundleFacts): Wait | null {
+  const { member, item, asked } = site;
+  if (asked?.pin?.from === version) return { reason: "pinned" };
+  if (item === undefined || (isSameVersion(item, run.target) && !isSettled(item))) return null;
+  if (hasCandidate(runOfFile(facts, run.rollout) as Run)) return { reason: "candidate" };
+  if (hasLaterVersion(run, site, facts)) return { reason: "ahead" };
+  const { failed } = item;
+  const hasGivenUp =
+    run.sites.get(member.id)?.outcome === "reverted" ||
+    (failed !== undefined && isSameVersion({ digest: failed.digest, values: failed.values ?? "" }, run.target));
+  return hasGivenUp && requestFor(site, run.id, run.target) === undefined ? { reason: "gave-up" } : null;
+}
+
+/** A candidate that is under way or aborted may be the fix for the stable version. */
+function hasCandidate({ stage, revert, abort }: Run): boolean {
+  return abort !== undefined || (revert === undefined && stage.kind !== "completed");
+}
+
+/**
+ * A site never goes down to catch up. It also keeps what a later run has given it, as long as the
+ * rollout of that run selects the site.
+ */
+function hasLaterVersion(stable: Run, site: SiteState, facts: BundleFacts): boolean {
+  const { sent } = site;
+  const order = compareRunning(site, stable.target, facts);
+  if (order > 0 || sent === undefined) return order > 0;
+  const rollout = rolloutOf(sent.run);
+  const history = facts.history.rollouts.get(rollout);
+  if (rollout === stable.rollout) {
+    const givenBy = history?.versions.get(versionKey(sent)) ?? stable;
+    return (
+      order === 0 && givenBy.target.values !== stable.target.values && runNumber(givenBy.id) > runNumber(stable.id)
+    );
+  }
+  const other = lastRunOf(facts, rollout);
+  return other !== undefined && selects(other, site) && (history?.begunAt ?? 0) > (stable.begunAt ?? 0);
+}
+
+/**
+ * Gives a superseded run the rules of today's file for as long as its version is the stable one.
+ * Returns null if nothing changes.
+ */
+export function followFile(run: Run, facts: BundleFacts): Run | null {
+  const isStable = run.superseded !== undefined && facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
+  const newest = isStable ? runOfFile(facts, run.rollout) : undefined;
+  const { catchUp: before, ...rest } = run;
+  if (newest === undefined) return before === undefined ? null : rest;
+  const { windows, pace, prepare, failure, site, late } = newest.spec;
+  // A site prepares only one version at a time, and the gates of the candidate wait for its answer.
+  const isPreparing = isUnderWay(newest) && newest.revert === undefined;
+  const optional = { ...(windows && { windows }), ...(pace && { pace }), ...(prepare && !isPreparing && { prepare }) };
+  const catchUp: SiteRules = { failure, site, late, ...optional };
+  return equalJson(before ?? null, catchUp) ? null : { ...rest, catchUp };
+}
+
+/**
+ * Pauses the catching up while more than `failure.over` of the sites that finished after the run's
+ * completion have failed. The share is taken of at least `minSample` sites. Returns null if nothing
+ * changes.
+ */
+export function judgeLateSites(run: Run, counts: SiteCounts): Run | null {
+  const { over, minSample } = rulesOf(run).failure;
+  const { failed, ended } = counts.lateResults();
+  const { catchUpPause, ...rest } = run;
+  const isTooMany = exceeds(failed.length, over, Math.max(ended, minSample));
+  if (isTooMany === (catchUpPause !== undefined)) return null;
+  const wave = run.plan.waves.at(-1)?.name as string;
+  return isTooMany ? { ...rest, catchUpPause: { kind: "failures", wave, failed, ended, over } } : rest;
+}
+
+/**
+ * Returns the rollout's stable run after a person has resumed the catching up, or null if it is not
+ * paused. The failures until now no longer count.
+ */
+export function resumeCatchUp(rollout: string, { runs, history, now }: BundleFacts): Run | null {
+  const stable = runs.get(history.rollouts.get(rollout)?.stable?.id ?? "")?.run;
+  if (stable?.catchUpPause === undefined) return null;
+  const { catchUpPause: _, ...run } = stable;
+  return { ...run, catchUpResumedAt: now };
+}
