@@ -1,7 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { isVerbAllowed, type RunVerb, VERBS } from "../../shared/run-verbs.ts";
 import { versionKey } from "../fleet/commits.ts";
-import { isRepeated, withRequest } from "../fleet/requests.ts";
+import { isRecent, isRepeated, withRequest } from "../fleet/requests.ts";
 import type { RunCommand } from "../people/commands.ts";
 import { applyAction, supersededBy } from "../rollout/apply-action.ts";
 import { isStop } from "../rollout/blockers.ts";
@@ -95,7 +95,8 @@ function planStart(run: Run, command: RunCommand, state: EngineState, now: numbe
     (isVerbAllowed("start", last.phase.kind) && whyNotNow("start", last, blockers) === null) ||
     (command.recordsOnly === true && blockers.some(isStop));
   const isOwn = last.startedBy === who && last.reason === reason && last.keepsVersions === command.recordsOnly;
-  if (isOwn && (last.id !== run.id || !mayStart)) return { input: null, result: () => last };
+  if (isOwn && isRecent(last.startedAt, now) && (last.id !== run.id || !mayStart))
+    return { input: null, result: () => last };
   if (last.id !== run.id) {
     throw new AppError("usage", `rollout ${rollout} has a newer run: ${last.id}`, { where: run.id });
   }

@@ -1,7 +1,6 @@
 import { ownValue } from "../../shared/own-value.ts";
 import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
-import type { FleetMember } from "../fleet/site.ts";
 import { type ArchivedRun, runsToArchive } from "../rollout/archived-run.ts";
 import type { HubFacts } from "../rollout/bundle-facts.ts";
 import { noticesOf } from "../rollout/notices.ts";
@@ -21,7 +20,6 @@ export interface FleetState extends HubFacts {
   fleetName: string;
   rootNumber: number;
   lifetimeMs: number;
-  members: ReadonlyMap<string, FleetMember>;
   assignments: ReadonlyMap<string, SiteAssignment>;
   /** Describes the sites that a hub waits for after its start. It is null once they are back. */
   returning: ReconnectStatus | null;

@@ -147,7 +147,8 @@ export class EngineState {
       const state = this.runStatuses.get(run.id);
       if (state === undefined) return [];
       const preview = previewOf(this.previewGroups.groupsFor(run.target), (site) => run.sites.has(site));
-      return [{ run, ...state, ...availableVerbs(run, state.blockers), ...(preview && { preview }) }];
+      const standing = this.standings.find(({ rollout }) => rollout === run.rollout);
+      return [{ run, ...state, ...availableVerbs(run, state.blockers, standing), ...(preview && { preview }) }];
     });
     return {
       fleet,
@@ -234,8 +235,8 @@ export class EngineState {
 
   /** The caller can pass the metadata that will be stored with the decision. */
   hubFacts({ term, restored, paused } = this.meta): HubFacts {
-    const { runs, archive, rollouts: files, published } = this;
-    return { term, restored, fleetPauses: paused?.by ?? [], files, published, runs, archive };
+    const { members, runs, archive, rollouts: files, published } = this;
+    return { term, members, restored, fleetPauses: paused?.by ?? [], files, published, runs, archive };
   }
 
   /**

@@ -331,10 +331,9 @@ export class Engine implements HubPort, BusEvents {
     try {
       for (const archived of state.archivedStableRuns()) await this.unarchive(archived);
       const returning = this.reconnectWait.status(clock.monotonic());
-      const { members, root: rootNumber } = state;
+      const { root: rootNumber } = state;
       const fleetState = {
         ...state.hubFacts(more.meta),
-        members,
         assignments: state.assignments,
         rootNumber,
         fleetName,

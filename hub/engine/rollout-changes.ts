@@ -1,6 +1,6 @@
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
-import { compareVersionOrder, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { type AuthorizedContent, refuseOlderAuthorization } from "../../shared/verify/rollout-authorization.ts";

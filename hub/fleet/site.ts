@@ -14,6 +14,8 @@ export interface Site {
   /** Says when the last signed message arrived, or is 0 before the first message. */
   heardAt: number;
   presence: "online" | "offline" | "unknown";
+  /** Says when the broker last reported that the connection had ended. */
+  offlineAt?: number;
   /** Holds the newest report and the time at which it was stored. */
   report: { body: Report; at: number } | null;
   /**

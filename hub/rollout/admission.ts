@@ -5,23 +5,20 @@ import {
   formatTimestamp,
   shortenDigest,
 } from "../../shared/documents/schema-types.ts";
-import type { ErrorCode } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { earliestStart } from "../../shared/verify/bundle.ts";
-import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned } from "../fleet/site.ts";
 import { isStop } from "./blockers.ts";
-import { type BundleFacts, contentOf, type RunFacts } from "./bundle-facts.ts";
+import { type BundleFacts, type RunFacts } from "./bundle-facts.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
 import { compareRunning, exclusion } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
-import { isReplaced, isRevertedAt } from "./rollback-plan.ts";
-import { isStopped, isUnderWay, lastOpenedWave, plannedSites, type Run, rulesOf } from "./run.ts";
-import { rolloutOf } from "./run-id.ts";
+import { isRevertedAt } from "./rollback-plan.ts";
+import { lastOpenedWave, plannedSites, type Run, rulesOf } from "./run.ts";
 import {
   assignmentOfRun,
   failureOf,
@@ -36,7 +33,6 @@ import {
   waitsAfterUpgrade,
 } from "./sites/evidence.ts";
 import { isReady, preparesFirst } from "./sites/readiness.ts";
-import type { SiteProgress } from "./sites/site-progress.ts";
 import type { Wait } from "./wait.ts";
 
 /** Returns the revision that the run gives the site, or the first reason why it gives none. */

@@ -1,7 +1,9 @@
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { BlockingRun, PauseReason, RunStatus } from "../common/contract/run-status.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { PauseEntry } from "../fleet/pause-entry.ts";
+import type { Fleet } from "../fleet/site.ts";
 import { completedAt, type History, stopsOf } from "./history.ts";
 import { isFinal, isStopped, isUnderWay, type Pause, type Run, rulesOf } from "./run.ts";
 import { describeStop } from "./run-status.ts";
@@ -19,6 +21,8 @@ export interface PausingBlocker {
   /** The id stays the same for as long as the blocker lasts. */
   id: string;
   because: PauseReason;
+  /** For `stopped` and `staging`, this names the rollout that has stopped the version. */
+  rollout?: string;
 }
 
 /** These blockers delay a run that has not begun. The run will begin without a person's help. */
@@ -32,6 +36,7 @@ export interface BlockerFacts {
   /** These are the runs of the same bundle that are not archived. */
   runs: readonly Run[];
   history: History;
+  members: Fleet;
   /** These are the pauses of the fleet and the freezes that are in effect. */
   fleetPauses: readonly PauseEntry[];
   files: ReadonlyMap<string, SeenRollout>;
@@ -153,7 +158,7 @@ function precedingRollouts({ spec, back, stage, target }: Run, { history, now }:
       who: `rollout ${rollout}`,
       reason: `it has taken ${target.version} back`,
     } as const;
-    return [{ kind: "staging", id: `staging ${stop.id}`, because }];
+    return [{ kind: "staging", id: `staging ${stop.id}`, because, rollout }];
   });
 }
 
@@ -168,14 +173,15 @@ function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
   if (stopped === undefined) return [];
   const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
   const because = { kind: "person", who: `rollout ${stopped.rollout}`, reason } as const;
-  return [{ kind: "stopped", id: `stopped ${stopped.id}`, because }];
+  return [{ kind: "stopped", id: `stopped ${stopped.id}`, because, rollout: stopped.rollout }];
 }
 
 /** Two rollouts never update the same bundle at a site at the same time, so one of them waits. */
 function otherRollout(run: Run, facts: BlockerFacts): Blocker[] {
   if (run.stage.kind !== "planned") return [];
   for (const other of facts.runs) {
-    const shared = other.rollout !== run.rollout && goesFirst(other, run, facts) ? sharedSites(run, other) : null;
+    const shared =
+      other.rollout !== run.rollout && goesFirst(other, run, facts) ? sharedSites(run, other, facts) : null;
     if (shared !== null) return [{ kind: "queued", id: `queued ${other.id}`, status: { kind: "queued", ...shared } }];
   }
   return [];
@@ -193,16 +199,18 @@ function goesFirst(other: Run, run: Run, facts: BlockerFacts): boolean {
  * Caches the sites that two runs share. Sites never leave a run, so an entry is valid until one of
  * the runs gains sites.
  */
-const SHARED = new WeakMap<Run["plan"], Map<string, { sizes: string; shared: BlockingRun | null }>>();
+const SHARED = new WeakMap<Run["plan"], Map<string, { sizes: string; sites: readonly string[] }>>();
 
-function sharedSites(run: Run, other: Run): BlockingRun | null {
+/** Returns null unless both files still select one of the sites that are in both runs. */
+function sharedSites(run: Run, other: Run, { members }: BlockerFacts): BlockingRun | null {
   const sizes = `${run.sites.size} ${other.sites.size}`;
-  const answers = SHARED.get(run.plan) ?? new Map();
+  const answers = SHARED.get(run.plan) ?? new Map<string, { sizes: string; sites: readonly string[] }>();
   const known = answers.get(other.id);
-  if (known?.sizes === sizes) return known.shared;
-  const sites = [...run.sites].map(([site]) => site).filter((site) => other.sites.has(site));
-  const [site] = sites;
-  const shared = site === undefined ? null : { run: other.id, rollout: other.rollout, site, sites: sites.length };
-  SHARED.set(run.plan, answers.set(other.id, { sizes, shared }));
-  return shared;
+  const sites =
+    known?.sizes === sizes ? known.sites : [...run.sites].map(([id]) => id).filter((id) => other.sites.has(id));
+  SHARED.set(run.plan, answers.set(other.id, { sizes, sites }));
+  const site = sites.find((id) =>
+    [run, other].every(({ spec }) => matchesLabels(spec.sites, members.get(id)?.labels ?? {})),
+  );
+  return site === undefined ? null : { run: other.id, rollout: other.rollout, site, sites: sites.length };
 }

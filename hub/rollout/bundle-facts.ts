@@ -2,7 +2,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { PauseEntry } from "../fleet/pause-entry.ts";
-import type { Assigned } from "../fleet/site.ts";
+import type { Assigned, Fleet } from "../fleet/site.ts";
 import type { ArchivedRun } from "./archived-run.ts";
 import { type Blocker, blockers } from "./blockers.ts";
 import { type History, historyOf } from "./history.ts";
@@ -13,6 +13,7 @@ import { type WindowStates, windowsAt } from "./windows.ts";
 /** The hub derives all its decisions about rollouts from these stored facts. */
 export interface HubFacts {
   term: number;
+  members: Fleet;
   /** After a restore, this says why nothing starts until a person resumes. Otherwise it is null. */
   restored: string | null;
   fleetPauses: readonly PauseEntry[];
@@ -64,7 +65,7 @@ export function bundleFacts(
   const historyKey = runs.map(historyKeyOf).join();
   const archived = () => [...hub.archive.values()].filter(({ target }) => target.bundle === bundle);
   const history = before?.historyKey === historyKey ? before.history : historyOf([...archived(), ...runs]);
-  const facts = { runs, history, fleetPauses: hub.fleetPauses, files: hub.files, restored: hub.restored, now };
+  const facts = { ...hub, runs, history, now };
   const all = runs.map((run): RunFacts => {
     const isServing = run.superseded === undefined || run.catchUp !== undefined;
     const last = before?.runs.get(run.id);

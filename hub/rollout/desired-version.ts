@@ -1,4 +1,3 @@
-import { isSettled } from "../../shared/messages/report.ts";
 import { versionKey } from "../fleet/commits.ts";
 import { admission, waitForPace } from "./admission.ts";
 import { type BundleFacts, type RunFacts, targetOf } from "./bundle-facts.ts";

@@ -1,4 +1,3 @@
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
 import { versionKey } from "../fleet/commits.ts";

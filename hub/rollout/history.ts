@@ -58,8 +58,11 @@ export interface RolloutHistory {
   completedAt: number;
   /** Holds the versions that have ever completed. */
   completed: ReadonlySet<string>;
-  /** Holds the versions that the rollout has reverted, and has not run again. */
-  reverted: ReadonlySet<string>;
+  /**
+   * Holds the versions that the rollout has reverted, and has not run again. Its sites leave such a
+   * version even if the stop has ended in another rollout.
+   */
+  reverted: ReadonlyMap<string, Pick<Stop, "run" | "target">>;
   /** Says when a run of the rollout last began, or is 0 if none has begun. */
   begunAt: number;
   /** The file has named the same version since the run with this number. */
@@ -103,7 +106,8 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>): History {
 
 /** `runs` are sorted oldest first, and the first of them has a version of the file. */
 function historyOfRollout(runs: readonly AnyRun[]): RolloutHistory {
-  const [versions, completed, reverted] = [new Map<string, AnyRun>(), new Set<string>(), new Set<string>()];
+  const [versions, completed] = [new Map<string, AnyRun>(), new Set<string>()];
+  const reverted = new Map<string, Pick<Stop, "run" | "target">>();
   let newest = runs[0] as AnyRun;
   let [highest, lastPublished, sameVersionSince, begunAt] = [
     newest.target,
@@ -125,7 +129,7 @@ function historyOfRollout(runs: readonly AnyRun[]): RolloutHistory {
     versions.set(version, run);
     reverted.delete(version);
     for (const { target: bad } of isWhollyReverted(run) ? stopsBy(run, runs) : []) {
-      reverted.add(versionKey(bad));
+      reverted.set(versionKey(bad), { run, target: bad });
       good = good.filter((each) => each.keepsVersions || !isSameVersion(each.target, bad));
     }
   }

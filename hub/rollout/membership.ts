@@ -1,5 +1,6 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { compareVersionOrder, shortenDigest } from "../../shared/documents/schema-types.ts";
+import type { ReportItem } from "../../shared/messages/report.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
@@ -52,8 +53,11 @@ export function exclusion(run: Run, site: SiteState, facts: BundleFacts): Wait |
 /** Returns true if the site keeps a higher version from another rollout or from a USB drive. */
 function isAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts): boolean {
   if (compareRunning(site, target, facts) <= 0) return false;
+  const { history } = facts;
+  const [own, version] = [history.rollouts.get(rollout), versionKey(site.item as ReportItem)];
   if (site.sent !== undefined && !isSentBy(rollout, site)) return true;
-  return compareRunning(site, facts.history.rollouts.get(rollout)?.highest ?? target, facts) > 0;
+  if (history.lastRuns.has(version)) return own?.versions.has(version) !== true;
+  return compareRunning(site, own?.highest ?? target, facts) > 0;
 }
 
 /** Most sites run the same few versions, so each pair of version numbers is parsed only once. */

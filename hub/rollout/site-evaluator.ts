@@ -1,6 +1,4 @@
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
-import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { whyBehind } from "./behind.ts";
 import { isStop } from "./blockers.ts";
@@ -10,8 +8,7 @@ import { soakOf } from "./gates/wave-gate.ts";
 import { freeSlots, recordAssignments, type TakeSlot } from "./pace.ts";
 import type { ReconnectStatus } from "./reconnect-status.ts";
 import { isFinal, lastOpenedWave, type Run, rulesOf } from "./run.ts";
-import { rolloutOf } from "./run-id.ts";
-import { type SiteState, siteState } from "./sites/evidence.ts";
+import { siteState } from "./sites/evidence.ts";
 import { nextProgress } from "./sites/outcome.ts";
 import { preparesFirst } from "./sites/readiness.ts";
 import type { SiteContext } from "./sites/site-context.ts";

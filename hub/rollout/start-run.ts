@@ -8,7 +8,7 @@ import { precedingOf } from "./blockers.ts";
 import { type BundleFacts, runOfFile } from "./bundle-facts.ts";
 import { stepsBack } from "./file-change.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
-import { isFinal, isStopped, type Pause, type Run, withoutPauses } from "./run.ts";
+import { isFinal, type Pause, type Run, withoutPauses } from "./run.ts";
 import { nextRunId } from "./run-id.ts";
 import { itemOf, siteState } from "./sites/evidence.ts";
 import { ProgressMap } from "./sites/progress-map.ts";

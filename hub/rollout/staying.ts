@@ -3,15 +3,14 @@ import { compareVersionOrder, type VersionOrder } from "../../shared/documents/s
 import { isReportOf } from "../../shared/messages/report.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
-import type { Commit, Pin } from "../fleet/site.ts";
+import type { Commit } from "../fleet/site.ts";
 import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, contentOf, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
-import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
-import { isRevertedAt, type RollbackPlan, rollbackPlan, usableRecord } from "./rollback-plan.ts";
+import { isRevertedAt } from "./rollback-plan.ts";
 import { isStopped, type Run } from "./run.ts";
-import { rolloutOf, runNumber } from "./run-id.ts";
+import { rolloutOf } from "./run-id.ts";
 import { holdOfBundle, isUpdating, requestFor, type SiteState } from "./sites/evidence.ts";
 import type { Wait } from "./wait.ts";
 

@@ -3,6 +3,7 @@ import { approvalsFor, isSamePerson, missingApproval } from "./approvals.ts";
 import type { Blocker } from "./blockers.ts";
 import { type Approval, hasPause, isAutomatic, openWave, type Run } from "./run.ts";
 import { FAILURES, type SiteProgress } from "./sites/site-progress.ts";
+import type { Standing } from "./standing.ts";
 
 /**
  * Describes what a person asks of a run. `wave` is the wave that the person saw open, and the hub
@@ -22,14 +23,19 @@ export interface AvailableVerbs {
   verbs: readonly { verb: Verb; blocker: string | null }[];
 }
 
-export function availableVerbs(run: Run, blockers: readonly Blocker[]): AvailableVerbs {
+/** With the `standing` of its rollout, the newest run also offers to resume the catching up. */
+export function availableVerbs(run: Run, blockers: readonly Blocker[], standing?: Standing): AvailableVerbs {
   const open = openWave(run);
   const needsApproval = approvalsFor(run, (open ?? -1) + 1).needed > 0;
   const verbs = allowedVerbs(run.phase.kind).map((verb) => {
     const isIdle = verb === "approve" && !needsApproval;
     return { verb, blocker: isIdle ? "no approval is required now" : whyNotNow(verb, run, blockers) };
   });
-  return { openWave: open, verbs };
+  if (run.superseded !== undefined || !standing?.stable?.pausedBy) return { openWave: open, verbs };
+  return {
+    openWave: open,
+    verbs: [{ verb: "resume", blocker: null }, ...verbs.filter(({ verb }) => verb !== "resume")],
+  };
 }
 
 /** Returns the reason why a person's action is refused, or null if it is allowed. */

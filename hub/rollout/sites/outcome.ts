@@ -89,7 +89,8 @@ function progressOfCatchUp(
     return withVerdict(before, evaluate(before, site, served, context), site, context);
   }
   if (before.outcome === "succeeded") return before;
-  const own = assignmentOfRun(context.run, site);
+  const keepsAssignment = desired.reason === "finishing" || desired.reason === "staying";
+  const own = keepsAssignment ? assignmentOfRun(context.run, site) : undefined;
   if (own !== undefined && hasBegun(site.item, own))
     return withVerdict(before, followAssignment(before, own, site, context), site, context);
   return UNFINISHED.has(before.outcome) ? withVerdict(before, PENDING, site, context) : before;

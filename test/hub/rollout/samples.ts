@@ -38,6 +38,7 @@ export function specOf(more: object = {}): Rollout {
 
 /** Of a hub that has no runs, and is neither paused nor restored. */
 export const NO_FACTS: HubFacts = {
+  members: new Map(),
   term: 1,
   restored: null,
   fleetPauses: [],
