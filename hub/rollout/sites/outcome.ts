@@ -91,7 +91,7 @@ function progressOfCatchUp(
   if (before.outcome === "succeeded") return before;
   const keepsAssignment = desired.reason === "finishing" || desired.reason === "staying";
   const own = keepsAssignment ? assignmentOfRun(context.run, site) : undefined;
-  if (own !== undefined && hasBegun(site.item, own))
+  if (own !== undefined && hasBegun(site.item, own) && hasAcknowledged(site.member.site, own))
     return withVerdict(before, followAssignment(before, own, site, context), site, context);
   return UNFINISHED.has(before.outcome) ? withVerdict(before, PENDING, site, context) : before;
 }
