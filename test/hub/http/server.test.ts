@@ -279,6 +279,14 @@ it("skip requires a site, and passes on the wave that the person saw", async () 
   ]);
 });
 
+it("only start accepts recordsOnly", async () => {
+  const hub = rollingHub();
+  const api = await serve(hub, { token: TOKEN });
+  const body = JSON.stringify({ who: "ann", reason: "new passwords", recordsOnly: true });
+  expect((await problemOf(await post(api, verbUrl, body, `Bearer ${TOKEN}`))).code).toBe("bad-request");
+  expect(hub.acts).toEqual([]);
+});
+
 it("skip without a site is a conflict where the run allows no skip, as in 0.1.0", async () => {
   const hub = rollingHub();
   const [first] = hub.read().runs;
