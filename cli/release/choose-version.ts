@@ -1,6 +1,7 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
 
 /** These fields say when and where a version was built, not what it contains. */
 const PROVENANCE = ["version", "seq", "prev", "createdAt", "source"];
@@ -12,13 +13,16 @@ export interface KnownVersions {
   taken: readonly string[];
   /** Lists the published versions that can be reused, with the preferred one first. */
   reusable: readonly BundleManifest[];
+  /** Lists the versions in the rollout files that the release changes. */
+  deployed?: readonly string[];
 }
 
 /**
  * Chooses the version for a build. This is the version that a person named, or else a published
  * version with the same content, or else the next version. `wanted` is the value of `--version`.
  */
-export function chooseVersion(built: BundleManifest, { taken, reusable }: KnownVersions, wanted?: string): string {
+export function chooseVersion(built: BundleManifest, known: KnownVersions, wanted?: string): string {
+  const { taken, reusable, deployed = [] } = known;
   const named = wanted ?? built.version;
   if (!taken.includes(named)) return named;
   const same = reusable.find((other) => (wanted ?? other.version) === other.version && hasSameContent(built, other));
@@ -29,6 +33,8 @@ export function chooseVersion(built: BundleManifest, { taken, reusable }: KnownV
     });
   }
   let next = taken[0] ?? named;
+  // The newest version may be a hotfix, and a lower number would revert what is deployed.
+  for (const other of [named, ...deployed]) if (taken.includes(other) && isHigherVersion(other, next)) next = other;
   while (taken.includes(next)) next = raiseLastNumber(next);
   return next;
 }

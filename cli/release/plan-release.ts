@@ -8,7 +8,7 @@ import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts
 import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
-import { requireDelegation } from "../build/history-position.ts";
+import { positionInHistory, requireDelegation } from "../build/history-position.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory } from "../git/bundle-history.ts";
@@ -54,6 +54,8 @@ export interface ReleasePlan {
   draft: Draft;
   /** Holds the version's content. Its number and source commit are not final. */
   built: BuiltBundle;
+  /** This is the final floor, which depends on the chosen version. */
+  floor: BundleManifest["floor"];
   isPublished: boolean;
   /** This is the version that the release replaces, which the diff is based on. */
   before: VersionContent | null;
@@ -69,7 +71,7 @@ export interface ReleasePlan {
   rollouts: RolloutOfBundle[];
   /** These are the `rollouts` that must get the version. */
   outdated: RolloutOfBundle[];
-  /** People have changed these rollouts back from this version. */
+  /** People have changed these rollouts from this version to another one. */
   wentBack: RolloutOfBundle[];
 }
 
@@ -116,7 +118,8 @@ export async function planRelease(
     errors.add(faults.filter((fault) => isLocked || !(fault instanceof MissingDigest)));
     throw combineErrors(errors.sorted());
   }
-  refuseFutureEpoch(built.manifest, requireDelegation(root, name, file), file);
+  const delegation = requireDelegation(root, name, file);
+  refuseFutureEpoch(built.manifest, delegation, file);
   const { signed, all } = await readSignedHistory(repository, name, roots.chain);
   const published = signed.versions.map(({ manifest }) => manifest.version);
   if (request.remove && published.length === 0) {
@@ -133,7 +136,8 @@ export async function planRelease(
     const { keys, threshold } = readSigners(content, roots.newest);
     return keys.length >= threshold ? [content.manifest] : [];
   });
-  const version = chooseVersion(built.manifest, { taken, reusable }, request.version);
+  const inFiles = rollouts.flatMap(({ deployed }) => deployed ?? []);
+  const version = chooseVersion(built.manifest, { taken, reusable, deployed: inFiles }, request.version);
   const isPublished = published.includes(version);
   const behind = rollouts.filter(({ deployed }) => deployed !== version);
   const wentBack: RolloutOfBundle[] = [];
@@ -145,6 +149,7 @@ export async function planRelease(
     version,
     draft: await withFile(draft, file, withVersion(text, version)),
     built,
+    floor: positionInHistory({ ...source, version }, delegation, signed).floor,
     isPublished,
     before: contents.find(({ manifest }) => manifest.version !== version) ?? null,
     root,

@@ -9,6 +9,7 @@ import { refOf } from "../../shared/kubernetes/kube-object.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { readSiteRecord, readSiteRecords } from "../sign/write-site-records.ts";
 import { nameSites } from "./change-records.ts";
+import { hotfixWarnings } from "./hotfix-warnings.ts";
 import { warnOfNewerBundles, warnOfOldAgents } from "./old-agents.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
@@ -27,6 +28,7 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
   const { minAgent, scope } = built.manifest;
   if (before !== null) context.printNotes("warning", unseenChanges(before, built));
   context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
+  context.printNotes("warning", await hotfixWarnings(checkout, plan));
   const isConcerned = async ({ id }: SiteView): Promise<boolean> => {
     const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`));
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;

@@ -5,6 +5,7 @@ import { delegationFor, type RootDocument } from "../../shared/documents/root.ts
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { buildBundle } from "../build/build-bundle.ts";
 import { commitChanges } from "../build/content/locked-git.ts";
@@ -59,7 +60,8 @@ export async function release(
   await verifyImageSignatures(context, draft, plan.built.manifest);
   const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
   for (const { file, deployed } of plan.wentBack) {
-    context.print(`${file} went back from ${version} to ${deployed}; add --version ${version} to roll it out again`);
+    const went = isHigherVersion(deployed ?? "", version) ? "moved on" : "went back";
+    context.print(`${file} ${went} from ${version} to ${deployed}; add --version ${version} to roll it out again`);
   }
   if (plan.isPublished && !signing.dryRun) {
     const { repository } = checkout;

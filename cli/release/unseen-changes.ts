@@ -48,6 +48,10 @@ export function hasReruns(version: BundleVersion): boolean {
   return [...contentOf(version, {}).objects.values()].some((object) => rerunAnnotationOf(object) === "true");
 }
 
+export function hasJobs(version: BundleVersion): boolean {
+  return [...contentOf(version, {}).objects.values()].some(({ kind }) => kind === "Job");
+}
+
 function warningsOf(workload: KubeObject, old: Content, next: Content): string[] {
   const name = formatRef(refOf(workload));
   const former = old.objects.get(name);

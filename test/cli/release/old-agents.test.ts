@@ -28,15 +28,18 @@ test("a release of the agent names the sites that run a version which it cannot 
   await addSites(fleet, { old: "role: store", new: "role: store" });
   await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}minAgent: 0.5.0\n`);
   await fleet.ok("release", "pos", "--version", targetOf(2).version, ...ADA);
+  const writeAgent = (version: string) =>
+    fleet.ok("agent", "bundle", "--version", version, "--image", `example.com/agent:1@sha256:${"ab".repeat(32)}`);
+  await writeAgent("0.5.0");
   await fleet.ok("bundle", "add", "agent", ...ADA);
   const hub = rollingHub();
   const members = Object.entries({ old: 1, new: 2, "without-agent": 2 }).map(([id, number]) =>
     withReport(memberOf(id), reportOf({ digest: digestOf(number).slice(0, 32) }, undefined), 0),
   );
-  hub.show({ members, runs: [] });
+  hub.show({ members });
   const url = await serve(hub, fleet.base);
   const warnings = async (version: string, env: Record<string, string>): Promise<string[]> => {
-    await fleet.ok("agent", "bundle", "--version", version, "--image", `example.com/agent:1@sha256:${"ab".repeat(32)}`);
+    await writeAgent(version);
     const err: string[] = [];
     const output = { print: () => {}, printError: (line: string) => err.push(line) };
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
