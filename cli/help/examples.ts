@@ -76,7 +76,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "rollout schema": ["skerry rollout schema > rollout.schema.json"],
   "rollout sign": ["skerry rollout sign pos --key ~/.ssh/id_ed25519"],
   "rollout skip": ['skerry rollout skip pos --site s-0017 --reason "the shop is being rebuilt"'],
-  "rollout start": ['skerry rollout start pos --reason "new site records"'],
+  "rollout start": [
+    'skerry rollout start pos --records-only --reason "new site records"',
+    'skerry rollout start pos --reason "the fault was in the network"',
+  ],
   "rollout status": ["skerry rollout status pos", "skerry rollout status pos --version 1.4.2"],
   "rollout watch": ["skerry rollout watch pos --commit $(git rev-parse HEAD) --for 30m"],
   "root init": ["skerry root init --from root.yaml"],

@@ -77,7 +77,7 @@ export async function printNextRuns(
   for (const [bundle, changed] of changesByBundle(changes)) {
     for (const { name, deployed } of await rolloutsOf(checkout, bundle)) {
       if (deployed === null) continue;
-      const next = `\`skerry rollout start ${name} --reason "new secret values"\``;
+      const next = `\`skerry rollout start ${name} --records-only --reason "new secret values"\``;
       context.print(
         `${bundle} gets other secret values at ${nameSites(changed)} with its next release, or with ${next}`,
       );

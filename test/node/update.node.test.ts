@@ -98,7 +98,7 @@ ${job("migrate")}
   await untilCompleted();
 
   const second = await rotate();
-  await fleet.skerry("rollout", "start", "app-db", "--reason", "a new password");
+  await fleet.skerry("rollout", "start", "app-db", "--records-only", "--reason", "a new password");
   await shop.untilBundle("app-db", { state: "verifying" });
   await node.cut();
   await shop.untilBundle("app-db", { state: "committed" });

@@ -7,12 +7,14 @@ import { HubClient } from "../../hub-client.ts";
 import { waitForRecords } from "../../inspect/wait-for-records.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { runLine } from "./output.ts";
+import { explainOldHub, mayLiftStop } from "./start.ts";
 import { findRun } from "./status.ts";
 
 interface RunVerbOptions extends VerbOptions {
   run?: string;
   wave?: string;
   site?: string;
+  recordsOnly?: true;
 }
 
 const DESCRIPTIONS: Readonly<Record<Verb, string>> = {
@@ -24,7 +26,7 @@ const DESCRIPTIONS: Readonly<Record<Verb, string>> = {
   retry: "assign the version again to failed sites, and repeat the dry run where a site was not ready",
   revert: "roll back all sites of the run to their previous version",
   abort: "end the run; sites keep the version that they have",
-  start: "start a new run of the same version, to apply newer site records or to try a stopped version again",
+  start: "start a new run of the file's version, which lifts a stop, or a run of new site records only",
 };
 
 export function rolloutVerbCommands(context: CliContext): Command {
@@ -36,18 +38,24 @@ export function rolloutVerbCommands(context: CliContext): Command {
       .argument("<name>", "name of the rollout")
       .option("--run <id>", "run to change (default: the latest)");
     if (verb === "skip") command.requiredOption("--site <id>", "site to take out");
-    else if (verb !== "start") {
+    else if (verb === "start") {
+      command.option("--records-only", "roll out new site records on the version that each site runs; lifts no stop");
+    } else {
       command.option("--wave <name>", "fail unless this wave is open; required for approve and promote");
     }
     withVerbOptions(command).action(async (name: string, options: RunVerbOptions) => {
-      const { reason, wave, site, who, output } = options;
+      const { reason, wave, site, who, recordsOnly, output } = options;
       const client = new HubClient(context, options);
       if (verb === "start") await waitForRecords(context, client);
       const run = await findRun(client, name, options.run);
+      if (verb === "start" && !recordsOnly && !(await mayLiftStop(context, client, run))) {
+        context.printError("nothing was changed: the version stays stopped");
+        return context.setExitCode(1);
+      }
       const { migrated } = verb === "revert" && run.verbs.includes(verb) ? await client.revertPreview(run) : {};
       if (migrated !== undefined) context.printNotes("warning", [migrationWarning(migrated)]);
-      const body = { reason, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
-      const changed = await client.runVerb(run, verb, body);
+      const body = { reason, recordsOnly, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
+      const changed = await client.runVerb(run, verb, body).catch(explainOldHub);
       if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
       if (wantsData(output)) context.printData(changed);
       else context.print(runLine(changed));
