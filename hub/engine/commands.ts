@@ -17,6 +17,7 @@ import type { AuditedCommand } from "./audit-entries.ts";
 import type { DecisionInput } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
 import { restartRollout } from "./rollout-changes.ts";
+import { afterActionBy } from "./site-commands.ts";
 
 export interface PlannedCommand {
   /**
@@ -78,7 +79,10 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   const endsRestore = hasPause(run, "restore") && !hasPause(applied.run, "restore");
   return {
     input: { runs, notices, command: auditedCommand({ ...command, run: run.id }) },
-    more: endsRestore ? endRestore(state) : {},
+    more: {
+      ...(endsRestore && endRestore(state)),
+      ...(site !== undefined && { sites: afterActionBy(who, state.site(site)) }),
+    },
     result,
   };
 }

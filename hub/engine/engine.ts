@@ -37,7 +37,7 @@ import { ReconnectWait } from "./reconnect-wait.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { rewind } from "./rewind.ts";
 import { rolloutChanges } from "./rollout-changes.ts";
-import { planSiteCommand } from "./site-commands.ts";
+import { afterActionBy, planSiteCommand } from "./site-commands.ts";
 import { WakeTimer } from "./wake-timer.ts";
 
 /** After a task that changed something or failed, the next decision follows within this time. */
@@ -161,7 +161,9 @@ export class Engine implements HubPort, BusEvents {
 
   readonly repair: HubPort["repair"] = async (command) => {
     const audit = [repairAuditEntry(command, this.options.clock.now())];
-    await this.queue.run(() => this.commit("repair", { audit }));
+    await this.queue.run(() =>
+      this.commit("repair", { audit, sites: afterActionBy(command.who, this.state.site(command.site)) }),
+    );
     return this.publisher.questions.repair(this.siteAsShown(command.site), command.request);
   };
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { UNKNOWN_ORIGIN } from "../../../hub/common/audit/entry.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { line, signedFiles, signedSite } from "../../support/fleet.ts";
@@ -200,8 +201,17 @@ test("a script that always gives the same reason ends each new hold", async () =
 test.each<[string, () => unknown]>([
   ["ten minutes", () => lab.clock.advance(600_000)],
   ["somebody else's sync", () => lab.hub.actOnSite({ site: "s-1", verb: "sync", ...by })],
+  [
+    "somebody else's attempt at a repair",
+    () => lab.hub.repair({ site: "s-1", request: { do: "resume" }, origin: UNKNOWN_ORIGIN, ...by }).catch(() => {}),
+  ],
+  ["somebody else's skip", () => lab.hub.act({ run: "pos-2", verb: "skip", site: "s-1", ...by })],
 ])("the same request for a site is new after %s", async (_title, happen) => {
   await lab.hub.actOnSite({ site: "s-1", verb: "hold", ...by });
+  lab.site("s-1").verifies = true;
+  lab.publish(2);
+  lab.deploy(rollout("1.1.0"));
+  await lab.pass(6);
   await release();
   await lab.hub.actOnSite({ site: "s-1", verb: "sync", who: "bob", reason: "nightly" });
   await lab.hub.actOnSite({ site: "s-2", verb: "hold", ...by });
