@@ -39,7 +39,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   restart: "use `skerry site restart SITE WORKLOAD --reason TEXT`",
   "rollout restart":
     "use `skerry site restart --selector LABELS WORKLOAD --reason TEXT` for Pods, " +
-    "or `skerry rollout start NAME --reason TEXT` for a new run",
+    "or `skerry rollout start NAME --records-only --reason TEXT` for new site records",
   diff: "use `skerry release NAME --dry-run`, or `skerry bundle diff` for two versions",
 };
 

@@ -87,6 +87,21 @@ test("the plan names the sites of each wave, the rest, and those left out", asyn
   ]);
 });
 
+test.each([
+  ["0.9.1", 3, false],
+  ["1.1.0", 1, true],
+])("from %s, which was published as number %i, the plan is a rollback: %s", async (version, seq, expected) => {
+  const order = (number: number): [number, number] => [1, number];
+  const target = { bundle: "pos", version: "1.0.0", digest: "a".repeat(64), pair: order(2), floor: order(1) };
+  const versions = [target, { ...target, version, digest: "b".repeat(64), pair: order(seq) }];
+  const runs: FleetExport["sites"][number]["runs"] = [
+    { bundle: "pos", digest: "b".repeat(32), marks: [order(seq), order(1)], jobs: ["shop/migrate"] },
+  ];
+  const sites = [{ ...site("s-1", { ring: "lab" }), runs }, site("s-2", { region: "north" })];
+  const { code, out } = await skerry(...(await planArguments({ ...fleet(sites), versions })));
+  expect([code, out.join().includes("the rollback")]).toEqual([0, expected]);
+});
+
 test("a plan that downgrades sites names the Jobs that it does not undo", async () => {
   const [below, above]: [[number, number], [number, number]] = [
     [1, 1],

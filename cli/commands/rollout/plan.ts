@@ -58,7 +58,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
       context.print(
         ...planLines(plan, spec, published !== undefined),
         ...(await plannedChanges(context.repo(), spec, { ...fleet, sites }, hub)),
-        ...jobsOfDowngrades(plan, members, target).map(
+        ...jobsOfDowngrades(plan, members, target, fleet.versions).map(
           ({ job, sites: count }) => `the rollback does not undo Job ${job} (sites: ${count})`,
         ),
         ...(hub === null ? [] : await dryRunLines(hub, target)),

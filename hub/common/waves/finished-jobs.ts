@@ -1,7 +1,9 @@
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { FinishedJob } from "../contract/run-status.ts";
 import { isDowngrade } from "./eligibility.ts";
 import type { Plan, Target } from "./plan.ts";
 import { type PlanSite, runningAt } from "./plan.ts";
+import { compareVersions } from "./version-order.ts";
 
 /** Counts the Jobs that these sites ran in their last upgrade. A rollback does not undo them. */
 export function finishedJobsAt(members: Iterable<PlanSite>, bundle: string): FinishedJob[] {
@@ -12,8 +14,24 @@ export function finishedJobsAt(members: Iterable<PlanSite>, bundle: string): Fin
   return [...counts].map(([job, sites]) => ({ job, sites })).toSorted((a, b) => (a.job < b.job ? -1 : 1));
 }
 
-export function jobsOfDowngrades({ waves }: Plan, fleet: readonly PlanSite[], target: Target): FinishedJob[] {
+/**
+ * Counts the Jobs at the sites of the plan that run a higher version than the target. If `published`
+ * does not have the version of a site, the order of publication decides.
+ */
+export function jobsOfDowngrades(
+  { waves }: Plan,
+  fleet: readonly PlanSite[],
+  target: Target,
+  published: readonly Pick<Target, "digest" | "version" | "pair">[] = [],
+): FinishedJob[] {
   const planned = new Set(waves.flatMap(({ sites }) => sites));
-  const downgraded = fleet.filter((member) => planned.has(member.id) && isDowngrade(member, target));
-  return finishedJobsAt(downgraded, target.bundle);
+  const byDigest = new Map(published.map((version) => [shortenDigest(version.digest), version]));
+  const goesDown = (member: PlanSite): boolean => {
+    const running = byDigest.get(runningAt(member, target.bundle)?.digest ?? "");
+    return running === undefined ? isDowngrade(member, target) : compareVersions(running, target) > 0;
+  };
+  return finishedJobsAt(
+    fleet.filter((member) => planned.has(member.id) && goesDown(member)),
+    target.bundle,
+  );
 }
