@@ -100,8 +100,7 @@ export function lastOccurrence(cron: Cron, zone: string, now: number, lookBackMs
   const today = Math.floor(here / DAY_MS) * DAY_MS;
   // A local date can start up to a day before or after the same date in UTC.
   for (let day = today; day >= today - lookBackMs - 2 * DAY_MS; day -= DAY_MS) {
-    const date = new Date(day);
-    if (!cron.months.has(date.getUTCMonth() + 1) || !cron.matchesDay(date.getUTCDate(), date.getUTCDay())) continue;
+    if (!isDueOn(cron, day)) continue;
     for (const hour of cron.hours.toReversed()) {
       for (const minute of cron.minutes.toReversed()) {
         const toLocal = day + hour * 3_600_000 + minute * 60_000;
@@ -115,6 +114,30 @@ export function lastOccurrence(cron: Cron, zone: string, now: number, lookBackMs
     }
   }
   return null;
+}
+
+/** Two leap days can be eight years apart. */
+const LOOK_AHEAD_MS = 8 * 366 * DAY_MS;
+
+/**
+ * Returns the first time after `now` at which the schedule is due in a time zone, or null for a
+ * date such as 30 February. Clock changes are treated as in `lastOccurrence`.
+ */
+export function nextOccurrence(cron: Cron, zone: string, now: number): number | null {
+  const clock = zoneClock(zone);
+  const here = clock.local(now);
+  const times = cron.hours.flatMap((hour) => cron.minutes.map((minute) => hour * 3_600_000 + minute * 60_000));
+  for (let day = Math.floor(here / DAY_MS) * DAY_MS; day <= here + LOOK_AHEAD_MS; day += DAY_MS) {
+    if (!isDueOn(cron, day)) continue;
+    const next = times.find((time) => day + time > here && clock.toInstant(day + time) > now);
+    if (next !== undefined) return clock.toInstant(day + next);
+  }
+  return null;
+}
+
+function isDueOn(cron: Cron, day: number): boolean {
+  const date = new Date(day);
+  return cron.months.has(date.getUTCMonth() + 1) && cron.matchesDay(date.getUTCDate(), date.getUTCDay());
 }
 
 /**

@@ -143,7 +143,10 @@ function reasonsOf(site: SiteRow): string {
   const cause = causeOf(site);
   // A cause that also blocks the bundles, such as a copied disk, is named only once.
   const reasons = cause === null ? ofBundles : [cause, ...ofBundles.map((reason) => reason.replace(`: ${cause}`, ""))];
-  return [...reasons, ...suspensions].join("; ");
+  const lacking = (site.behind ?? []).flatMap(({ bundle, message }) =>
+    bundles.some((each) => each.bundle === bundle) || cause?.includes(message) ? [] : message,
+  );
+  return [...reasons, ...lacking, ...suspensions].join("; ");
 }
 
 /**

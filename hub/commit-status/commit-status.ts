@@ -1,10 +1,12 @@
 import { assertNever } from "../../shared/errors.ts";
 import { describeHealth, NONE_UNHEALTHY } from "../common/texts/site-health.ts";
-import { describePause } from "../rollout/pause-text.ts";
+import { isFailing, judgeRun } from "../common/texts/verdict.ts";
+import { describePause, describeRevert } from "../rollout/pause-text.ts";
 import { joinSentences } from "../rollout/run-status.ts";
 import type { CommitStatus } from "../store/store.ts";
 import { type FleetFacts, fleetFacts, nextStep, runHealth } from "../views/run-summary.ts";
 import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
+import { whyNoRunOfFile } from "../views/standing-view.ts";
 
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 
@@ -19,14 +21,17 @@ const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, CommitStatus>): CommitStatus[] {
   const lastRuns = new Map(snapshot.runs.map((seen) => [seen.run.rollout, seen]));
   let fleet: FleetFacts | undefined;
-  return snapshot.rollouts.flatMap(({ name: rollout, commit, sha256, refused }): CommitStatus[] => {
+  return snapshot.rollouts.flatMap(({ name: rollout, commit, sha256, version, refused }): CommitStatus[] => {
     if (sha256 === null || !COMMIT.test(commit)) return [];
     const before = sent.get(rollout)?.commit === commit ? sent.get(rollout) : undefined;
     if (refused !== null) return before?.words === refused ? [] : [{ rollout, commit, state: "error", words: refused }];
+    const stopped = whyNoRunOfFile({ name: rollout, version }, snapshot);
+    if (stopped !== null)
+      return before?.state === "failure" ? [] : [{ rollout, commit, state: "failure", words: stopped }];
     const seen = lastRuns.get(rollout);
     if (seen === undefined) return [];
-    const [state, happened] = stateOf(seen);
-    const text = joinSentences([happened, nextStep(seen)]);
+    const state = stateOf(seen);
+    const text = joinSentences([describeRun(seen), nextStep(seen, snapshot)]);
     const isSent = before?.state === state && before.words.endsWith(text);
     if (isSent && (state !== "failure" || before.words.startsWith(NONE_UNHEALTHY))) return [];
     fleet ??= fleetFacts(snapshot);
@@ -37,32 +42,37 @@ export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, Com
   });
 }
 
+function stateOf(seen: RunSnapshot): CommitStatus["state"] {
+  const { kind } = seen.run.phase;
+  if (judgeRun(seen).hasFailed || kind === "superseded") return "failure";
+  return kind === "completed" ? "success" : "pending";
+}
+
 /** GitHub shows only 140 characters, so these sentences are shorter than those in the web UI. */
-function stateOf({ run: { id, phase, plan, target } }: RunSnapshot): [CommitStatus["state"], string] {
-  const version = `${target.bundle} ${target.version}`;
+function describeRun({ run: { id, phase, plan, target, keepsVersions }, blockers = [] }: RunSnapshot): string {
+  const version = keepsVersions ? "new site records" : `${target.bundle} ${target.version}`;
   switch (phase.kind) {
     case "planned":
-      return ["pending", `${id} waits to start with ${version}`];
+      return `${id} waits to start with ${version}`;
     case "preparing":
-      return ["pending", `In ${id}, sites are preparing ${version}`];
+      return `In ${id}, sites are preparing ${version}`;
     case "rolling": {
       const wave = `wave "${plan.waves[phase.wave]?.name}" (${phase.wave + 1} of ${plan.waves.length})`;
-      return ["pending", `${id} is rolling ${version} out to ${wave}`];
+      return `${id} is rolling ${version} out to ${wave}`;
     }
-    case "paused":
-      return [
-        phase.because.kind === "person" ? "pending" : "failure",
-        `Paused ${describePause(phase.because, { partial: true })}`,
-      ];
+    case "paused": {
+      const { because } = blockers.filter((each) => "because" in each).find(isFailing) ?? phase;
+      return `Paused ${describePause(because, { partial: true })}`;
+    }
     case "completed":
-      return ["success", `${id} has completed with ${version}`];
+      return `${id} has completed with ${version}`;
     case "reverting":
     case "reverted":
-      return ["failure", `${id} is ${phase.kind} ${describePause(phase.because, { partial: true })}`];
+      return `${id} is ${phase.kind} ${describeRevert(phase.because, { partial: true })}`;
     case "aborted":
-      return ["failure", `${id} was aborted by ${phase.who}: ${phase.reason}`];
+      return `${id} was aborted by ${phase.who}: ${phase.reason}`;
     case "superseded":
-      return ["failure", `${id} was superseded by ${phase.by}`];
+      return `${id} was superseded by ${phase.by}`;
     default:
       return assertNever(phase);
   }

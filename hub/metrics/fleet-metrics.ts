@@ -1,8 +1,10 @@
 import { SITE_OUTCOMES, type SiteOutcome } from "../../shared/documents/rollout.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
 import { MACHINE_WARNINGS } from "../common/contract/facts.ts";
-import { CONDITIONS, SITE_CAUSES } from "../common/contract/fleet.ts";
+import { CONDITIONS, SITE_CAUSES, type Verdict } from "../common/contract/fleet.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
+import { ROLLOUT_WARNINGS } from "../common/contract/standing.ts";
+import { judgeRun } from "../common/texts/verdict.ts";
 import { phaseSince } from "../rollout/phase.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { ProgressMap } from "../rollout/sites/progress-map.ts";
@@ -10,6 +12,7 @@ import { versionNames } from "../views/known-versions.ts";
 import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import { machineWarnings } from "../views/site-facts.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "../views/snapshot.ts";
+import { standingView } from "../views/standing-view.ts";
 import { increment } from "./increment.ts";
 
 export const metric = metricsOf("skerry_hub");
@@ -32,7 +35,27 @@ export function fleetMetrics(snapshot: Snapshot): string {
     metric("sites_withheld", "gauge", "Sites whose sources may withhold updates.", [[{}, counts.withheld]]),
     metric("bundle_sites", "gauge", "Sites by the version that they run.", counts.versions),
     ...rolloutMetrics(last),
+    ...standingMetrics(snapshot),
   ].join("");
+}
+
+function standingMetrics(snapshot: Snapshot): string[] {
+  const { standings = [] } = snapshot;
+  const sites = new Set(standings.flatMap(({ behind }) => [...behind.keys()]));
+  const reasons = standings.flatMap(({ rollout, behind }) => {
+    const counts = new Map<string, number>();
+    for (const { reason } of behind.values()) increment(counts, reason);
+    return [...counts].map(([reason, count]): Sample => [{ rollout, reason }, count]);
+  });
+  const warnings = standings.flatMap((standing) => {
+    const codes = new Set(standingView(standing, snapshot).warnings.map(({ code }) => code));
+    return ROLLOUT_WARNINGS.map((code): Sample => [{ rollout: standing.rollout, code }, Number(codes.has(code))]);
+  });
+  return [
+    metric("sites_behind", "gauge", "Sites that run neither the stable version nor the candidate.", [[{}, sites.size]]),
+    metric("rollout_sites_behind", "gauge", "Sites that are behind in a rollout, by reason.", reasons),
+    metric("rollout_warning", "gauge", "1 if a rollout has the warning with this code.", warnings),
+  ];
 }
 
 /** `last` holds the last run of each rollout. */
@@ -52,11 +75,20 @@ function rolloutMetrics(last: readonly RunSnapshot[]): string[] {
       return count === undefined ? [] : [[{ rollout: run.rollout, outcome }, count]];
     });
   });
+  const judged = (key: keyof Verdict): Sample[] =>
+    last.map((seen) => [{ rollout: seen.run.rollout }, Number(judgeRun(seen)[key])]);
   const sinceHelp = "What the last run of a rollout waits for, and since when.";
   return [
     metric("rollout_phase", "gauge", "1 for the phase of the last run of each rollout.", phases),
     metric("rollout_waiting_since_timestamp_seconds", "gauge", sinceHelp, waits),
     metric("rollout_sites", "gauge", "Sites of the last run of a rollout by outcome.", sites),
+    metric("rollout_failed", "gauge", "1 if the last run of a rollout has failed.", judged("hasFailed")),
+    metric(
+      "rollout_needs_person",
+      "gauge",
+      "1 if the last run of a rollout waits for a person.",
+      judged("needsPerson"),
+    ),
   ];
 }
 

@@ -4,15 +4,17 @@ import { covers, coversLabels, type Grant, grantsFor, isLimited } from "../commo
 import type { FleetMember } from "../fleet/site.ts";
 import { type Preview, previewOf } from "../preview/preview.ts";
 import { SiteGroups } from "../preview/site-groups.ts";
+import type { Blocker } from "../rollout/blockers.ts";
 import type { Run } from "../rollout/run.ts";
 import { ProgressMap } from "../rollout/sites/progress-map.ts";
 import type { AvailableVerbs } from "../rollout/verb-rules.ts";
 import { type FleetStop, whyNotDuringPause } from "./limit-pause.ts";
-import { limitStatus } from "./limit-status.ts";
+import { limitStatus, withoutOtherRollouts } from "./limit-status.ts";
 
 export interface RunWithStatus extends AvailableVerbs {
   run: Run;
   status: RunStatus;
+  blockers?: readonly Blocker[];
   preview?: Preview;
 }
 
@@ -40,8 +42,9 @@ export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus 
   const allowed = { verbs: verbs.map(({ verb, blocker }) => ({ verb, blocker: blocker ?? whyNot(verb) })) };
   const isVisibleSite = (site: string) =>
     grants.some((grant) => coversLabels(grant, members.get(site)?.labels ?? null));
+  const status = isVisible("") ? seen.status : withoutOtherRollouts(seen.status, seen.blockers ?? []);
   const statusOf = (visible: Run) =>
-    limitStatus(seen.status, { whole: run, run: visible, runs: limits.runs, isVisibleRollout, isVisibleSite });
+    limitStatus(status, { whole: run, run: visible, runs: limits.runs, isVisibleRollout, isVisibleSite });
   if (isWhole) return { ...seen, ...allowed, status: statusOf(run) };
   const ids = new Set(sites.map(([site]) => site));
   const { plan } = run;

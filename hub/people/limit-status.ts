@@ -1,5 +1,7 @@
+import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import type { Failure, NotCounted, PauseReason, RunStatus, SiteSample } from "../common/contract/run-status.ts";
+import type { Blocker } from "../rollout/blockers.ts";
 import { NEVER_COUNTED, UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
 import type { Run } from "../rollout/run.ts";
 import { FAILURES, type SiteProgress } from "../rollout/sites/site-progress.ts";
@@ -26,9 +28,8 @@ type Status<Kind extends RunStatus["kind"]> = Extract<RunStatus, { kind: Kind }>
  * Returns the status of a run for a limited role. A status that counts only visible sites is
  * unchanged. Any other status is marked as `partial`, and counts only the visible sites.
  */
-export function limitStatus(whole: RunStatus, limits: StatusLimits): RunStatus {
+export function limitStatus(status: RunStatus, limits: StatusLimits): RunStatus {
   const { run, isVisibleRollout } = limits;
-  const status = withoutOtherRollouts(whole, limits);
   if (status.kind === "after") return isVisibleRollout(status.rollout) ? status : { ...status, rollout: ANOTHER };
   if (status.kind === "queued") return limitQueued(status, limits);
   if (status.kind === "quorum" && status.returning) return limitReturning(status, limits);
@@ -111,14 +112,14 @@ export function limitStatus(whole: RunStatus, limits: StatusLimits): RunStatus {
 
 /**
  * If another rollout has stopped this version, the reason names that rollout and may name its
- * failed sites. Both are hidden from a person who may not see them.
+ * failed sites. Both are hidden from a person who may not see the bundle at all sites.
  */
-function withoutOtherRollouts(status: RunStatus, { isVisibleRollout, isVisibleSite }: StatusLimits): RunStatus {
-  const limit = (why: PauseReason): PauseReason => {
-    const [, rollout] = (why.kind === "person" && /^rollout (.+)$/.exec(why.who)) || [];
-    if (rollout === undefined || (isVisibleRollout(rollout) && isVisibleSite(""))) return why;
-    return { kind: "person", who: "another run", reason: "it has stopped this version" };
-  };
+export function withoutOtherRollouts(status: RunStatus, blockers: readonly Blocker[]): RunStatus {
+  const stops = blockers.flatMap((each) => (each.kind === "stopped" || each.kind === "staging" ? each.because : []));
+  const limit = (why: PauseReason): PauseReason =>
+    stops.some((stop) => equalJson(stop, why))
+      ? { kind: "person", who: "another run", reason: "it has stopped this version" }
+      : why;
   if (status.kind === "completed" && status.stopped) return { ...status, stopped: limit(status.stopped) };
   return status.kind === "paused"
     ? { ...status, why: limit(status.why), ...(status.also && { also: status.also.map(limit) }) }

@@ -2,7 +2,7 @@ import type { Run } from "./run.ts";
 
 /**
  * These are the four DORA metrics (dora.dev) for a bundle. A deployment is a run that began to
- * update sites.
+ * update sites. A run that only brings site records neither delivers a version nor ends a failure.
  */
 export interface Delivery {
   /** Counts the runs that completed. */
@@ -23,13 +23,18 @@ export interface Delivery {
 /** The API and the metrics show the last 30 days. */
 export const DELIVERY_WINDOW_MS = 30 * 86_400_000;
 
-type FinishedRun = Pick<Run, "rollout" | "startedAt" | "begunAt" | "committedAt" | "milestones" | "phase">;
+type FinishedRun = Pick<
+  Run,
+  "rollout" | "startedAt" | "begunAt" | "committedAt" | "milestones" | "phase" | "keepsVersions"
+>;
 
 /**
  * Counts what happened after `since`. `runs` must belong to one bundle and be sorted oldest first.
  */
 export function deliveryOf(runs: readonly FinishedRun[], since: number): Delivery {
-  const begun = runs.filter((run) => run.begunAt !== undefined).map((run) => ({ run, ...milestonesOf(run) }));
+  const begun = runs
+    .filter((run) => run.begunAt !== undefined && !run.keepsVersions)
+    .map((run) => ({ run, ...milestonesOf(run) }));
   const completed = begun.filter(({ completed: at }) => at !== undefined && at >= since);
   const failed = begun.filter(({ failed: at }) => at !== undefined && at >= since);
   // The committer's clock may be ahead, which must not give a negative time.

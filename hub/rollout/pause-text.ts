@@ -78,6 +78,11 @@ export function describePause(
   return partial && briefly ? briefly(why) : cause(why, version);
 }
 
+/** A file pauses a run when it cannot be used, but reverts a run when it steps back. */
+export function describeRevert(why: PauseReason, options?: Parameters<typeof describePause>[1]): string {
+  return why.kind === "file" ? `because ${why.words}` : describePause(why, options);
+}
+
 /** Names the sites that caused the pause. With `partial`, `why` has only the person's own sites. */
 export function pauseDetails(why: PauseReason, partial?: true): string[] {
   const sentences = textOf(why).sites?.(why);

@@ -2,17 +2,27 @@ import { downloadsImages } from "../../shared/documents/rollout.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../common/contract/run-status.ts";
 import { isOrAre, sitesOf } from "../common/texts/site-health.ts";
-import { describePause, pauseDetails } from "./pause-text.ts";
+import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
 import type { Revert, Run } from "./run.ts";
 
 type Sentence = string | null | false | undefined;
 type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
 
+/** Holds what the sentences say beyond the status itself. */
+export interface StatusDetails {
+  version?: string;
+  /** Lists the versions to which sites have rolled back. */
+  rolledBackTo?: readonly string[];
+  /** Lists the updated sites that are unhealthy because of another bundle or their machine. */
+  unhealthy?: readonly string[];
+}
+type Details = Required<StatusDetails>;
+
 /**
  * Builds the sentences for each status of a run. A `partial` status is for a person who may see
  * only some of the sites, so its sentences leave out the numbers of the gate.
  */
-const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, version: string) => Sentence[] } = {
+const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details: Details) => Sentence[] } = {
   preparing: ({ ready, of, needed, partial, ...sites }) => [
     partial && "Too few sites are ready for the first wave to open",
     `${partial ? "In your part of the fleet, " : ""}${sitesOf(ready, of)} ${isOrAre(ready)} ready${partial ? "" : gateNeeds(needed, of)}`,
@@ -20,13 +30,13 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, version
     named(sites.notReady, withCode, "not ready"),
     ...notCounted(sites),
   ],
-  moving: (status) => [
+  moving: (status, details) => [
     status.partial && `In wave "${status.wave}", too few sites are updated and healthy`,
-    ...waveProgress(status, gateNeeds(status.needed, status.of)),
+    ...waveProgress(status, gateNeeds(status.needed, status.of), details),
   ],
-  soaking: (status) => [
+  soaking: (status, details) => [
     `Wave "${status.wave}" has soaked for ${ofDuration(status.shortestSeconds, status.soakSeconds)}`,
-    ...waveProgress(status, ""),
+    ...waveProgress(status, "", details),
   ],
   quorum: ({ wave, counted, of, needed, returning, partial, ...sites }) => {
     if (returning) {
@@ -37,7 +47,10 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, version
       ];
     }
     const counts = `${sitesOf(counted, of)} ${isOrAre(counted)} available, and the gate needs ${needed}`;
-    return [`${inWave(wave)}, too few sites are available`, !partial && counts, ...notCounted(sites)];
+    const cause = sites.deferred.first.some(waitsForWindow)
+      ? "sites wait for their window"
+      : "too few sites are available";
+    return [`${inWave(wave)}, ${cause}`, !partial && counts, ...notCounted(sites)];
   },
   approval: ({ wave, given, needed, notBy }) => [
     `${wave === null ? "The start of the run" : `Wave "${wave}"`} has ${given.length} of ${needed} approvals${given.length === 0 ? "" : `, from ${firstOf(given)}`}`,
@@ -53,17 +66,18 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, version
       ? `The run waits for ${run === rollout ? "another run" : run}, which updates some of the same sites`
       : `The run waits for ${run} of rollout ${rollout}, which updates the same sites (${firstOf([site], sites)})`,
   ],
-  paused: ({ why, also = [], finishing, keeping, partial }, version) => [
+  paused: ({ why, also = [], finishing, keeping, partial }, { version }) => [
     `Paused ${describePause(why, { version, partial })}`,
     ...pauseDetails(why, partial),
     ...also.map((other) => `It is also paused ${describePause(other, { version, partial })}`),
     keepingIt(keeping),
     finishing !== undefined && finishing.count > 0 && `${namesOf(finishing, withOutcome)} may still finish`,
   ],
-  reverting: (status, version) => rollback("Reverting", status, version),
-  reverted: (status, version) => rollback("Reverted", status, version),
-  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, partial }, version) => [
-    `Completed${healthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy, of)}`,
+  reverting: (status, details) => rollback("Reverting", status, details),
+  reverted: (status, details) => rollback("Reverted", status, details),
+  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, partial }, { version, unhealthy }) => [
+    `Completed${healthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy, of, unhealthy)}`,
+    unhealthyAnyway(unhealthy),
     waitingFor(behind),
     fleetPaused && "The fleet is paused",
     stopped && `The version is stopped ${describePause(stopped, { version, partial })}`,
@@ -77,9 +91,14 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, version
 const ONLY_OWN = "Only your sites are counted";
 
 /** Says what has happened to a run and what it waits for, in whole sentences on one line. */
-export function describeStatus(status: RunStatus, version = "the version"): string {
-  const describe = SENTENCES[status.kind] as (status: RunStatus, version: string) => Sentence[];
-  return joinSentences(describe(status, version));
+export function describeStatus(status: RunStatus, details: StatusDetails = {}): string {
+  const describe = SENTENCES[status.kind] as (status: RunStatus, details: Details) => Sentence[];
+  return joinSentences(describe(status, { version: "the version", rolledBackTo: [], unhealthy: [], ...details }));
+}
+
+/** Every other reason to defer a site has a code. */
+export function waitsForWindow({ outcome, code }: Pick<Failure, "outcome" | "code">): boolean {
+  return outcome === "deferred" && code === null;
 }
 
 /** Ends each sentence with a full stop, unless a reason that a person wrote already ends it. */
@@ -87,24 +106,30 @@ export function joinSentences(sentences: readonly Sentence[]): string {
   return sentences.flatMap((text) => (text ? [/[.!?]$/.test(text) ? text : `${text}.`] : [])).join(" ");
 }
 
-function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string): Sentence[] {
+function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string, { unhealthy }: Details): Sentence[] {
   const { kind, wave, healthy, of, partial } = status;
   const where = partial ? "In your part of the fleet, " : kind === "moving" ? `${inWave(wave)}, ` : "";
   return [
-    of > 0 && `${where}${updated(healthy, of)}${partial ? "" : needs}`,
+    of > 0 && `${where}${updated(healthy, of, unhealthy)}${partial ? "" : needs}`,
+    unhealthyAnyway(unhealthy),
     waitingFor(status.waitingFor),
     ...notCounted(status),
   ];
 }
 
-function rollback(phase: string, status: StatusOf<"reverting" | "reverted">, version: string): Sentence[] {
+function rollback(
+  phase: string,
+  status: StatusOf<"reverting" | "reverted">,
+  { version, rolledBackTo }: Details,
+): Sentence[] {
   const { why, back, of, behind, left, jobs, keeping, partial } = status;
   // The run also waits for the answer of a site that had already rolled back by itself.
   const done = behind.count > 0 ? "confirmed the rollback" : "rolled back";
+  const to = rolledBackTo.length === 0 ? "" : ` to ${rolledBackTo.join(" or ")}`;
   return [
-    `${phase} ${describePause(why, { version, partial })}`,
+    `${phase} ${describeRevert(why, { version, partial })}`,
     ...pauseDetails(why, partial),
-    of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${back === 1 ? "has" : "have"} ${done}`,
+    of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${back === 1 ? "has" : "have"} ${done}${to}`,
     waitingFor(behind),
     left.length > 0 && `${firstOf(left)} cannot roll back`,
     keepingIt(keeping),
@@ -115,7 +140,7 @@ function rollback(phase: string, status: StatusOf<"reverting" | "reverted">, ver
 
 /** For example: `pos 1.2.0 was reverted in run pos-3 by ada: wrong prices`. */
 export function describeStop({ id, target, revert, abort }: Pick<Run, "id" | "target" | "revert" | "abort">): string {
-  const cause = revert ? describePause(revert.because, { partial: true }) : `by ${abort?.who}: ${abort?.reason}`;
+  const cause = revert ? describeRevert(revert.because, { partial: true }) : `by ${abort?.who}: ${abort?.reason}`;
   return `${target.bundle} ${target.version} was ${revert ? "reverted" : "aborted"} in run ${id} ${cause}`;
 }
 
@@ -126,7 +151,7 @@ export function describeRollback({ covers, because, jobs }: Revert, run: Pick<Ru
   const sites = typeof covers === "number" ? `wave ${run.plan.waves[covers]?.name}` : "all sites";
   const left = [...run.sites].flatMap(([site, { why, returnTo }]) => (returnTo === null ? [`${site} (${why})`] : []));
   const notBack = left.length === 0 ? "" : `; ${firstOf(left)} cannot roll back`;
-  return `is reverted at ${sites} ${describePause(because)}${notBack}${describeJobs(jobs)}`;
+  return `is reverted at ${sites} ${describeRevert(because)}${notBack}${describeJobs(jobs)}`;
 }
 
 /** Returns a clause to append to the text of an event, or nothing if no Job has run. */
@@ -138,8 +163,12 @@ function jobNames(jobs: readonly FinishedJob[]): string {
   return firstOf(jobs.map(({ job, sites }) => `Job ${job}${sites === 1 ? "" : ` (${sites} sites)`}`));
 }
 
-function updated(healthy: number, of: number): string {
-  return `${sitesOf(healthy, of)} ${isOrAre(healthy)} updated and healthy`;
+function updated(healthy: number, of: number, unhealthy: readonly string[]): string {
+  return `${sitesOf(healthy, of)} ${isOrAre(healthy)} updated${unhealthy.length === 0 ? " and healthy" : ""}`;
+}
+
+function unhealthyAnyway(sites: readonly string[]): Sentence {
+  return sites.length > 0 && `${firstOf(sites)} ${isOrAre(sites.length)} unhealthy for a reason outside this bundle`;
 }
 
 function inWave(wave: string | null): string {
@@ -180,6 +209,7 @@ function withCode({ site, code }: Failure): string {
 
 function withWait({ site, code }: Failure): string {
   if (code === null) return site;
+  if (code === "busy") return `${site} (waiting for another update)`;
   return `${site} (waiting for ${code === "rushed" ? "its signed delay" : "another bundle"})`;
 }
 

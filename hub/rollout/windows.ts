@@ -58,7 +58,7 @@ export function windowsAt(windows: Rollout["windows"], now: number, last: Window
   return { closesAt, byZone, minute, changedSince };
 }
 
-function validCron(text: string): Cron {
+export function validCron(text: string): Cron {
   const cron = parseCron(text);
   if (typeof cron === "string") throw new TypeError(`${text}: ${cron}`);
   return cron;

@@ -79,7 +79,10 @@ export function bundleHistory(
   members: readonly FleetMember[],
   changes: VersionChanges,
 ): BundleDetails["history"] {
-  const byDigest = Map.groupBy(runs, ({ target }) => shortenDigest(target.digest));
+  const byDigest = Map.groupBy(
+    runs.filter(({ keepsVersions }) => !keepsVersions),
+    ({ target }) => shortenDigest(target.digest),
+  );
   const versions = [...byDigest].map(([digest, ofVersion]) => ({
     version: ofVersion[0]?.target.version ?? "",
     digest,

@@ -13,6 +13,7 @@ import { runningImages } from "./running-images.ts";
 import { type SiteContext, siteContext, siteView } from "./site-view.ts";
 import type { HubPort } from "./snapshot.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
+import { standingView, whyNoRunOfFile } from "./standing-view.ts";
 import { removedBundles } from "./version-traits.ts";
 
 export interface ViewSources {
@@ -74,7 +75,11 @@ export function rolloutList(snapshot: Snapshot, { commit, isWanted = () => true,
   const byRollout = [...Map.groupBy(wanted, ({ rollout }) => rollout).values()];
   const newest = new Set(last === undefined ? wanted : byRollout.flatMap((runs) => runs.slice(-last)));
   return {
-    rollouts: rolloutViews(snapshot),
+    // Every release of `rollout watch --version` and `--commit` fails if `refused` is set.
+    rollouts: rolloutViews(snapshot).map((view) => ({
+      ...view,
+      refused: view.refused ?? whyNoRunOfFile(view, snapshot),
+    })),
     runs: runViews(
       wanted.filter((run) => newest.has(run)),
       snapshot,
@@ -133,7 +138,16 @@ export function rolloutViews(snapshot: Snapshot): RolloutView[] {
   return snapshot.rollouts
     .map(({ name, commit, sha256, version, refused }) => {
       const isRemoved = refused === null && gone.has(bundles.get(name) ?? "");
-      return { name, commit, version, deleted: sha256 === null, refused, ...(isRemoved && { removed: true }) };
+      const standing = snapshot.standings?.find(({ rollout }) => rollout === name);
+      return {
+        name,
+        commit,
+        version,
+        deleted: sha256 === null,
+        refused,
+        ...(isRemoved && { removed: true }),
+        ...(standing && standingView(standing, snapshot)),
+      };
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -27,6 +27,7 @@ function runSummary(run: AnyRun, view: RunView): RunSummary {
     version,
     digest,
     back,
+    ...(view.recordsOnly && { recordsOnly: true }),
     startedAt,
     phase,
     since,

@@ -1,30 +1,31 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import type { RunView } from "../common/contract/fleet.ts";
+import type { HealthCounts, RunView } from "../common/contract/fleet.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
 import { countHealth, type Health } from "../common/texts/site-health.ts";
+import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
-import { describePause, stepAfterPause } from "../rollout/pause-text.ts";
+import { describePause, describeRevert, stepAfterPause } from "../rollout/pause-text.ts";
 import { hasPause, isFailure, isFinal, type Run } from "../rollout/run.ts";
-import { describeStatus, joinSentences } from "../rollout/run-status.ts";
+import { describeStatus, joinSentences, type StatusDetails } from "../rollout/run-status.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import { FAILURES } from "../rollout/sites/site-progress.ts";
 import { knownVersions } from "./known-versions.ts";
 import { conditionContext, siteCondition } from "./site-condition.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 import { forbidsLogs, getsOtherValuesOnResume } from "./version-traits.ts";
+import { nextOpening } from "./window-openings.ts";
 
 /**
  * People read these fields of a run first, in this order: how healthy its sites are, what happened
  * and why, and what to do next.
  */
-type RunSummary = Pick<RunView, "health" | "words" | "next">;
+type RunSummary = Pick<RunView, "health" | "words" | "opensAt" | "next">;
 
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
-export interface FleetFacts {
+export interface FleetFacts extends Pick<Snapshot, "now" | "bundles" | "runs" | "rollouts"> {
   members: ReadonlyMap<string, FleetMember>;
-  bundles: Snapshot["bundles"];
   /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
   /** Returns null for a site that is retired or has left the fleet. */
@@ -38,7 +39,10 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
   const compute = (member: FleetMember | undefined) => (member ? siteCondition(member, context).health : null);
   return {
     members,
+    now: snapshot.now,
     bundles: snapshot.bundles,
+    runs: snapshot.runs,
+    rollouts: snapshot.rollouts,
     versions: knownVersions(snapshot),
     healthOf: (site) => {
       if (!known.has(site)) known.set(site, compute(members.get(site)));
@@ -53,23 +57,43 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const status = withPresentFailures(seen.status, run);
   const hasEnded = ["completed", "reverted", "aborted"].includes(run.phase.kind);
   const lacksValues = hasEnded && olderValues.length > 0;
+  const health = runHealth(run, fleet);
+  const opensAt = nextOpening(run, fleet.members, fleet.now);
   const words = joinSentences([
-    run.phase.kind === "superseded" ? describeSuperseded(run) : describeStatus(status, run.target.version),
+    run.phase.kind === "superseded" ? describeSuperseded(run) : describeStatus(status, detailsOf(run, health, fleet)),
     ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
+    opensAt !== null && `The next window opens at ${opensAt}`,
+    run.keepsVersions && "This run only brings new site records, and each site keeps its version",
     lacksValues && `The newest values are not at ${listFirst(olderValues, 3)}`,
     warningBeforeResume(run, fleet),
   ]);
   const next = joinSentences([
-    nextStep(seen),
+    nextStep(seen, fleet),
     status.kind === "paused" && adviceForFailure(status.why, run, fleet),
     lacksValues &&
-      status.kind === "completed" &&
-      `To bring them, run \`skerry rollout start ${run.rollout} --reason TEXT\``,
+      `To bring the newest values, run \`skerry rollout start ${run.rollout} --records-only --reason TEXT\``,
   ]);
-  return { health: runHealth(run, fleet), words, ...(next !== "" && { next }) };
+  return { health, words, ...(opensAt !== null && { opensAt }), ...(next !== "" && { next }) };
 }
 
-export function runHealth({ sites }: Run, fleet: FleetFacts): NonNullable<RunView["health"]> {
+function detailsOf(
+  { target, keepsVersions, revert, sites }: Run,
+  health: HealthCounts,
+  fleet: FleetFacts,
+): StatusDetails {
+  const unhealthy: string[] = [];
+  for (const [site, { outcome }] of health.unhealthy > 0 ? sites : []) {
+    if (outcome === "succeeded" && fleet.healthOf(site) === "unhealthy") unhealthy.push(site);
+  }
+  // The cause of such a revert names the file's version, which a floor may keep sites from reaching.
+  const versions = new Set<string>();
+  for (const [, { outcome, returnTo }] of revert?.because.kind === "file" ? sites : []) {
+    if (outcome === "reverted" && returnTo != null) versions.add(returnTo.version);
+  }
+  return { version: keepsVersions ? "the new site records" : target.version, unhealthy, rolledBackTo: [...versions] };
+}
+
+export function runHealth({ sites }: Run, fleet: FleetFacts): HealthCounts {
   return countHealth(Array.from(sites, ([site]) => fleet.healthOf(site)));
 }
 
@@ -77,7 +101,7 @@ export function runHealth({ sites }: Run, fleet: FleetFacts): NonNullable<RunVie
 export function describeSuperseded({ revert, milestones, pauses, superseded }: AnyRun): string {
   const failure = pauses?.find(({ kind }) => kind === "gate")?.because;
   return joinSentences([
-    revert && `Reverted ${describePause(revert.because, { partial: true })}`,
+    revert && `Reverted ${describeRevert(revert.because, { partial: true })}`,
     !revert && milestones?.completed !== undefined && "Completed",
     !revert && failure && `Paused ${describePause(failure, { partial: true })}`,
     `Superseded by ${superseded?.by}`,
@@ -85,24 +109,44 @@ export function describeSuperseded({ revert, milestones, pauses, superseded }: A
 }
 
 /** Returns what a person should do next, or null if there is no advice to add. */
-export function nextStep({ run: { rollout }, status, blockers = [] }: RunSnapshot): string | null {
+export function nextStep(
+  { run, status, blockers = [] }: RunSnapshot,
+  { runs, rollouts }: Pick<Snapshot, "runs" | "rollouts">,
+): string | null {
+  const { rollout } = run;
   switch (status.kind) {
     case "approval":
       return `An approver must run \`skerry rollout approve ${rollout}${status.wave === null ? "" : ` --wave ${status.wave}`} --reason TEXT\``;
     case "reverted":
     case "aborted":
+      if (run.keepsVersions) return "Correct the site records before you roll them out again";
       return `Release a fix, or try this version again with \`skerry rollout start ${rollout} --reason TEXT\``;
     case "paused": {
       const kind = blockers.find((blocker) => "because" in blocker)?.kind;
       if (kind === "fleet") return "To continue, run `skerry fleet resume --reason TEXT`";
       const isOnlyFrozen = blockers.every((blocker) => blocker.kind === "freeze");
       if (kind === "freeze") return isOnlyFrozen ? "The run continues by itself when the freeze ends" : null;
+      if (kind === "file" && rollouts.some(({ name, sha256 }) => name === rollout && sha256 === null))
+        return stepAfterDeletion(run, runs);
       // The reasons of these two pauses already end with the command that lifts them.
       return kind === "stopped" || kind === "restore" ? null : stepAfterPause(status.why, rollout);
     }
     default:
       return null;
   }
+}
+
+/**
+ * The run of a renamed file waits for the run of the old file. Aborting the old run stops its
+ * version, so a new run with the same version then needs `start`.
+ */
+function stepAfterDeletion({ id, rollout, target }: Run, runs: Snapshot["runs"]): string {
+  const abort = `\`skerry rollout abort ${rollout} --reason TEXT\``;
+  const waiting = runs.find(({ status }) => status.kind === "queued" && status.run === id)?.run;
+  if (waiting === undefined) return `Restore rollouts/${rollout}.yaml, or end the run with ${abort}`;
+  const isSame = versionKey(waiting.target) === versionKey(target);
+  const start = isSame ? `, and then \`skerry rollout start ${waiting.rollout} --reason TEXT\`` : "";
+  return `To continue in rollout ${waiting.rollout}, run ${abort}${start}`;
 }
 
 function adviceForFailure(why: PauseReason, { target, rollout }: Run, { members, bundles }: FleetFacts): string | null {

@@ -1,6 +1,7 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { suspensionsOf } from "../../shared/messages/suspension.ts";
 import type { PreviewView, RunView, WaveView } from "../common/contract/fleet.ts";
+import { judgeRun } from "../common/texts/verdict.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Preview } from "../preview/preview.ts";
 import { approvalsFor } from "../rollout/approvals.ts";
@@ -17,7 +18,7 @@ import type { RunSnapshot } from "./snapshot.ts";
 
 export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
   const { members } = fleet;
-  const { run, openWave, verbs, preview } = snapshot;
+  const { run, openWave, verbs, preview, blockers } = snapshot;
   const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, members);
   const status = withNotes(snapshot.status, noteOf);
   const waves = wavesOf(snapshot, noteOf);
@@ -31,6 +32,7 @@ export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
     waves,
     left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
     because: status,
+    ...(blockers && { blockers: blockers.map(({ kind }) => ({ kind })), verdict: judgeRun(snapshot) }),
     ...runSummary({ ...snapshot, status }, fleet, olderValues),
     reasons: failureReasons(run, members),
     ...(inCommon.length > 0 && { inCommon }),
@@ -64,7 +66,17 @@ function headOf(
   run: AnyRun,
 ): Pick<
   RunView,
-  "id" | "rollout" | "bundle" | "version" | "digest" | "values" | "back" | "startedAt" | "phase" | "since"
+  | "id"
+  | "rollout"
+  | "bundle"
+  | "version"
+  | "digest"
+  | "values"
+  | "back"
+  | "recordsOnly"
+  | "startedAt"
+  | "phase"
+  | "since"
 > {
   return {
     id: run.id,
@@ -74,6 +86,7 @@ function headOf(
     digest: run.target.digest,
     values: run.target.given,
     back: run.back,
+    ...(run.keepsVersions && { recordsOnly: true }),
     startedAt: formatTimestamp(run.startedAt),
     phase: run.phase.kind,
     since: formatTimestamp(phaseSince(run)),

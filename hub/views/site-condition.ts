@@ -11,8 +11,8 @@ import type { Assigned, FleetMember, Site } from "../fleet/site.ts";
 import { isFinal, type Run } from "../rollout/run.ts";
 import { connectionOf, reportValidMs } from "../rollout/sites/connection.ts";
 import { failureOf, holdReason, itemOf } from "../rollout/sites/evidence.ts";
+import { type LaggingRollout, laggingRollouts, missingBundle } from "./behind.ts";
 import { siteExplanation } from "./failure-reasons.ts";
-import { type EstablishedRollout, establishedRollouts, missingBundle } from "./missing-bundles.ts";
 import { nodeProblem } from "./site-facts.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 import { wantedRefusals } from "./wanted-refusals.ts";
@@ -30,9 +30,7 @@ export interface ConditionContext {
   runs: readonly RunSnapshot[];
   /** Holds the runs that have been reverted, including superseded runs. */
   rollbacks: readonly Run[];
-  established: readonly EstablishedRollout[];
-  /** Holds the same rollouts, in one list for each bundle. */
-  establishedByBundle: readonly (readonly EstablishedRollout[])[];
+  lagging: readonly LaggingRollout[];
   connected: Snapshot["connected"];
 }
 
@@ -58,13 +56,11 @@ export interface SiteCondition {
 export function conditionContext(snapshot: Snapshot): ConditionContext {
   const { now, runs, connected } = snapshot;
   const rollbacks = runs.map(({ run }) => run).filter(({ revert }) => revert !== undefined);
-  const established = establishedRollouts(snapshot);
   return {
     now,
     runs: runs.filter(({ run }) => !isFinal(run)),
     rollbacks,
-    established,
-    establishedByBundle: [...Map.groupBy(established, ({ last }) => last.target.bundle).values()],
+    lagging: laggingRollouts(snapshot),
     connected,
   };
 }
@@ -245,11 +241,12 @@ function isDelayed(site: Site, bundle: string, wanted: Assigned): boolean {
 
 function missingBundles({ member, context }: Facts): Finding[] {
   const found: Finding[] = [];
-  for (const rollouts of context.establishedByBundle) {
-    const missing = missingBundle(member, rollouts);
-    // A held site waits on purpose, so it is neither moving nor unhealthy.
-    if (missing === null || (missing.isComing && holdReason(member.site) !== null)) continue;
-    found.push(missing.isComing ? ["moving", "updating", missing.message] : ["unhealthy", "missing", missing.message]);
+  for (const rollout of context.lagging) {
+    const missing = missingBundle(member, rollout);
+    if (missing === null) continue;
+    found.push(
+      missing.needsPerson ? ["unhealthy", "missing", missing.message] : ["moving", "updating", missing.message],
+    );
   }
   return found;
 }

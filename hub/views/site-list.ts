@@ -2,9 +2,12 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { versionsWithImage } from "../../shared/image-search.ts";
 import type { SiteConnection } from "../broker/bus.ts";
-import type { Condition } from "../common/contract/fleet.ts";
+import type { BundleView, Condition, SiteView } from "../common/contract/fleet.ts";
 import type { SiteList, SiteRow } from "../common/contract/site.ts";
+import type { BehindView } from "../common/contract/standing.ts";
+import { reasonByAssignment } from "../common/texts/site-reason.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import type { BehindReason } from "../rollout/standing.ts";
 import { knownVersions } from "./known-versions.ts";
 import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";
@@ -77,7 +80,7 @@ function isBehind(cause: SiteCondition["cause"]): boolean {
 export function siteRows(snapshot: Snapshot, connections: Connections): (member: FleetMember) => SiteRow {
   const context = siteContext(snapshot, connections);
   const readsLabels = digestsWith("readsLabels", snapshot);
-  const reasonOf = siteReasons(context.runs, context.rollbacks);
+  const reasonOf = siteReasons(context);
   const reverted = revertedReasons(snapshot);
   const leftBehind = leftBehindReasons(snapshot);
   return (member) => {
@@ -89,13 +92,37 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
           ({ run }) => run.target.bundle === bundle.bundle && getsOtherValuesOnResume(run, member),
         );
         const warning = getsOtherValues ? `then gets site record ${member.record}, which may have other values` : null;
+        const behind = view.behind?.find((each) => each.bundle === bundle.bundle);
+        const inRun = reasonOf(bundle, view, member);
         const reason =
-          reasonOf(bundle, view, member) ?? (view.cause?.code === "not-reverted" ? null : reverted(member, bundle));
+          view.cause?.code === "not-reverted"
+            ? inRun
+            : withBehind(inRun ?? reverted(member, bundle), behind, bundle, view);
         const reasons = [reason, warning, leftBehind(member, bundle)].filter((each) => each !== null);
         return { ...bundle, why: reasons.join("; ") || outdatedReason(member, bundle, readsLabels) };
       }),
     };
   };
+}
+
+/** The newest run does not know these reasons, so its own explanation would mislead. */
+const OF_CATCHING_UP: ReadonlySet<string> = new Set<BehindReason>([
+  "aborted",
+  "restore",
+  "upgrade",
+  "failures",
+  "stopped",
+  "ahead",
+]);
+
+function withBehind(
+  inRun: string | null,
+  behind: BehindView | undefined,
+  bundle: BundleView,
+  site: SiteView,
+): string | null {
+  if (behind === undefined || (inRun !== null && !OF_CATCHING_UP.has(behind.reason))) return inRun;
+  return [reasonByAssignment(bundle, site), behind.message].filter((each) => each !== null).join("; ");
 }
 
 function bundleFilter(snapshot: Snapshot, { bundle, version }: SiteQuery): (member: FleetMember) => boolean {

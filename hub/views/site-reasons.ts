@@ -1,3 +1,4 @@
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { describeBlocked } from "../../shared/messages/blocked.ts";
 import { ownValue } from "../../shared/own-value.ts";
@@ -19,7 +20,9 @@ import { rolloutOf } from "../rollout/run-id.ts";
 import { describeStatus } from "../rollout/run-status.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 import { siteExplanation } from "./failure-reasons.ts";
-import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
+import type { ConditionContext } from "./site-condition.ts";
+import { allRuns, type Snapshot } from "./snapshot.ts";
+import { windowOpenings } from "./window-openings.ts";
 
 /** Says why a bundle is not in the desired state at a site, or returns null if it is. */
 export type ReasonOf = (bundle: BundleView, site: SiteView, member: FleetMember) => string | null;
@@ -28,10 +31,11 @@ export type ReasonOf = (bundle: BundleView, site: SiteView, member: FleetMember)
  * Returns a function that finds the run responsible for a bundle at a site, and explains the site's
  * state in that run. `runs` holds the runs that may still assign a version, oldest first.
  */
-export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Run[] = []): ReasonOf {
+export function siteReasons({ runs, rollbacks, now }: Pick<ConditionContext, "runs" | "rollbacks" | "now">): ReasonOf {
   const newestFirst = runs.toReversed().map(({ run, status, openWave }) => ({
     run,
     openWave,
+    opensAt: windowOpenings(run.spec.windows, now),
     // Each waiting site repeats this text, so it leaves out the details of a pause.
     status:
       status.kind === "paused"
@@ -49,7 +53,10 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const returning = rollbacks.map((run) => reasonInRollback(run, bundle, site)).findLast((reason) => reason !== null);
     if (returning !== undefined) return returning;
     const found = newestFirst.find(
-      ({ run, excluded }) => run.target.bundle === bundle.bundle && (run.sites.has(site.id) || excluded.has(site.id)),
+      ({ run, excluded }) =>
+        run.target.bundle === bundle.bundle &&
+        (run.sites.has(site.id) || excluded.has(site.id)) &&
+        matchesLabels(run.spec.sites, site.labels),
     );
     if (found === undefined || found.isRollback) return reasonByAssignment(bundle, site);
     const { run, openWave, status, excluded } = found;
@@ -78,13 +85,14 @@ export function siteReasons(runs: readonly RunSnapshot[], rollbacks: readonly Ru
     const facts = {
       bundle,
       site,
-      version: run.target.version,
+      version: run.keepsVersions ? "its new site record" : run.target.version,
       run: run.id,
       wave,
       isOpen,
       status,
       cause,
       isSigned: progress?.why !== undefined,
+      opensAt: progress?.outcome === "deferred" ? found.opensAt(site.labels) : null,
     };
     return REASON_IN_RUN[progress?.outcome ?? "ineligible"](facts);
   };

@@ -5,6 +5,7 @@ import type { SiteConnection } from "../broker/bus.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
+import { behindViews } from "./behind.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { knownVersions } from "./known-versions.ts";
 import { type ConditionContext, conditionContext, siteCondition } from "./site-condition.ts";
@@ -65,6 +66,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     proxy: context.connections.get(member.id)?.proxy ?? null,
     ...(facts && { facts }),
     bundles: bundlesOf(member, context),
+    behind: behindViews(member, context.lagging),
   };
 }
 

@@ -22,9 +22,12 @@ export class SiteViews {
 
   viewOf(member: FleetMember, context: SiteContext): SiteView {
     if (context !== this.context) this.setContext(context);
-    const { now, root, runs, rollbacks, established, connected, connections } = context;
+    const { now, root, runs, rollbacks, lagging, connected, connections } = context;
     const inputs: unknown[] = [root, this.versions, connections.get(member.id), connected?.has(member.id)];
-    for (const { last, completed } of established) inputs.push(last.id, last.phase.kind, completed.id);
+    for (const { behind, stable, candidate } of lagging) {
+      const found = behind.get(member.id);
+      if (found !== undefined) inputs.push(found.reason, found.why, stable?.run, candidate?.run);
+    }
     for (const { run, openWave } of runs) inputs.push(run.id, openWave, run.sites.get(member.id));
     for (const { sites } of rollbacks) inputs.push(sites.get(member.id));
     const known = this.entries.get(member);

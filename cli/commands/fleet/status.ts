@@ -4,16 +4,26 @@ import {
   type FleetView,
   type FreezeView,
   type HealthCounts,
+  type RolloutView,
   type RunView,
 } from "../../../hub/common/contract/fleet.ts";
 import type { JoinList } from "../../../hub/common/contract/joins.ts";
 import { attentionItems } from "../../../hub/common/texts/attention.ts";
+import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind-groups.ts";
 import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
-import { CONDITION, failedFirst, phaseLabel, type ShownCondition } from "../../../hub/common/texts/labels.ts";
-import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-health.ts";
+import {
+  CONDITION,
+  failedFirst,
+  formatCount,
+  phaseLabel,
+  runVersion,
+  type ShownCondition,
+} from "../../../hub/common/texts/labels.ts";
+import { describeHealth, fleetHealth, isOrAre } from "../../../hub/common/texts/site-health.ts";
 import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
 import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { listFirst } from "../../../shared/list-first.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
@@ -21,6 +31,7 @@ import { endingSoon } from "../../inspect/ends-soon.ts";
 import type { Cell } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
 import { withHubOptions } from "../options.ts";
+import { STANDING_TITLES, standingCells } from "../rollout/output.ts";
 
 export function fleetStatusCommand(context: CliContext): Command {
   const command = new Command("status").description(
@@ -44,7 +55,7 @@ export function fleetStatusCommand(context: CliContext): Command {
     context.print(
       attention.flatMap(({ title, reason, next }) => [`  ${title}`, `    ${reason}`, ...(next ? [`    ${next}`] : [])]),
     );
-    context.print("");
+    context.print(behindLines(status.behind), "");
     context.printDetails(headRows(status, fleet));
     if (status.rollouts.length > 0) {
       context.print("");
@@ -55,6 +66,20 @@ export function fleetStatusCommand(context: CliContext): Command {
       ending.map(({ what, until, fix }) => [`  ${what}`, until === status.now ? fix : `${until}: ${fix}`]),
     );
   });
+}
+
+/** Each failed site can have a message of its own, so the list has a limit. */
+const MAX_BEHIND_LINES = 20;
+
+function behindLines(groups: readonly BehindGroup[]): string[] {
+  if (groups.length === 0) return [];
+  const { size } = new Set(groups.flatMap(({ sites }) => sites));
+  return [
+    "",
+    `${formatCount(size, "site")} ${isOrAre(size)} behind:`,
+    ...groups.slice(0, MAX_BEHIND_LINES).map(({ sites, message }) => `  ${listFirst(sites, 5)}: ${message}`),
+    ...(groups.length > MAX_BEHIND_LINES ? ["  To see the other sites, run `skerry site ls`."] : []),
+  ];
 }
 
 /** Returns the command that lists the sites of an item, if the item is about a condition. */
@@ -85,7 +110,9 @@ export interface FleetStatus {
   freezes: FreezeView[];
   /** Counts the sites that run each version. Within a bundle, the most common version is first. */
   versions: { bundle: string; version: string | null; sites: number }[];
-  rollouts: {
+  /** Lists the sites that run neither the stable version nor the candidate of their rollout. */
+  behind: BehindGroup[];
+  rollouts: (Pick<RolloutView, "stable" | "candidate" | "behind"> & {
     name: string;
     run: string | null;
     version: string | null;
@@ -94,7 +121,7 @@ export interface FleetStatus {
     done: number;
     of: number;
     status: string;
-  }[];
+  })[];
 }
 
 export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, freezes = [] }: FleetView): FleetStatus {
@@ -113,7 +140,8 @@ export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, f
     paused: paused == null ? null : pauseText(paused),
     freezes,
     versions: versionCounts(running),
-    rollouts: rollouts.map(({ name, version, refused, deleted }) => {
+    behind: behindGroups(sites),
+    rollouts: rollouts.map(({ name, version, refused, deleted, stable, candidate, behind }) => {
       const run = runs.findLast((each) => each.rollout === name);
       const ofRun = run?.waves.flatMap((wave) => wave.sites).filter(({ site }) => !retired.has(site)) ?? [];
       return {
@@ -124,6 +152,7 @@ export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, f
         done: ofRun.filter(({ outcome }) => outcome === "succeeded").length,
         of: ofRun.length,
         status: refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
+        ...(stable !== undefined && { stable, candidate, behind }),
       };
     }),
   };
@@ -160,7 +189,15 @@ function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView): Cell[][] {
   const rows = failedFirst(rollouts, runOf).map((rollout): Cell[] => {
     const { name, version, done, of, status } = rollout;
     const run = runOf(rollout);
-    return [name, version ?? "-", run ? toned(run.phase, phaseLabel(run).tone) : "-", `${done} of ${of}`, status];
+    const phase = run ? toned(run.phase, phaseLabel(run).tone) : "-";
+    return [
+      name,
+      run ? runVersion(run) : (version ?? "-"),
+      phase,
+      `${done} of ${of}`,
+      ...standingCells(rollout),
+      status,
+    ];
   });
-  return [["ROLLOUT", "VERSION", "PHASE", "SITES", "STATUS"], ...rows];
+  return [["ROLLOUT", "VERSION", "PHASE", "SITES", ...STANDING_TITLES, "STATUS"], ...rows];
 }

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
 import { type RolloutDetails, rolloutDetails } from "../../../hub/common/contract/rollout.ts";
-import { PHASE } from "../../../hub/common/texts/labels.ts";
+import { PHASE, runVersion } from "../../../hub/common/texts/labels.ts";
 import { positiveInteger } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -71,7 +71,8 @@ function approvedText({ approved, wave }: Pick<Run["approvals"][number], "approv
   return approved == null ? next : `wave ${approved}, for ${next}`;
 }
 
-function runRows({ id, version, phase, result, since, words, counts, actions }: Run & { actions: Action[] }): Cell[][] {
+function runRows(run: Run & { actions: Action[] }): Cell[][] {
+  const { id, phase, result, since, words, counts, actions } = run;
   // Sites that are retired, or cannot run the version, were never meant to get it.
   const sites = Object.values(counts).reduce((sum, count) => sum + count, 0) - (counts.ineligible ?? 0);
   const state = result === undefined ? phase : `${result}, ${phase}`;
@@ -80,7 +81,10 @@ function runRows({ id, version, phase, result, since, words, counts, actions }: 
     return what.startsWith(id) ? `${what} by ${who}` : `${who} ${what}`;
   };
   return [
-    [toned(id, PHASE[phase].tone), `${version}, ${state} since ${since}, ${counts.succeeded ?? 0} of ${sites} sites`],
+    [
+      toned(id, PHASE[phase].tone),
+      `${runVersion(run)}, ${state} since ${since}, ${counts.succeeded ?? 0} of ${sites} sites`,
+    ],
     ...(phase === "superseded" || phase === "completed" ? [] : [["", words]]),
     ...actions.map((action) => [`  ${action.at}`, withPerson(action)]),
   ];

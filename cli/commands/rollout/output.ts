@@ -1,6 +1,6 @@
-import type { ReturnView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
+import type { ReturnView, RolloutView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
 import { waveState } from "../../../hub/common/texts/gate-text.ts";
-import { formatCount } from "../../../hub/common/texts/labels.ts";
+import { formatCount, standingText } from "../../../hub/common/texts/labels.ts";
 import { describeHealth } from "../../../hub/common/texts/site-health.ts";
 import { migrationWarning, revertEffect } from "../../../hub/common/texts/verb-effect.ts";
 import { listFirst } from "../../../shared/list-first.ts";
@@ -9,6 +9,20 @@ import { formatTable } from "../../output/table.ts";
 
 /** At most this many sites are named for each reason. */
 const LISTED_SITES = 3;
+
+export const STANDING_TITLES: readonly string[] = ["STABLE", "CANDIDATE"];
+
+export function standingCells({ stable, candidate }: Pick<RolloutView, "stable" | "candidate">): string[] {
+  return [stable?.version ?? "-", candidate?.version ?? "-"];
+}
+
+function standingLines(rollout: RolloutView): string[] {
+  const text = standingText(rollout);
+  return [
+    ...(text === null ? [] : [`rollout ${rollout.name}: ${text}`]),
+    ...(rollout.warnings ?? []).map(({ title, message, next }) => `warning: ${title}. ${message} ${next}`),
+  ];
+}
 
 export function runLine({ id, bundle, version, phase, words }: RunView): string {
   const beginsWithPhase = words.toLowerCase().startsWith(phase);
@@ -31,7 +45,12 @@ function summaryLines(run: RunView): string[] {
 }
 
 /** `revert` is what a revert would do, or null if the run cannot be reverted at the moment. */
-export function runDetails(run: RunView, revert: ReturnView | null, dryRun: readonly string[] = []): string[] {
+export function runDetails(
+  run: RunView,
+  revert: ReturnView | null,
+  dryRun: readonly string[] = [],
+  rollout?: RolloutView,
+): string[] {
   const { values, startedAt, since, left, verbs, waves } = run;
   const hubValues = Object.entries(values).map(([name, value]) => `${name}=${String(value)}`);
   const rows = waves.map(({ name, state, counts, sites, success, soakSeconds, approvals }) => [
@@ -44,7 +63,8 @@ export function runDetails(run: RunView, revert: ReturnView | null, dryRun: read
   return [
     ...summaryLines(run),
     "",
-    `started ${startedAt}, ${run.phase} since ${since}${run.back ? ", a rollback" : ""}`,
+    ...(rollout === undefined ? [] : standingLines(rollout)),
+    `started ${startedAt}, ${run.phase} since ${since}${run.back ? ", a return" : ""}`,
     ...(hubValues.length === 0 ? [] : [`values ${hubValues.join(" ")}`]),
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
     ...(run.suspended ?? []).map(({ site, ...suspension }) => `${site}: ${describeSuspension(suspension)}`),

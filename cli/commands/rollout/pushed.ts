@@ -56,7 +56,7 @@ export function findRunOfVersion(
   const rollout = rollouts.find((each) => each.name === name);
   if (rollout?.version === version) return startedRun(rollout, runs);
   // The next commit may have superseded the run before it was seen here.
-  const superseded = runs.findLast((run) => run.rollout === name && run.version === version);
+  const superseded = runs.findLast((run) => run.rollout === name && run.version === version && !run.recordsOnly);
   if (superseded !== undefined && first.runs.every(({ id }) => id !== superseded.id)) return superseded;
   const refused = rollout?.refused ?? null;
   if (

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
 import type { RolloutList, RunView } from "../../../hub/common/contract/fleet.ts";
-import { failedFirst } from "../../../hub/common/texts/labels.ts";
+import { failedFirst, runVersion } from "../../../hub/common/texts/labels.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -10,7 +10,7 @@ import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { withHubOptions } from "../options.ts";
-import { runDetails, runLine } from "./output.ts";
+import { runDetails, runLine, STANDING_TITLES, standingCells } from "./output.ts";
 import { findRunOfCommit, findRunOfVersion, isWaiting, type PushedOptions, withPushedOptions } from "./pushed.ts";
 
 const POLL_MS = 2_000;
@@ -49,14 +49,17 @@ export function rolloutLsCommand(context: CliContext): Command {
           run: runs.findLast((run) => run.rollout === rollout.name) ?? null,
         }));
       if (wantsData(options.output)) return context.printData(latest);
-      const rows = failedFirst(latest, ({ run }) => run).map(({ name, version, deleted, refused, run }) => [
-        name,
-        run?.version ?? version ?? "-",
-        run?.id ?? "-",
-        run?.phase ?? "-",
-        refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
-      ]);
-      context.printTable([["NAME", "VERSION", "RUN", "PHASE", "STATUS"], ...rows]);
+      const rows = failedFirst(latest, ({ run }) => run).map(
+        ({ name, version, deleted, refused, run, ...standing }) => [
+          name,
+          run ? runVersion(run) : (version ?? "-"),
+          run?.id ?? "-",
+          run?.phase ?? "-",
+          ...standingCells(standing),
+          refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
+        ],
+      );
+      context.printTable([["NAME", "VERSION", "RUN", "PHASE", ...STANDING_TITLES, "STATUS"], ...rows]);
     },
   );
 }
@@ -71,8 +74,11 @@ export function rolloutStatusCommand(context: CliContext): Command {
       return context.setExitCode(IN_PROGRESS);
     }
     const revert = run.verbs.includes("revert") ? await client.revertPreview(run) : null;
-    if (wantsData(options.output)) context.printData({ ...run, return: revert });
-    else context.print(runDetails(run, revert, await dryRunResults(client, run)));
+    const { rollouts } = await client.rollouts({ rollout: name, last: 1 });
+    const rollout = rollouts.find((each) => each.name === name);
+    const { stable, candidate, behind, warnings } = rollout ?? {};
+    if (wantsData(options.output)) context.printData({ ...run, return: revert, stable, candidate, behind, warnings });
+    else context.print(runDetails(run, revert, await dryRunResults(client, run), rollout));
     context.setExitCode(EXIT_CODES[run.phase]);
   });
 }

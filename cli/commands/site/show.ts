@@ -46,7 +46,11 @@ export function siteShowCommand(context: CliContext): Command {
     const [{ events }, objects] = await Promise.all([hub.events({ site: id }), askForObjects(hub, id)]);
     const last = events.slice(0, SHOWN_EVENTS).toReversed();
     if (wantsData(options.output)) return context.printData({ ...site, objects, events: last });
-    context.printDetails([...siteRows(site), ...machineRows(site), ...site.bundles.flatMap(bundleRows)]);
+    context.printDetails([
+      ...siteRows(site),
+      ...machineRows(site),
+      ...site.bundles.flatMap((bundle) => bundleRows(bundle, site)),
+    ]);
     if (objects !== null) {
       const rows = objectRows(objects);
       const heading = rows.length === 0 ? "no objects" : "objects:";
@@ -128,10 +132,14 @@ function siteRows(site: Site): Cell[][] {
     }).flatMap(([title, text]) => (text === undefined ? [] : [[title, text]])),
     ["labels", labelsOf(site) || "none"],
     ["condition", toned(conditionOf(site), CONDITION[shownCondition(site)].tone)],
-    ...(cause === null || cause === held ? [] : [["cause", cause]]),
+    ...(cause === null || cause === held || isBehindText(site, cause) ? [] : [["cause", cause]]),
     ...(site.facts?.warnings ?? []).flatMap(({ message: text }) =>
       text === cause ? [] : [["warning", { text, tone: "warn" as const }]],
     ),
+    ...(site.behind ?? []).flatMap(({ message, next }) => [
+      ["behind", { text: message, tone: "warn" as const }],
+      ...(next === null ? [] : [["", next]]),
+    ]),
     ["connection", `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${lastHeard}`}`],
     ["agent", agent ?? "unknown"],
     ...(record === undefined
@@ -153,13 +161,18 @@ function machineRows({ facts }: Site): Cell[][] {
   return [["", ""], ...nodes, ...siteFactRows(facts)];
 }
 
-function bundleRows(bundle: Bundle): Cell[][] {
+/** Such a text has a row of its own, which also says what to do. */
+function isBehindText({ behind = [] }: Site, text: string): boolean {
+  return behind.some(({ message }) => message === text);
+}
+
+function bundleRows(bundle: Bundle, site: Site): Cell[][] {
   const { state, since, objects, images, why, flags, epoch, lastFailure, history = [] } = bundle;
   const before = history.find(({ until }) => until !== null);
   return [
     ["", ""],
     ["bundle", `${bundleText(bundle)}, ${state}${since === null ? "" : ` since ${since}`}`],
-    ...(why === null ? [] : [["  why not", { text: why, tone: "bad" as const }]]),
+    ...(why === null || isBehindText(site, why) ? [] : [["  why not", { text: why, tone: "bad" as const }]]),
     ...(objects === null
       ? []
       : [["  objects", `${objects.healthy} of ${objects.total} healthy, ${objects.drifted} changed by others`]]),

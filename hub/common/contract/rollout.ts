@@ -35,6 +35,7 @@ const runSummary = z.object({
     version: true,
     digest: true,
     back: true,
+    recordsOnly: true,
     startedAt: true,
     phase: true,
     since: true,

@@ -26,6 +26,7 @@ export const behindView = z.object({
 export const ROLLOUT_WARNINGS = [
   "catch-up-paused", // the stable version has failed at too many late sites
   "stable-stopped", // the stable version was reverted or aborted
+  "after-stopped", // the candidate waits for a rollout in `after` that has stopped the version
   "outrun", // several runs in a row were superseded before their last wave
 ] as const;
 

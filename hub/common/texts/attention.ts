@@ -1,19 +1,25 @@
+import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { FleetView, HubCause, RunView, SiteCause, SiteView } from "../contract/fleet.ts";
+import type { BehindView, RolloutWarningCode } from "../contract/standing.ts";
+import { behindGroups } from "./behind-groups.ts";
+import { pauseText } from "./freeze-text.ts";
 import {
   failedFirst,
   formatCount,
   hasFailed,
   type IconName,
   type Label,
+  PHASE,
   phaseLabel,
   SITE_STATE,
   type SiteState,
 } from "./labels.ts";
-import { rolloutHref, runHref, sitesHref } from "./links.ts";
+import { rolloutHref, runHref, siteHref, sitesHref } from "./links.ts";
 import { causesOf, isBroken } from "./site-health.ts";
 import { reasonsOf } from "./site-reason.ts";
 import { shownCondition, sitesByState } from "./site-warnings.ts";
+import { blockersOf, judgeRun, verdictOf } from "./verdict.ts";
 import type { WaitingMachine } from "./waiting-machines.ts";
 
 export interface AttentionItem {
@@ -58,8 +64,11 @@ const HUB_CAUSES: ReadonlyMap<string, string> = new Map<HubCause, string>([
   ["repository", "The hub cannot read the fleet repository"],
   ["broker", "The hub cannot connect to the MQTT broker"],
 ]);
+const CATCH_UP_PAUSED: RolloutWarningCode = "catch-up-paused";
+const FAILED_OUTCOMES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 const MAX_ALARMS = 5;
 const BAD = { tone: "bad", icon: "cross" } as const satisfies { tone: string; icon: IconName };
+const WARN = { tone: "warn", icon: "bang" } as const satisfies { tone: string; icon: IconName };
 const WAITING = { tone: "moving", icon: "clock" } as const satisfies { tone: string; icon: IconName };
 
 /**
@@ -70,6 +79,7 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
   const byState = sitesByState(fleet.sites);
   const alarms = new Set(machines.flatMap(({ alarm }) => alarm ?? []));
   const byCause = Map.groupBy(fleet.sites, (site) => causesOf(site).find(({ code }) => SITE_CAUSES.has(code))?.code);
+  const told = toldFailures(fleet, byState.get("behind") ?? []);
   return [
     ...(fleet.problems ?? []).map(({ code, message }): AttentionItem => {
       const title = HUB_CAUSES.get(code) ?? "The hub has a problem";
@@ -80,31 +90,130 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
       return { key: alarm, sign: BAD, title: alarm, reason, since: null, href: "#waiting" };
     }),
     ...failedFirst(fleet.runs, (run) => run)
-      .filter((run) => run.phase === "paused" && (hasFailed(run) || !isFrozen(run, fleet)))
-      .map((run) => runItem(run, "is paused", hasFailed(run) ? BAD : phaseLabel(run))),
-    ...fleet.runs
-      .filter(({ because }) => because.kind === "approval")
-      .map((run) => runItem(run, "needs an approval", WAITING)),
+      .filter((run) => verdictOf(run).needsPerson && !waitsOnlyForFleet(run, fleet))
+      .map(runItem),
+    ...rolloutWarnings(fleet),
+    ...pausedFleet(fleet),
     ...refusedRollouts(fleet),
     ...[...SITE_CAUSES].flatMap(([code, text]) => {
       const sites = byCause.get(code) ?? [];
-      return sites[0] === undefined
-        ? []
-        : [{ ...sitesItem(shownCondition(sites[0]), text, sites), key: `cause ${code}` }];
+      const [first] = sites;
+      if (first === undefined) return [];
+      const next = first.behind?.find((entry) => isCause(first, entry))?.next ?? undefined;
+      return { ...sitesItem(shownCondition(first), text, sites), key: `cause ${code}`, next };
     }),
     ...SITE_STATES.flatMap(([state, text]) => {
-      const sites = (byState.get(state) ?? []).filter((site) => !isSaidByCause(site, state));
+      const sites = (byState.get(state) ?? []).filter(
+        (site) => !isSaidByCause(site, state) && !isSaidByRun(site, state, told),
+      );
       return sites.length === 0 ? [] : [sitesItem(state, text, sites)];
     }),
+    ...behindItems(byState.get("behind") ?? [], told),
     ...joinItem(machines),
   ];
 }
 
-/** A freeze is planned, so a run that only waits for its end needs no person. */
-function isFrozen({ because }: RunView, { paused }: FleetView): boolean {
-  if (because.kind !== "paused" || because.why.kind !== "person") return false;
-  const { who, reason } = because.why;
-  return paused?.by.some((entry) => entry.isFreeze && entry.who === who && entry.reason === reason) === true;
+/** A paused fleet has one item, however many runs wait for it. */
+function waitsOnlyForFleet(run: RunView, { paused }: FleetView): boolean {
+  const others = blockersOf(run, paused).filter(({ kind }) => kind !== "fleet");
+  return !judgeRun({ status: run.because, blockers: others }).needsPerson;
+}
+
+export function pausedFleet({ paused, freezes = [] }: FleetView): AttentionItem[] {
+  if (paused == null) return [];
+  const ends = freezes.filter(({ hasBegun }) => hasBegun).map(({ until }) => until);
+  const isFrozen = paused.by.every(({ isFreeze }) => isFreeze);
+  const end = isFrozen && ends.every((until) => until !== null) ? ends.toSorted().at(-1) : undefined;
+  return [
+    {
+      key: "paused",
+      sign: { icon: PHASE.paused.icon, tone: "away" },
+      title: `The fleet is ${isFrozen ? "frozen" : "paused"}`,
+      reason: `All rollouts were paused ${pauseText(paused)}`,
+      next:
+        end === undefined
+          ? "To continue, run `skerry fleet resume --reason TEXT`."
+          : `The freeze ends by itself at ${end}.`,
+      since: paused.since,
+      href: "/rollouts",
+    },
+  ];
+}
+
+export function rolloutWarnings({ rollouts }: FleetView): AttentionItem[] {
+  return rollouts.flatMap(({ name, warnings = [] }) =>
+    warnings.map(({ code, title, message, next }) => {
+      const sign = code === CATCH_UP_PAUSED ? BAD : WARN;
+      return { key: `${code} ${name}`, sign, title, reason: message, next, since: null, href: rolloutHref(name) };
+    }),
+  );
+}
+
+/** Returns the sites whose failure is told by the item of a run or of a rollout. */
+function toldFailures({ runs, rollouts }: FleetView, behind: readonly SiteView[]): ReadonlySet<string> {
+  const inRuns = runs
+    .filter((run) => blockersOf(run).some(({ kind }) => kind === "gate") && hasFailed(run))
+    .flatMap(({ waves }) => waves.flatMap(({ sites }) => sites.filter(({ outcome }) => FAILED_OUTCOMES.has(outcome))));
+  const paused = new Set(
+    rollouts.flatMap(({ name, warnings }) => (warnings?.some(({ code }) => code === CATCH_UP_PAUSED) ? name : [])),
+  );
+  const late = behind.filter((site) =>
+    site.behind?.some(({ rollout, reason }) => reason === "failed" && paused.has(rollout)),
+  );
+  return new Set([...inRuns.map(({ site }) => site), ...late.map(({ id }) => id)]);
+}
+
+/** A site that has a second problem, or is stuck, needs more than a decision about the run. */
+function isSaidByRun(site: SiteView, state: SiteState, told: ReadonlySet<string>): boolean {
+  if (!told.has(site.id) || state !== shownCondition(site)) return false;
+  const causes = causesOf(site).filter(({ code }) => code !== "offline");
+  return causes.length <= 1 && site.bundles.every((bundle) => bundle.state !== "stuck");
+}
+
+/** Returns an item for each rollout and reason for which sites stay behind until a person acts. */
+function behindItems(sites: readonly SiteView[], told: ReadonlySet<string>): AttentionItem[] {
+  const untold = sites.map((site) => ({
+    id: site.id,
+    behind: site.behind?.filter((entry) => entry.needsPerson && !hasOtherItem(site, entry, told)),
+  }));
+  const byKey = Map.groupBy(behindGroups(untold), ({ rollout, reason }) => `behind ${rollout} ${reason}`);
+  return [...byKey].flatMap(([key, groups]) => {
+    const [largest] = groups;
+    if (largest === undefined) return [];
+    const ids = groups.flatMap((group) => group.sites);
+    return {
+      key,
+      sign: SITE_STATE.behind,
+      title: `${formatCount(ids.length, "site")} behind in rollout ${largest.rollout}`,
+      reason: `${listNames(ids)}: ${largest.message}${groups.length > 1 ? ` (${largest.sites.length} of them)` : ""}`,
+      next: largest.next ?? undefined,
+      since: null,
+      href: ids.length === 1 ? siteHref(ids.join()) : sitesHref({ is: "behind" }),
+    };
+  });
+}
+
+function isCause(site: SiteView, { message }: BehindView): boolean {
+  return causesOf(site).some((cause) => cause.message === message);
+}
+
+function hasOtherItem(site: SiteView, entry: BehindView, told: ReadonlySet<string>): boolean {
+  if (isCause(site, entry)) return true;
+  switch (entry.reason) {
+    // The rollout has a warning for each of these two reasons.
+    case "failures":
+    case "stopped":
+      return true;
+    case "failed":
+    case "no-rollback":
+      return site.condition === "failed" || told.has(site.id);
+    case "held":
+      return site.heldSince != null || site.suspended !== undefined;
+    case "ahead":
+      return site.bundles.some(({ ahead }) => ahead !== null);
+    default:
+      return site.barred !== null;
+  }
 }
 
 function hasOwnItem(site: SiteView): boolean {
@@ -127,9 +236,16 @@ export function refusedRollouts({ rollouts }: FleetView): AttentionItem[] {
   });
 }
 
-function runItem(run: RunView, text: string, sign: AttentionItem["sign"]): AttentionItem {
-  const title = `${run.bundle} ${run.version} ${text}`;
-  return { key: run.id, sign, title, reason: run.words, next: run.next, since: run.since, href: runHref(run) };
+/** The item of a failed run quotes the most common cause that its sites have reported. */
+function runItem(run: RunView): AttentionItem {
+  const { id, bundle, version, recordsOnly, because, words, next, since } = run;
+  const subject = recordsOnly ? `The run with new site records for ${bundle}` : `${bundle} ${version}`;
+  const item = { key: id, reason: words, next, since, href: runHref(run) };
+  if (because.kind === "approval") return { ...item, sign: WAITING, title: `${subject} needs an approval` };
+  const title = `${subject} is paused`;
+  if (!hasFailed(run)) return { ...item, sign: phaseLabel(run), title };
+  const [cause] = run.reasons;
+  return { ...item, sign: BAD, title, reason: cause ? `${words} ${cause.first[0]} reports: ${cause.words}` : words };
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { FleetView, FreezeView } from "../contract/fleet.ts";
+import { blockersOf } from "./verdict.ts";
 
 /** For example: `from 2026-12-20T00:00:00Z until 2027-01-04T00:00:00Z, by ada: holidays`. */
 export function freezeText({ from, until, who, reason }: Omit<FreezeView, "hasBegun">): string {
@@ -10,18 +11,20 @@ export function pauseText({ by }: NonNullable<FleetView["paused"]>): string {
   return by.map(({ who, reason }) => `by ${who}: ${reason}`).join("; ");
 }
 
+/** Whether runs, or sites that would catch up, wait for a person because the hub was restored. */
+export function isRestored({ runs, sites }: Pick<FleetView, "runs" | "sites">): boolean {
+  return (
+    runs.some((run) => blockersOf(run).some(({ kind }) => kind === "restore")) ||
+    sites.some(({ behind }) => behind?.some(({ reason }) => reason === "restore"))
+  );
+}
+
 /**
  * Returns the freezes that `fleet resume` would end. The command ends freezes only if there is
  * neither another pause of the fleet nor a pause after a restore.
  */
-export function freezesEndedByResume({
-  paused,
-  freezes = [],
-  runs,
-}: Pick<FleetView, "paused" | "freezes" | "runs">): FreezeView[] {
-  const isRestored = runs.some(
-    ({ because }) => because.kind === "paused" && because.why.kind === "person" && because.why.who === "hub",
-  );
-  if (isRestored || paused?.by.every(({ isFreeze }) => isFreeze) !== true) return [];
+export function freezesEndedByResume(fleet: Pick<FleetView, "paused" | "freezes" | "runs" | "sites">): FreezeView[] {
+  const { paused, freezes = [] } = fleet;
+  if (paused?.by.every(({ isFreeze }) => isFreeze) !== true || isRestored(fleet)) return [];
   return freezes.filter(({ hasBegun }) => hasBegun);
 }

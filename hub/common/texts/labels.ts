@@ -7,12 +7,14 @@ import type {
   Condition,
   Connection,
   EventView,
+  RolloutView,
   RunView,
   SiteView,
 } from "../contract/fleet.ts";
 import type { RunSummary } from "../contract/rollout.ts";
 import type { Failure, SiteNote } from "../contract/run-status.ts";
 import type { SiteObjectList } from "../contract/site.ts";
+import { verdictOf } from "./verdict.ts";
 
 type Pod = SiteObjectList["bundles"][number]["objects"][number]["pods"][number];
 
@@ -69,6 +71,7 @@ export const WARNING = {
   suspended: { text: "suspended", icon: "pause", tone: "warn" },
   flagged: { text: "no longer accepted", icon: "bang", tone: "warn" },
   ahead: { text: "ahead", icon: "ahead", tone: "away" },
+  behind: { text: "behind", icon: "clock", tone: "warn" },
   unproven: { text: "without proof", icon: "question", tone: "away" },
   node: { text: "node problem", icon: "cross", tone: "bad" },
   disk: { text: "disk nearly full", icon: "bang", tone: "warn" },
@@ -133,7 +136,7 @@ export const PHASE: Readonly<Record<RunView["phase"], Label>> = {
 };
 
 /** A pause by a person is not a failure, so it does not get the colour of a failure. */
-export function phaseLabel(run: Pick<RunView, "phase" | "because">): Label {
+export function phaseLabel(run: Pick<RunView, "phase" | "because" | "verdict">): Label {
   return run.phase === "paused" && !hasFailed(run) ? { ...PHASE.paused, tone: "away" } : PHASE[run.phase];
 }
 
@@ -142,9 +145,29 @@ export function resultLabel({ phase, result }: Pick<RunSummary, "phase" | "resul
   return result === "failed" ? CONDITION.failed : PHASE[result ?? phase];
 }
 
-/** Whether something other than a person's decision has paused the run. */
-export function hasFailed({ because }: Pick<RunView, "because">): boolean {
-  return because.kind === "paused" && [because.why, ...(because.also ?? [])].some(({ kind }) => kind !== "person");
+/** Whether the run has failed, and still waits for a person to decide what happens next. */
+export function hasFailed(run: Pick<RunView, "because" | "verdict">): boolean {
+  const verdict = verdictOf(run);
+  return verdict.hasFailed && verdict.needsPerson;
+}
+
+/** Names what a run brings to its sites. */
+export function runVersion({ version, recordsOnly }: Pick<RunView, "version" | "recordsOnly">): string {
+  return recordsOnly ? "new site records" : version;
+}
+
+/** For example: `stable 1.2.0, candidate 1.3.0, 2 sites behind`. It is null for hubs before 0.6.0. */
+export function standingText({ stable, candidate, isStopped, behind = 0 }: RolloutView): string | null {
+  if (stable === undefined) return null;
+  const hasOtherValues =
+    candidate?.version === stable?.version && JSON.stringify(candidate?.values) !== JSON.stringify(stable?.values);
+  return [
+    stable === null ? "no stable version" : `stable ${stable.version}`,
+    candidate
+      ? `candidate ${candidate.version}${hasOtherValues ? " with other values" : ""}${isStopped ? " (stopped)" : ""}`
+      : "no candidate",
+    ...(behind === 0 ? [] : [`${formatCount(behind, "site")} behind`]),
+  ].join(", ");
 }
 
 /** Sorts failed runs first and runs that are rolling back second. The others keep their order. */

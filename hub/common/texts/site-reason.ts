@@ -84,6 +84,9 @@ export function reasonsOf(site: SiteView): Reason[] {
   if (site.stale && site.connection === "online") add(SILENCE.stale, { since: site.lastHeard });
   const isExplained = found.some(({ text }) => text === site.cause?.message || !isOfMachine(text));
   if (!isExplained && site.condition !== "moving") add(site.cause?.message);
+  for (const { message } of site.behind ?? []) {
+    if (!found.some(({ text }) => text === message)) add(message, { warning: "behind" });
+  }
   for (const { bundle, flags, epoch, ahead } of site.bundles) {
     for (const flag of flags) add(`${bundle}: ${flagText(flag, epoch)}`, { warning: "flagged" });
     if (ahead !== null)
@@ -126,6 +129,8 @@ interface RunFacts {
   cause: string | null;
   /** Is true if the cause is a delay or a requirement that the bundle's owners have signed. */
   isSigned: boolean;
+  /** Says when the site's next window opens, if the site waits for it. */
+  opensAt: string | null;
 }
 
 const isHeld = ({ version, site, bundle }: Pick<RunFacts, "version" | "site" | "bundle">) => {
@@ -169,9 +174,9 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   timedOut: ({ version, cause }) => `was not healthy with ${version} in time${detail(cause)}`,
   offline: ({ version, site }) => isAway(version, site),
   held: isHeld,
-  deferred: ({ version, run, cause, isSigned, bundle: { blocked } }) =>
+  deferred: ({ version, run, cause, isSigned, opensAt, bundle: { blocked } }) =>
     blocked === undefined && !isSigned
-      ? `waits for the next window of ${run}, which brings ${version}`
+      ? `waits for the next window of ${run}, which brings ${version}${opensAt === null ? "" : `; the window opens at ${opensAt}`}`
       : `has not started ${version}${detail(cause)}`,
   ahead: atRest,
   skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,

@@ -25,6 +25,7 @@ export function warningsOf({
   heldSince,
   suspended,
   bundles,
+  behind = [],
   unproven,
   facts,
 }: SiteView): SiteWarning[] {
@@ -37,6 +38,7 @@ export function warningsOf({
     suspended: suspended !== undefined,
     flagged: bundles.some(({ flags }) => flags.some((flag) => flag !== "no-return")),
     ahead: bundles.some(({ ahead }) => ahead !== null),
+    behind: behind.length > 0,
     unproven: unproven === true,
     node: warns("node"),
     disk: warns("disk"),

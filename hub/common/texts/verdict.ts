@@ -16,9 +16,13 @@ export function judgeRun({ status, blockers = [] }: { status: RunStatus; blocker
   if (status.kind !== "paused")
     return { hasFailed: TAKEN_BACK.has(status.kind), needsPerson: status.kind === "approval" };
   return {
-    hasFailed: blockers.some(({ kind }) => FAILING.has(kind)),
+    hasFailed: blockers.some(isFailing),
     needsPerson: blockers.some(({ kind }) => !ENDING_BY_THEMSELVES.has(kind)),
   };
+}
+
+export function isFailing({ kind }: Blockers[number]): boolean {
+  return FAILING.has(kind);
 }
 
 /** Returns the hub's verdict, or judges the run if the hub is older than 0.6.0. */

@@ -2,7 +2,8 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { covers, coversBundle, type Grant } from "../../common/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { limitMember } from "../../people/limit-member.ts";
-import { isVisibleRun, limitRun } from "../../people/limit-run.ts";
+import { isVisibleRun, limitRun, type RunLimits } from "../../people/limit-run.ts";
+import type { Standing } from "../../rollout/standing.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 /** Caches the limited copy of each member, so that the views cached for that copy stay valid. */
@@ -40,10 +41,23 @@ export function limitSnapshot(
       grants.some((grant) => covers(grant, { bundle, labels: null })),
     ),
     rollouts: snapshot.rollouts.filter(({ name }) => limits.isVisibleRollout(name)),
+    standings: (snapshot.standings ?? [])
+      .filter(({ rollout }) => limits.isVisibleRollout(rollout))
+      .map((standing) => limitStanding(standing, limits)),
     bundles: new Map([...snapshot.bundles].filter(([bundle]) => isVisibleBundle(bundle))),
     rolloutFiles:
       snapshot.rolloutFiles && new Map([...snapshot.rolloutFiles].filter(([name]) => limits.isVisibleRollout(name))),
   };
+}
+
+function limitStanding(standing: Standing, { grants, members }: RunLimits): Standing {
+  const { bundle, stable } = standing;
+  const isVisible = (site: string): boolean =>
+    grants.some((grant) => covers(grant, { bundle, labels: members.get(site)?.labels ?? null }));
+  const behind = new Map([...standing.behind].filter(([site]) => isVisible(site)));
+  if (stable?.pausedBy == null || !("failed" in stable.pausedBy)) return { ...standing, behind };
+  const failed = stable.pausedBy.failed.filter(({ site }) => isVisible(site));
+  return { ...standing, behind, stable: { ...stable, pausedBy: { ...stable.pausedBy, failed } } };
 }
 
 /**

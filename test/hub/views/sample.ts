@@ -5,6 +5,7 @@ import type { Blocker } from "../../../hub/rollout/blockers.ts";
 import type { Phase, Run } from "../../../hub/rollout/run.ts";
 import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
 import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
+import type { BehindReason, Standing } from "../../../hub/rollout/standing.ts";
 import { availableVerbs } from "../../../hub/rollout/verb-rules.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
@@ -127,6 +128,18 @@ export function inPhase(
   }
 }
 
+/** Version 1 is stable, and each of the given sites is behind for its reason. */
+export function standingOf(behind: Readonly<Record<string, BehindReason>>, bundle = "pos"): Standing {
+  return {
+    rollout: bundle,
+    bundle,
+    stable: { run: `${bundle}-1`, target: { ...targetOf(1), bundle }, isStopped: false, pausedBy: null },
+    candidate: null,
+    isStopped: false,
+    behind: new Map(Object.entries(behind).map(([site, reason]) => [site, { reason }])),
+  };
+}
+
 export function blockersOf({ pauses = [] }: Run): Blocker[] {
   return pauses.map((pause) => ({ ...pause, id: pause.kind }));
 }
@@ -135,5 +148,5 @@ export function seen(
   run: Run,
   status: RunStatus = { kind: "completed", healthy: 1, of: 1, behind: sampleOf("pending") },
 ): RunSnapshot {
-  return { run, status, ...availableVerbs(run, blockersOf(run)) };
+  return { run, status, blockers: blockersOf(run), ...availableVerbs(run, blockersOf(run)) };
 }

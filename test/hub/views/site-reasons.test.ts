@@ -13,7 +13,7 @@ function reason(member: FleetMember, runs: readonly Run[] = []): string | null |
   const shown = runs.map((run) => seen(run));
   const [site] = fleetView(snapshotOf({ members: [member], runs: shown })).sites;
   const [bundle] = site?.bundles ?? [];
-  return site && bundle && siteReasons(shown)(bundle, site, member);
+  return site && bundle && siteReasons({ runs: shown, rollbacks: [], now: NOW })(bundle, site, member);
 }
 
 const during = (outcome: SiteOutcome) => [runOf({ "s-1": [0, outcome] })];

@@ -1,0 +1,77 @@
+import type { BehindReason } from "../rollout/standing.ts";
+
+export interface BehindFacts {
+  site: string;
+  rollout: string;
+  candidate: string;
+  opensAt: string | null;
+}
+
+interface BehindText {
+  /** Returns the clause that follows "because". */
+  cause(facts: BehindFacts): string;
+  /** Only the reasons that last until a person acts have a next step. */
+  next?(facts: BehindFacts): string;
+}
+
+export function command(words: string): string {
+  return `\`skerry ${words} --reason TEXT\``;
+}
+
+const resume = ({ rollout }: BehindFacts): string => `To continue, run ${command(`rollout resume ${rollout}`)}.`;
+const newRun = ({ rollout }: BehindFacts): string =>
+  `The next run includes the site. Release a version, or run ${command(`rollout start ${rollout}`)}.`;
+
+/** Explains each reason why a site runs neither the stable version nor the candidate. */
+export const BEHIND_TEXT: Readonly<Record<BehindReason, BehindText>> = {
+  updating: { cause: () => "it has not finished its update" },
+  "rolling-back": { cause: () => "it has not finished its rollback" },
+  "no-rollback": { cause: () => "it cannot roll back from this reverted version", next: () => "Release a fix." },
+  candidate: { cause: ({ candidate }) => `it waits for the candidate ${candidate}` },
+  aborted: {
+    cause: ({ candidate }) => `it waits for the candidate ${candidate}, which is stopped`,
+    next: ({ rollout }) => `Release a fix, or give the candidate up with ${command(`rollout revert ${rollout}`)}.`,
+  },
+  "no-stable": {
+    cause: () => "that version is stopped, and no other version has completed for its labels",
+    next: () => "Release a fix.",
+  },
+  window: {
+    cause: ({ opensAt }) =>
+      `it waits for its window, which ${opensAt === null ? "never opens" : `opens at ${opensAt}`}`,
+  },
+  deferred: { cause: () => "its update has to wait" },
+  pace: { cause: () => "it waits for its turn" },
+  offline: { cause: () => "it is offline" },
+  held: {
+    cause: () => "its updates are held or suspended",
+    next: ({ site }) => `End the hold or the suspension that \`skerry site show ${site}\` names.`,
+  },
+  "not-ready": { cause: () => "it has not passed the dry run" },
+  paused: { cause: () => "the fleet is paused" },
+  restore: {
+    cause: () => "the hub was restored, and may have lost a revert",
+    next: () => `To continue, run ${command("fleet resume")}.`,
+  },
+  upgrade: { cause: () => "the hub was upgraded, and an upgrade moves no site by itself", next: resume },
+  failures: { cause: () => "failures at other sites have paused the catching up", next: resume },
+  stopped: { cause: () => "that version is stopped", next: () => "Release a fix." },
+  failed: {
+    cause: () => "the update has failed there",
+    next: ({ site }) => `Release a fix, or repair the site and run ${command(`site retry ${site}`)}.`,
+  },
+  pinned: {
+    cause: () => "a person has pinned it with `site revert`",
+    next: ({ site }) => `Release a fix, or end the pin with ${command(`site retry ${site}`)}.`,
+  },
+  skipped: { cause: () => "a person has skipped it", next: () => "The site gets the next version that you release." },
+  late: { cause: () => "it joined late, and the rollout file has `late: ignore`", next: newRun },
+  ahead: {
+    cause: () => "it is ahead, and a site never goes back to catch up",
+    next: ({ rollout }) => `Release a higher version in rollout ${rollout}.`,
+  },
+  ineligible: {
+    cause: () => "it cannot run that version",
+    next: () => "Correct the site record, or release a version that the site can run.",
+  },
+};

@@ -1,0 +1,133 @@
+import { shortenDigest } from "../../shared/documents/schema-types.ts";
+import { listFirst } from "../../shared/list-first.ts";
+import type { RolloutView } from "../common/contract/fleet.ts";
+import type { RolloutWarning, RolloutWarningCode, StandingView } from "../common/contract/standing.ts";
+import { versionKey } from "../fleet/commits.ts";
+import type { AnyRun } from "../rollout/archived-run.ts";
+import { isStopped } from "../rollout/run.ts";
+import { runNumber } from "../rollout/run-id.ts";
+import { joinSentences } from "../rollout/run-status.ts";
+import type { BehindReason, Standing } from "../rollout/standing.ts";
+import { command } from "./behind-reasons.ts";
+import { siteExplanation } from "./failure-reasons.ts";
+import type { Snapshot } from "./snapshot.ts";
+
+type Warning = (RolloutWarning & { code: RolloutWarningCode }) | null;
+
+/** A single superseded version is an ordinary fix, so the warning needs this many in a row. */
+const OUTRUN_VERSIONS = 2;
+
+export function standingView(standing: Standing, snapshot: Snapshot): StandingView {
+  return {
+    stable: versionView(standing.stable),
+    candidate: versionView(standing.candidate),
+    isStopped: standing.isStopped,
+    behind: standing.behind.size,
+    warnings: [pausedCatchUp, stoppedStable, stoppedBefore, outrun].flatMap((check) => check(standing, snapshot) ?? []),
+  };
+}
+
+function versionView(of: Standing["candidate"]): StandingView["candidate"] {
+  return of && { run: of.run, version: of.target.version, values: of.target.given };
+}
+
+export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warning {
+  const { rollout, bundle, stable } = standing;
+  if (stable?.pausedBy == null) return null;
+  const { version, digest } = stable.target;
+  const failed = "failed" in stable.pausedBy ? stable.pausedBy.failed.map(({ site }) => site) : [];
+  const cause = siteExplanation(
+    members.find(({ id }) => id === failed[0]),
+    bundle,
+    shortenDigest(digest),
+  );
+  return {
+    code: "catch-up-paused",
+    title: `Catching up to ${bundle} ${version} is paused in rollout ${rollout}`,
+    message: joinSentences([
+      `The stable version failed at ${listFirst(failed, 3) || "too many late sites"}`,
+      cause !== null && `${failed[0]} reports: ${cause}`,
+      waitingSites(standing, "failures"),
+    ]),
+    next: `Release a fix, or let the other sites catch up with ${command(`rollout resume ${rollout}`)}.`,
+  };
+}
+
+function stoppedStable(standing: Standing): Warning {
+  const { rollout, bundle, stable, candidate } = standing;
+  if (stable?.isStopped !== true) return null;
+  const isReplaced = candidate !== null && !standing.isStopped;
+  const lift = candidate === null ? `, or lift the stop with ${command(`rollout start ${rollout}`)}` : "";
+  return {
+    code: "stable-stopped",
+    title: `The stable version of rollout ${rollout} is stopped`,
+    message: joinSentences([
+      `${bundle} ${stable.target.version} was reverted or aborted`,
+      "Sites that run it keep it, and new sites get it, but no other site catches up to it",
+      waitingSites(standing, "stopped"),
+    ]),
+    next: isReplaced ? `Let the candidate ${candidate.target.version} complete.` : `Release a fix${lift}.`,
+  };
+}
+
+function waitingSites({ behind }: Standing, reason: BehindReason): string | null {
+  const sites = [...behind].flatMap(([site, each]) => (each.reason === reason ? site : []));
+  return sites.length === 0 ? null : `${listFirst(sites, 3)} ${sites.length === 1 ? "stays" : "stay"} behind`;
+}
+
+/** Such a run is not paused, because it begins by itself if the other rollout tries again. */
+function stoppedBefore(standing: Standing, { runs, standings = [] }: Snapshot): Warning {
+  const seen = standing.isStopped ? runs.find(({ run }) => run.id === standing.candidate?.run) : undefined;
+  if (seen?.status.kind !== "after") return null;
+  const [{ bundle, version }, other] = [seen.run.target, seen.status.rollout];
+  if (!standings.some((each) => each.rollout === other && each.isStopped)) return null;
+  return {
+    code: "after-stopped",
+    title: `Rollout ${standing.rollout} waits for a stopped version`,
+    message: `${bundle} ${version} must first complete in rollout ${other}, where it is stopped.`,
+    next: `Release a fix, or try the version again with ${command(`rollout start ${other}`)}.`,
+  };
+}
+
+function outrun({ rollout, candidate, isStopped: hasEnded }: Standing, { runs, archive }: Snapshot): Warning {
+  const newest = runs.find(({ run }) => run.id === candidate?.run)?.run;
+  if (newest === undefined || hasEnded || hasReachedLastWave(newest)) return null;
+  const earlier = [...archive, ...runs.map(({ run }) => run)]
+    .filter((run) => run.rollout === rollout && run !== newest)
+    .toSorted((a, b) => runNumber(a.id) - runNumber(b.id));
+  const last = earlier.findLastIndex(
+    (run) => hasReachedLastWave(run) || isStopped(run) || run.milestones?.failed !== undefined,
+  );
+  // A run that has not begun waited for a soak only if the rollout follows another one.
+  const soaksBefore = newest.spec.after?.some(({ soak }) => soak !== undefined) === true;
+  const superseded = earlier.slice(last + 1).filter(({ begunAt }) => begunAt !== undefined || soaksBefore);
+  const versions = new Set(superseded.map(({ target }) => versionKey(target)));
+  versions.delete(versionKey(newest.target));
+  if (versions.size < OUTRUN_VERSIONS) return null;
+  return {
+    code: "outrun",
+    title: `Releases come faster than the soak of rollout ${rollout}`,
+    message: `${versions.size} versions in a row were superseded before their last wave, so the sites of that wave got none of them.`,
+    next: `Let ${newest.target.version} complete before the next release, or shorten the soak in rollouts/${rollout}.yaml.`,
+  };
+}
+
+function hasReachedLastWave(run: AnyRun): boolean {
+  const { length } = "plan" in run ? run.plan.waves : run.waves;
+  return run.stage.kind === "completed" || (run.stage.kind === "rolling" && run.stage.wave === length - 1);
+}
+
+/**
+ * Pipelines take a rollout's last run for the run of its file. Returns a message if that is wrong,
+ * because the last run only brings site records while the file's version is stopped.
+ */
+export function whyNoRunOfFile(
+  { name, version }: Pick<RolloutView, "name" | "version">,
+  { runs, standings = [] }: Snapshot,
+): string | null {
+  const last = runs.findLast(({ run }) => run.rollout === name)?.run;
+  if (last?.keepsVersions !== true) return null;
+  const isFileStopped = standings.some((each) => each.rollout === name && each.isStopped);
+  if (!isFileStopped && version === last.target.version) return null;
+  return `${last.target.bundle} ${version} was stopped, and ${last.id} only brings new site records`;
+}
