@@ -54,7 +54,7 @@ function repeatsStopped(last: Run, target: Target, history: History): boolean {
  * the file cannot start a run.
  */
 export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts, fleet: Fleet): Run {
-  const passed = passedRuns(replaced, target, facts.history);
+  const passed = passedVersions(replaced, target, facts.history);
   const last = passed.length === 0 ? replaced : { ...replaced, passed: [...(replaced.passed ?? []), ...passed] };
   const { revert } = last;
   const isSameContent = target.digest === last.target.digest;
@@ -68,15 +68,15 @@ export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts
   return withRevert(last, { because, covers: "rollout", ...(isLocal && { isLocal }) }, facts, fleet);
 }
 
-/** Lists the last run of each version between the target and the last run that is not reverted yet. */
-function passedRuns(last: Run, target: Target, history: History): NonNullable<Run["passed"]> {
+/** Lists the versions between the target and the last run that are not reverted yet. */
+function passedVersions(last: Run, target: Target, history: History): NonNullable<Run["passed"]> {
   const { versions, reverted, completed } = history.rollouts.get(last.rollout) as RolloutHistory;
   const own = completed.has(versionKey(target)) ? versions.get(versionKey(target)) : undefined;
   return [...versions].flatMap(([version, { id, target: other }]) => {
     if (id === last.id || reverted.has(version)) return [];
     if (other.digest !== target.digest)
-      return compareVersions(other, target) > 0 && compareVersions(other, last.target) <= 0 ? [{ run: id }] : [];
-    return own !== undefined && runNumber(id) > runNumber(own.id) ? [{ run: id, isLocal: true }] : [];
+      return compareVersions(other, target) > 0 && compareVersions(other, last.target) <= 0 ? [{ target: other }] : [];
+    return own !== undefined && runNumber(id) > runNumber(own.id) ? [{ target: other, isLocal: true }] : [];
   });
 }
 

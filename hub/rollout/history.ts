@@ -88,7 +88,7 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>): History {
       const completion = { rollout, version, at: stage.at, selector: selectorOf(run) };
       completions.set(target.digest, [...(completions.get(target.digest) ?? []), completion]);
     }
-    for (const stop of stopsBy(run, runs)) {
+    for (const stop of stopsBy(run)) {
       const [stopped, { digest }] = [versionKey(stop.target), stop.target];
       const lifters = (lifting.get(stop.id) ?? []).map((each) => each.run);
       const liftedIn = new Set(lifters.map((each) => each.rollout));
@@ -128,7 +128,7 @@ function historyOfRollout(runs: readonly AnyRun[]): RolloutHistory {
     [newest, begunAt] = [run, run.begunAt ?? begunAt];
     versions.set(version, run);
     reverted.delete(version);
-    for (const { target: bad } of isWhollyReverted(run) ? stopsBy(run, runs) : []) {
+    for (const { target: bad } of isWhollyReverted(run) ? stopsBy(run) : []) {
       reverted.set(versionKey(bad), { run, target: bad });
       good = good.filter((each) => each.keepsVersions || !isSameVersion(each.target, bad));
     }
@@ -153,11 +153,10 @@ export function selectorOf(run: AnyRun): LabelSelector | undefined {
   return "spec" in run ? run.spec.sites : run.selector;
 }
 
-function stopsBy(run: AnyRun, runs: readonly AnyRun[]): Omit<Stop, "liftedIn">[] {
+function stopsBy(run: AnyRun): Omit<Stop, "liftedIn">[] {
   if (!stopsVersion(run)) return [];
-  const passed = (run.passed ?? []).map(({ run: id, isLocal = false }) => {
-    const { target } = runs.find((each) => each.id === id) as AnyRun;
-    return { id: `${stopId(run)} ${id}`, run, target, isLocal };
+  const passed = (run.passed ?? []).map(({ target, isLocal = false }) => {
+    return { id: `${stopId(run)} ${versionKey(target)}`, run, target, isLocal };
   });
   return [{ id: stopId(run), run, target: run.target, isLocal: run.revert?.isLocal === true }, ...passed];
 }

@@ -59,8 +59,8 @@ export interface Run {
    */
   passes?: readonly string[];
   revert?: Revert;
-  /** A file that stepped back from this run has also reverted the versions of these earlier runs. */
-  passed?: readonly { run: string; isLocal?: true }[];
+  /** A file that stepped back from this run has also reverted these earlier versions. */
+  passed?: readonly { target: Target; isLocal?: true }[];
   abort?: { who: string; reason: string; at: number };
   /**
    * In a return, this is the term in which a person's `revert` let the sites continue the return.

@@ -14,6 +14,38 @@ function assignsVersions(run: ObservedRun): boolean {
   return run.phase.kind === "rolling" || run.phase.kind === "completed" || sendsBack(run);
 }
 
+/**
+ * Returns the newest run of the rollout if `run` has its stable version, and sites catch up to it.
+ * That is the last completed run whose version no run has reverted at all sites since.
+ */
+function runAfterStable({ runs }: Facts, run: ObservedRun): ObservedRun | undefined {
+  const own = [...runs.values()].filter(({ rollout }) => rollout === run.rollout);
+  const stable = own.findLast(({ stage, revert, target }, index) => {
+    const reverts = own.slice(index).filter((later) => later.revert?.covers === "rollout");
+    const reverted = reverts.flatMap((later) => [later, ...(later.passed ?? [])]);
+    const isReverted = reverted.some(
+      (each) => each.target.digest === target.digest && each.target.values === target.values,
+    );
+    return stage.kind === "completed" && revert === undefined && !isReverted;
+  });
+  return stable?.id === run.id && run.superseded !== undefined ? own.at(-1) : undefined;
+}
+
+/** A site that runs something catches up only after the candidate was reverted. */
+function catchesUp(checker: Facts, run: ObservedRun, site: string): boolean {
+  const newest = runAfterStable(checker, run);
+  const item = checker.heard.get(site)?.report?.body.items.find(({ bundle }) => bundle === run.target.bundle);
+  return newest !== undefined && (item === undefined || sendsBack(newest));
+}
+
+/** Sites catch up under the rules of today's file, and do not prepare while the candidate does. */
+function withPresentRules(checker: Facts, run: ObservedRun): ObservedRun {
+  const newest = runAfterStable(checker, run);
+  if (newest === undefined) return run;
+  const { lane: _lane, prepare, ...spec } = newest.spec;
+  return { ...run, spec: hasStarted(newest) && !sendsBack(newest) ? spec : { ...spec, prepare } };
+}
+
 const SETTLED: ReadonlySet<string> = new Set(["committed", "reverted"]);
 
 /** The site runs this already. So a site gets back what it ran before a stopped run. */
@@ -53,7 +85,7 @@ export function checkAssigned(
     .map(({ target }) => target)
     .find((target) => target.digest === digest && target.values === values);
   const what = known?.version ?? digest.slice(0, 8);
-  if (!assignsVersions(run))
+  if (!assignsVersions(run) && !catchesUp(checker, run, site))
     checker.fail("stopped", `${site} is assigned ${what} by ${id}, which is ${run.phase.kind}`, about);
   const isBack = sendsBack(run);
   const isTarget = !isBack && digest === run.target.digest && values === run.target.values;
@@ -70,9 +102,14 @@ export function checkAssigned(
   if (!(isBack && runsIt && isWithdrawn)) checkTakenOver(checker, site, was, run);
   if (checker.heard.get(site)?.report?.body.held !== undefined)
     checker.fail("held", `${site} is assigned ${what} by ${id} while it is held`, about);
-  if (isTarget) checkReady(checker, run, site);
-  if (isTarget) checkWindow(checker, run, site, at);
-  checkPace(checker, run, site, at);
+  const ruled = withPresentRules(checker, run);
+  const isFirstInstall = item === undefined && run.stage.kind === "completed";
+  const isStopped = [...checker.runs.values()].some(
+    (each) => (each.revert ?? each.abort) && each.target.digest === digest,
+  );
+  if (isTarget && !(isFirstInstall && isStopped)) checkReady(checker, ruled, site);
+  if (isTarget && !isFirstInstall) checkWindow(checker, ruled, site, at);
+  checkPace(checker, ruled, site, at);
 }
 
 /**
@@ -84,7 +121,7 @@ export function checkWithdrawn(checker: Facts): void {
     if (checker.barred.has(site)) continue;
     for (const [bundle, { run: id, digest, introduced, ended }] of Object.entries(assigned)) {
       const run = checker.runs.get(id);
-      if (run === undefined || assignsVersions(run)) continue;
+      if (run === undefined || assignsVersions(run) || catchesUp(checker, run, site)) continue;
       const report = checker.heard.get(site)?.report?.body;
       const item = report?.items.find((reported) => reported.bundle === bundle);
       // An empty machine gets what its site had committed, whatever has become of the run.

@@ -31,6 +31,8 @@ export function compareWithFullStep(
         if (!isDeepStrictEqual(a, b)) differs(`${part} of ${run.id}: ${shortened(a, b)}`, run.id);
       }
     }
+    if (!isDeepStrictEqual(whole.behind, taken.behind))
+      differs(`sites that are behind with ${input.bundle}`, input.runs.at(-1)?.id ?? "");
     const [all, changed] = [itemsAfter(whole, input), itemsAfter(taken, input)];
     if (!isDeepStrictEqual(all, changed))
       differs(`versions of ${input.bundle}: ${shortened(all, changed)}`, input.runs.at(-1)?.id ?? "");

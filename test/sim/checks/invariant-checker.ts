@@ -238,6 +238,7 @@ export class InvariantChecker implements Facts {
   private stepped(before: ObservedRun | undefined, run: ObservedRun): void {
     // A rollback has the pace of its run, and does not wait for the sites that have just gone forward.
     if (run.revert !== undefined && before?.revert === undefined) this.starts.delete(run.id);
+    if (before === undefined) this.asks.runPlanned(run);
     const { phase } = run;
     if (hasStarted(run) && !this.begun.has(run.id)) this.begun.set(run.id, this.now());
     checkStart(this, before, run, "since" in phase ? phase.since : this.now());

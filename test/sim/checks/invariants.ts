@@ -5,7 +5,7 @@ export const INVARIANTS = {
   gate: "a wave opens only if the gate before it has passed",
   concurrent: "no more sites are updating than the pace allows",
   perMinute: "no more sites begin in a minute than the pace allows",
-  stopped: "a run that is paused, aborted or superseded starts nothing",
+  stopped: "a run that is paused, aborted or superseded starts nothing, except to let a site catch up",
   restored: "a restored hub starts nothing before a person resumes a run",
   returned: "a hub that starts assigns nothing before its sites are connected again, or a minute has passed",
   ordered: "each run is started by a commit or a person, and each of these starts one run",
@@ -16,7 +16,8 @@ export const INVARIANTS = {
     "two rollouts never update a site for the same bundle at once, and an older one takes no site from a newer one",
   ready: "a site gets a version only if it is ready, and the first wave waits for enough such sites",
   held: "a held site starts and gets nothing new, and no hold lasts too long",
-  window: "only an emergency or a return starts outside the window of a site",
+  window:
+    "only an emergency, a return or the first installation of a stable version starts outside the window of a site",
   evidence: "a site counts as healthy only by its own report about this version, values and record",
   proof: "the hub shows a site as healthy, and itself as well, only with fresh proof",
   told: "an accepted request of a person is stored",

@@ -48,6 +48,13 @@ export class OperatorRequests {
     };
   }
 
+  /** An edit of another line keeps the sites that people have skipped in the run before. */
+  runPlanned({ id, rollout, target, reason, sites }: ObservedRun): void {
+    const last = [...this.checker.runs.values()].findLast((other) => other.rollout === rollout && other.id !== id);
+    if (reason !== undefined || last?.target.digest !== target.digest || last.target.values !== target.values) return;
+    for (const site of sites.keys()) if (this.skipped.has(`${last.id} ${site}`)) this.skipped.add(`${id} ${site}`);
+  }
+
   /** A request to a hub that was killed gets no answer. */
   hubStarted(): void {
     this.promoting.clear();

@@ -28,7 +28,7 @@ export function checkPace(checker: Facts, run: ObservedRun, site: string, now: n
 function isOnItsWay(checker: Facts, run: ObservedRun, given: ObservedAssignment, now: number): boolean {
   const { site, at, ackedAt, ended } = given;
   // Sites that cannot go back keep their old assignment.
-  const isRollback = run.phase.kind !== "rolling" && run.phase.kind !== "completed";
+  const isRollback = run.revert !== undefined;
   if (isRollback && checker.assignments.get(site)?.assigned[given.bundle]?.kind !== "return") return false;
   if (ended || checker.barred.has(site) || checker.asks.skipped.has(`${run.id} ${site}`)) return false;
   if (!isCurrent(checker, given)) return false;

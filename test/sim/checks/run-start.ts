@@ -1,3 +1,4 @@
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
 
@@ -41,7 +42,12 @@ export function checkNotRestarted(checker: Facts, run: ObservedRun, asBefore: (r
 function checkApart(checker: Facts, run: ObservedRun): void {
   for (const other of checker.runs.values()) {
     if (other.rollout === run.rollout || other.target.bundle !== run.target.bundle || !hasStarted(other)) continue;
-    const site = [...run.sites.keys()].find((id) => other.sites.has(id));
+    // A rollout has no claim to a site that it no longer selects.
+    const mayHaveLeft = (id: string) =>
+      checker.laterLabels
+        .get(id)
+        ?.some((labels) => [run, other].some(({ spec }) => !matchesLabels(spec.sites, labels)));
+    const site = [...run.sites.keys()].find((id) => other.sites.has(id) && !mayHaveLeft(id));
     if (site !== undefined)
       checker.fail("apart", `${run.id} starts while ${other.id} updates ${site}`, [run.id, other.id, site]);
   }
