@@ -48,7 +48,7 @@ export function startRun(
   const back = isBack && stops.length === 0 && (hasCompleted(order, history) || provenFrom === 0);
   const had = continued === undefined ? sitesWith(order, facts, fleet) : continued.plan.had;
   const repeats = continued === undefined ? repeatedFor(order, history, had, members) : continued.repeats;
-  const ran = back ? jobsOfDowngrades(plan, fleet, target) : [];
+  const ran = back ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];
   const lifts = liftsStops ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id) : [];
   const pauses = last === undefined || order.reason !== undefined ? [] : inheritedPauses(last, target);
   return {

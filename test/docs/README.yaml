@@ -6,6 +6,7 @@ pages:
   site: Who a site is, and what it may run.
   bundle: What a version of a bundle consists of.
   rollout: Which sites get a version, and in which order.
+  rollout-rules: What the hub gives each site, and what it guarantees.
   agent: The configuration of an agent.
   hub: The configuration of a hub.
   commands: Every command of `skerry`, with examples.

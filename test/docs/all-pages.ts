@@ -34,6 +34,7 @@ function indexPage(): string {
   const titles = PAGES.map((page) => ({ name: page.name, of: textsOf(page).title }));
   const pageRows = [
     ...titles,
+    { name: "rollout-rules", of: "The rules of rollouts" },
     { name: "errors", of: errorTextsOf().title },
     { name: "commands", of: COMMANDS_TITLE },
     { name: "api", of: apiTextsOf().title },

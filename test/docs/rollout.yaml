@@ -61,7 +61,7 @@ keys:
   offlineAtMost: The run pauses if more than this share of all its sites is silent.
   late: >-
     Sites that join during a run go to the next wave that has not started (`next`), to the last wave (`last`), or
-    take no part (`ignore`).
+    take no part and do not catch up (`ignore`).
   windows[].cron: When a maintenance window opens, as in crontab(5). Sites start the version only in a window.
   windows[].for: How long the window stays open. Sites that have started may finish later.
   windows[].zone: "The time zone of `cron`. `site`: the label `zone` of each site, as in `Europe.Berlin`."

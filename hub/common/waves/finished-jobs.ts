@@ -22,7 +22,7 @@ export function jobsOfDowngrades(
   { waves }: Plan,
   fleet: readonly PlanSite[],
   target: Target,
-  published: readonly Pick<Target, "digest" | "version" | "pair">[] = [],
+  published: readonly Pick<Target, "digest" | "version" | "pair">[],
 ): FinishedJob[] {
   const planned = new Set(waves.flatMap(({ sites }) => sites));
   const byDigest = new Map(published.map((version) => [shortenDigest(version.digest), version]));

@@ -179,6 +179,7 @@ export function memoryStore({
           state.runs.set(run.id, { run: { ...run, plan }, sites: rows });
         }
         for (const run of batch.archive ?? []) state.archive.set(run.id, run);
+        for (const id of batch.unarchived ?? []) state.archive.delete(id);
         for (const assignment of batch.assignments ?? []) state.assignments.set(assignment.site, assignment);
         if (batch.alerts !== undefined) state.alerts = batch.alerts;
         for (const status of batch.statuses ?? []) state.statuses.set(status.rollout, status);
