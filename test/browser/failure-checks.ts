@@ -1,6 +1,7 @@
 import { strict as assert } from "node:assert";
 import type { Page } from "playwright-core";
 import type { RunChanges } from "../../hub/common/contract/rollout.ts";
+import type { SiteDetails } from "../../hub/common/contract/site.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { axeViolations } from "./axe.ts";
@@ -59,11 +60,14 @@ export const FAILURE_CHECKS: readonly Check[] = [
       await changes.getByText("registry.example.com/shop/till 1.1.0 1.2.0").waitFor();
       await changes.getByText("shop/old-rates").waitFor();
       await page.getByText("1.2.0 (failed): 4 sites").waitFor();
-      await page.getByText("1 of 26 sites is unhealthy, and 3 are silent.").waitFor();
+      await page.getByText("1 of 26 sites is unhealthy, 2 are offline, and the state of 1 is unknown.").waitFor();
       await page.getByText("Both have rolled back to 1.1.0 and are healthy.").waitFor();
       await changes.getByText('till:1.2.0@sha256:bbbbbbbbbbbb"').waitFor();
       const logs = await page.getByRole("link", { name: "Logs of s-0005" }).getAttribute("href");
       assert.equal(logs, "/sites/s-0005#bundle-pos");
+      await page.locator(".because").getByText(CRASH).waitFor();
+      await counts(page.getByText(CRASH), 1);
+      await page.getByText('Release a fix, or choose "Revert".').waitFor();
       await lookAt(stage, page, "failed-rollout");
       await page.getByRole("button", { name: "Revert" }).click();
       await page.getByRole("dialog").getByText("old programs run on migrated data").waitFor();
@@ -112,7 +116,47 @@ export const FAILURE_CHECKS: readonly Check[] = [
       const titles = await page
         .locator("#site-s-0006 td")
         .evaluateAll((cells) => cells.map((cell) => getComputedStyle(cell, "::before").content));
-      assert.deepEqual(titles, ['"State"', '"Versions"', '"Last message"', '"Why"']);
+      assert.deepEqual(titles, ['"State"', '"Versions"', '"Connection"', '"Why"']);
+    },
+  },
+  {
+    what: "the fleet tells a failure once, with the site's own cause in the first box",
+    run: async (stage) => {
+      stage.hub.show(paused(Date.now()));
+      const page = await stage.open();
+      await page.locator(".need").first().getByText(CRASH).waitFor();
+      await counts(page.getByText(CRASH), 1);
+      await counts(page.getByText("Paused because"), 1);
+      await page.getByRole("button", { name: "2 rolled back" }).click();
+      await counts(page.locator(".site-table").getByText(CRASH), 2);
+    },
+  },
+  {
+    what: "a site's page says how to get logs that its version forbids, and where its rollback ended",
+    run: async (stage) => {
+      stage.hub.show(paused(Date.now()));
+      const page = await stage.open();
+      await page.route("**/api/v1/sites/s-0005", async (route) => {
+        const details = (await (await route.fetch()).json()) as SiteDetails;
+        const bundles = details.bundles.map((bundle) => ({ ...bundle, withoutLogs: [short(2)] }));
+        await route.fulfill({ json: { ...details, bundles } });
+      });
+      await page.getByRole("link", { name: "Logs of s-0005" }).click();
+      await page.getByText(/run skerry-agent status at the site.*add logs: .* to bundle\.yaml/).waitFor();
+      await page.locator(".events li", { hasText: /rolled back\s*to pos 1\.1\.0/ }).waitFor();
+      await page.unrouteAll({ behavior: "wait" });
+    },
+  },
+  {
+    what: "on a phone, the search and its results are on the first screen",
+    run: async (stage) => {
+      stage.hub.show(paused(Date.now()));
+      const page = await stage.open({ viewport: PHONE });
+      await page.getByRole("searchbox").fill("s-0019");
+      await counts(page.locator(".site-table tbody tr"), 1);
+      const bottom = await page.locator("#site-s-0019").evaluate((row) => row.getBoundingClientRect().bottom + scrollY);
+      await stage.shot(page, "search-390", false);
+      assert.ok(bottom <= PHONE.height, `the result ends at ${bottom}`);
     },
   },
   {
@@ -147,7 +191,7 @@ function withSuspension(scene: Snapshot, until: string): Snapshot {
 }
 
 /** Ends at the width of a phone, in the dark. */
-async function lookAt(stage: Stage, page: Page, name: string, isWholeOnPhone = false): Promise<void> {
+export async function lookAt(stage: Stage, page: Page, name: string, isWholeOnPhone = false): Promise<void> {
   for (const [viewport, colorScheme] of [
     [DESKTOP, "light"],
     [PHONE, "dark"],

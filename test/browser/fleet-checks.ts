@@ -25,7 +25,7 @@ export const FLEET_CHECKS: readonly Check[] = [
       await counts(page.locator(".site-table tbody tr"), SHOPS.length);
       assert.match(
         await page.locator("#site-s-0005").innerText(),
-        /rolled back\s+pos 1\.1\.0\s[^→]*failed with 1\.2\.0: CrashLoopBackOff.* Logs$/,
+        /rolled back\s+pos 1\.1\.0\s[^→]*failed with 1\.2\.0 \(see above\) Logs$/,
       );
       assert.match(await page.locator(".track-gate").first().innerText(), /The gate needs \d+% healthy/);
     },
@@ -53,7 +53,8 @@ export const FLEET_CHECKS: readonly Check[] = [
       stage.hub.show(calm(Date.now()));
       const page = await stage.open();
       await page.getByText("Nothing. 1 site offline").waitFor();
-      assert.match(await page.locator("#site-s-0019").innerText(), /offline[\s\S]*2 h ago/);
+      assert.match(await page.locator("#site-s-0019").innerText(), /offline since \d+ \w+, \d\d:\d\d/);
+      assert.match(await page.locator("#site-s-0001").innerText(), /\sonline\s*$/);
     },
   },
   {

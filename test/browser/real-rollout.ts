@@ -47,6 +47,7 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await page.getByText(/^Released by .+ with commit \w{10}\..* Signed with the key/).waitFor(STEP);
     await act(page, "Pause", "the tills are busy");
     await page.getByText("Paused by ada: the tills are busy").waitFor(STEP);
+    await page.getByText("More actions").click();
     await page.getByRole("button", { name: "Keep paused" }).waitFor(STEP);
     await act(page, "Resume", "the shops are closed");
     await page.getByText("1 approval missing").waitFor(STEP);
@@ -65,6 +66,8 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await page.getByText("1.1.0 (failed): 0 sites").waitFor(STEP);
     const { history } = await page.evaluate(async () => (await fetch("/api/v1/bundles/pos")).json());
     assert.equal(Math.max(...history.versions[1].sites), 3);
+    await page.getByText("stable 1.0.0, candidate 1.1.0 (stopped)").waitFor(STEP);
+    await startOnlyRecords(page);
     await page.getByRole("link", { name: "Fleet", exact: true }).click();
     await page.getByRole("link", { name: "s-2", exact: true }).first().click();
     await page.getByRole("heading", { name: "s-2" }).waitFor(STEP);
@@ -76,6 +79,23 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
   } finally {
     await undo.all();
   }
+}
+
+/** A stopped version needs consent to start again, and site records can go out without it. */
+async function startOnlyRecords(page: Page): Promise<void> {
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Start again" }).click();
+  await dialog.getByLabel("Reason").fill("a new secret");
+  await dialog.getByRole("button", { name: "Start again" }).click();
+  await dialog.getByLabel("Lift the stop, and give 1.1.0").and(page.locator(":invalid:focus")).waitFor(STEP);
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await page.getByRole("button", { name: "Roll out site records only" }).click();
+  await dialog.getByLabel("Reason").fill("a new secret");
+  await dialog.getByRole("button", { name: "Start" }).click();
+  await dialog.waitFor({ state: "hidden", ...STEP });
+  await page.getByRole("link", { name: "pos", exact: true }).click();
+  await page.getByRole("heading", { name: "pos new site records" }).waitFor(STEP);
+  await page.getByText("candidate 1.1.0 (stopped)").waitFor(STEP);
 }
 
 /** Signs the person before out. The page is the same afterwards. */

@@ -60,15 +60,12 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       };
       const page = await stage.open({}, RUN);
       const verbs = page.locator(".rollout > .verbs").getByRole("button");
-      assert.deepEqual(await verbs.allInnerTexts(), [
-        "Revert",
-        "Abort",
-        "Retry failed",
-        "Skip a site",
-        "Promote",
-        "Resume",
-        "Keep paused",
-      ]);
+      assert.deepEqual(await verbs.allInnerTexts(), ["Revert", "Retry failed"]);
+      await page.getByText("More actions").click();
+      const more = page.locator(".more-actions").getByRole("button");
+      await counts(more, 5);
+      assert.deepEqual(await more.allInnerTexts(), ["Keep paused", "Resume", "Promote", "Skip a site", "Abort"]);
+      await stage.shot(page, "more-actions", false);
       const dialog = page.getByRole("dialog");
       for (const [verb, effect] of [
         ["Promote", "Wave rest with 18 sites opens now"],
@@ -88,7 +85,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       await stage.shot(page, "revert-light", false);
       await dialog.getByRole("button", { name: "Cancel" }).click();
       stage.hub.show(rolling(Date.now()));
-      await page.getByRole("button", { name: "Pause" }).click();
+      await page.getByRole("button", { name: "Pause", exact: true }).click();
       await dialog.getByLabel("Your name").fill("Ann");
       await dialog.getByLabel("Reason").fill("the tills are busy");
       await dialog.getByLabel("Token", { exact: true }).fill("wrong");
@@ -114,6 +111,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       const paused = { at: Date.now() - 60_000, by: [{ who: "ada", reason: "a bad certificate" }] };
       stage.hub.show({ ...rolling(Date.now()), paused });
       await page.getByText("by ada: a bad certificate").waitFor();
+      await page.getByRole("region", { name: "Needs attention" }).getByText('choose "Resume all"').waitFor();
       await page.getByRole("button", { name: "Resume all" }).click();
       await dialog.getByText("All runs that this pause stopped continue").waitFor();
       stage.hub.show({ paused: undefined } as object);

@@ -6,6 +6,7 @@ import { strict as assert } from "node:assert";
 import { formatError } from "../../shared/errors.ts";
 import { type Counts, closeWith } from "../support/run-vitest.ts";
 import { ACCESS_CHECKS } from "./access-checks.ts";
+import { BEHIND_CHECKS } from "./behind-checks.ts";
 import type { Check } from "./check.ts";
 import { startChromium } from "./chromium.ts";
 import { EVERY_PAGE_CHECKS } from "./every-page.ts";
@@ -26,6 +27,7 @@ import { Stage } from "./stage.ts";
 const CHECKS: readonly Check[] = [
   // Before machines wait to join, which makes the page of the fleet longer.
   ...FAILURE_CHECKS,
+  ...BEHIND_CHECKS,
   ...FLEET_CHECKS,
   ...ROLLOUT_CHECKS,
   ...OBJECTS_CHECKS,

@@ -134,7 +134,7 @@ export function runFor(outcomes: Readonly<Record<string, SiteOutcome>>, phase: R
 function scene(doing: Readonly<Record<string, Doing>>, runs: readonly RunSnapshot[], now: number): Snapshot {
   const members = SHOPS.map((shop) => memberFor(shop, doing[shop.id], now));
   const read = { rollouts: ROLLOUTS, bundles: new Map(), archive: [], rolloutFiles: null, mainCommits: [] };
-  return { fleet: "shops", now, root: ROOT, members, runs: [older(now), ...runs], ...read };
+  return { fleet: "shops", now, root: ROOT, members, runs: [older(now), ...runs], standings: [], ...read };
 }
 
 function older(now: number): RunSnapshot {

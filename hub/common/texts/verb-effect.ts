@@ -3,6 +3,7 @@ import { type FleetVerb, isVerbAllowed, type Verb } from "../../../shared/run-ve
 import type { FleetView, ReturnView, RunView } from "../contract/fleet.ts";
 import { nextWave } from "./gate-text.ts";
 import { formatCount } from "./labels.ts";
+import { blockersOf } from "./verdict.ts";
 
 /** This message is shown if the hub has already received the same request. */
 export const REPEATED_REQUEST =
@@ -46,6 +47,11 @@ export function migrationWarning(sites: number): string {
   return `${formatCount(sites, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`;
 }
 
+/** If the run has no pause that `resume` could end, `resume` is for the sites that are behind. */
+export function resumesLateSites(run: RunView): boolean {
+  return run.phase !== "paused" || blockersOf(run).every(({ kind }) => kind === "stopped");
+}
+
 /** Says what a verb will do, and to how many sites. For `revert`, only the hub has the numbers. */
 export function verbEffect(run: RunView, verb: Verb): string {
   const countOf = (outcomes: readonly SiteOutcome[], waves = run.waves) =>
@@ -61,6 +67,8 @@ export function verbEffect(run: RunView, verb: Verb): string {
     case "pause":
       return `${without} without this version will not get it until a person resumes the run.`;
     case "resume":
+      if (resumesLateSites(run))
+        return "The sites that are behind and wait for a person go on. The run stays as it is.";
       return `The run continues: ${without} can get this version. It pauses again if the failures are still there.`;
     case "approve":
       return next === undefined
@@ -75,10 +83,10 @@ export function verbEffect(run: RunView, verb: Verb): string {
     case "retry":
       return `${formatCount(countOf(FAILED), "failed site")} will get this version again. Sites that were not ready repeat the dry run.`;
     case "revert":
-      return "The sites of this run go back to the version that they had before.";
+      return `The sites of this run go back to the ${run.recordsOnly ? "site record" : "version"} that they had before.`;
     case "abort":
       return `The run ends. ${without} will not get this version, and the others keep it until a new commit changes it.`;
     case "start":
-      return `A new run assigns this version to ${formatCount(all, "site")}, with their current site records.`;
+      return `A new run assigns the version in the rollout file to ${formatCount(all, "site")}, with their current site records.`;
   }
 }

@@ -1,7 +1,7 @@
 import { useMemo } from "preact/hooks";
 import type { EventKind } from "../../../shared/messages/event.ts";
 import type { EventList as Events, EventView } from "../../common/contract/fleet.ts";
-import { EVENT_STYLE, EventList } from "../parts/event-list.tsx";
+import { EVENT_STYLE, EventList, kindText } from "../parts/event-list.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
@@ -116,7 +116,7 @@ function KindChip({ name, count, kind }: { name: EventKind; count: number; kind:
       onClick={() => setQuery({ before: null, kind: kind === name ? null : name })}
     >
       <Icon name={icon} />
-      <b>{count}</b> {name}
+      <b>{count}</b> {kindText(name)}
     </button>
   );
 }

@@ -1,35 +1,51 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import { attentionItems } from "../../common/texts/attention.ts";
-import { formatCount } from "../../common/texts/labels.ts";
+import { type AttentionItem, attentionItems } from "../../common/texts/attention.ts";
+import { formatCount, hasFailed } from "../../common/texts/labels.ts";
+import { sitesHref } from "../../common/texts/links.ts";
 import { fleetHealth } from "../../common/texts/site-health.ts";
-import { AttentionRow } from "../parts/attention-row.tsx";
+import { AttentionRows } from "../parts/attention-row.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
 import { HealthLine } from "../parts/summary.tsx";
 import { joiningMachines } from "../state/joining.ts";
-import { Sites } from "./sites.tsx";
+import { currentFilter } from "./filter.ts";
+import { SearchField, Sites } from "./sites.tsx";
 import { StateBar } from "./state-bar.tsx";
 import { WaitingList } from "./waiting-list.tsx";
 
 /** The page shows what needs attention first, then the rollouts, and then the sites. */
 export function FleetPage({ fleet }: { fleet: FleetView }) {
+  const items = attentionItems(fleet, joiningMachines.value);
+  const toldRuns = fleet.runs.filter(({ id }) => items.some(({ key }) => key === id));
+  const toldCauses = toldRuns.filter(hasFailed).flatMap(({ reasons }) => reasons[0]?.words ?? []);
+  const behind = fleet.sites.filter((site) => site.behind?.length).length;
   return (
     <>
       <PageTitle title={fleet.fleet}>
         <StateBar sites={fleet.sites} find="" />
+        {behind > 0 && <a href={sitesHref({ is: "behind" })}>{formatCount(behind, "site")} behind</a>}
       </PageTitle>
       {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} />}
-      <AttentionList fleet={fleet} />
-      <RunList fleet={fleet} />
+      {fleet.sites.length > 0 && <PhoneSearch />}
+      <AttentionList fleet={fleet} items={items} />
+      <RunList fleet={fleet} told={toldRuns} />
       <WaitingList />
-      <Sites fleet={fleet} />
+      <Sites fleet={fleet} told={toldCauses} />
     </>
   );
 }
 
-function AttentionList({ fleet }: { fleet: FleetView }) {
-  const items = attentionItems(fleet, joiningMachines.value);
+function PhoneSearch() {
+  return (
+    <label class={currentFilter().text === "" ? "phone-search" : "phone-search is-searching"}>
+      Search sites
+      <SearchField />
+    </label>
+  );
+}
+
+function AttentionList({ fleet, items }: { fleet: FleetView; items: readonly AttentionItem[] }) {
   const offline = fleet.sites.filter(({ condition }) => condition === "offline").length;
   const remark = offline === 0 ? "" : ` ${formatCount(offline, "site")} offline, which does not block rollouts.`;
   return (
@@ -47,11 +63,7 @@ function AttentionList({ fleet }: { fleet: FleetView }) {
           Nothing.{remark}
         </p>
       ) : (
-        <ul>
-          {items.map(({ key, ...item }) => (
-            <AttentionRow key={key} {...item} />
-          ))}
-        </ul>
+        <AttentionRows items={items} fleet={fleet} />
       )}
     </section>
   );

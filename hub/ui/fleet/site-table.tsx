@@ -1,19 +1,15 @@
 import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
-import {
-  CONDITION,
-  CONNECTION,
-  formatCount,
-  hasWantedFailed,
-  isStillFailed,
-  WARNING,
-} from "../../common/texts/labels.ts";
+import { CONDITION, formatCount, hasWantedFailed, isStillFailed, WARNING } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { shownCondition, warningsOf } from "../../common/texts/site-warnings.ts";
-import { TimeAgo } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { columnTitles } from "../parts/list-table.tsx";
+import { withoutTold } from "../parts/page-words.ts";
+import { SiteConnection } from "../parts/site-connection.tsx";
+import { WithCode } from "../parts/summary.tsx";
 import { hrefWith, queryValue } from "../state/router.ts";
+import { currentFilter } from "./filter.ts";
 
 const PAGE_ROWS = 30;
 const MAX_BUNDLES = 3;
@@ -32,15 +28,15 @@ const COLUMNS: readonly Column[] = [
   { title: "Site", sort: "site", keyOf: ({ id }) => id },
   { title: "State", sort: null, keyOf: rankOf },
   { title: "Versions", sort: "version", keyOf: versionsOf },
-  { title: "Last message", sort: "heard", keyOf: ({ lastHeard }) => lastHeard ?? "" },
+  { title: "Connection", sort: "heard", keyOf: ({ connection, offlineSince }) => offlineSince ?? connection },
 ];
 
 /**
  * Shows one row for each site, starting with the sites that need attention. The ARIA roles are
  * explicit, because a narrow screen shows the rows as cards, which browsers may not expose as a
- * table.
+ * table. `told` holds the causes of failures that the top of the page already quotes.
  */
-export function SiteTable({ sites }: { sites: readonly SiteView[] }) {
+export function SiteTable({ sites, told }: { sites: readonly SiteView[]; told: readonly string[] }) {
   const sort = queryValue("sort");
   const column = COLUMNS.find((candidate) => candidate.sort === sort) ?? COLUMNS[1];
   const sorted = column === undefined ? sites : sortedBy(sites, column);
@@ -68,7 +64,7 @@ export function SiteTable({ sites }: { sites: readonly SiteView[] }) {
         </thead>
         <tbody role="rowgroup">
           {sorted.slice(from, from + PAGE_ROWS).map((site) => (
-            <Row key={site.id} site={site} />
+            <Row key={site.id} site={site} told={told} />
           ))}
         </tbody>
       </table>
@@ -86,12 +82,17 @@ export function SiteTable({ sites }: { sites: readonly SiteView[] }) {
   );
 }
 
-function Row({ site }: { site: SiteView }) {
-  const { id, connection, lastHeard, bundles } = site;
+function Row({ site, told }: { site: SiteView; told: readonly string[] }) {
+  const { id, bundles } = site;
   const { tone, icon, text } = CONDITION[shownCondition(site)];
-  const remarks = warningsOf(site).filter((warning) => warning === "held" || warning === "suspended");
+  const remarks = warningsOf(site).filter(
+    (warning) => warning === "held" || warning === "suspended" || warning === "behind",
+  );
   const failed = bundles.find((bundle) => bundle.failed !== null && isStillFailed(bundle));
-  const [reason, ...others] = reasonsOf(site);
+  const reasons = reasonsOf(site);
+  // A list that is filtered by a warning explains that warning. Other columns say "offline" already.
+  const topic = currentFilter().state ?? (site.condition === "offline" ? "behind" : undefined);
+  const reason = reasons.find(({ warning }) => warning === topic) ?? reasons[0];
   return (
     <tr role="row" id={`site-${id}`}>
       <th scope="row" role="rowheader">
@@ -115,10 +116,12 @@ function Row({ site }: { site: SiteView }) {
           <span class="detail">{site.reportAgeSeconds === null ? "no report yet" : "none"}</span>
         )}
       </td>
-      <td role="cell">{lastHeard === null ? CONNECTION[connection] : <TimeAgo at={lastHeard} />}</td>
+      <td role="cell">
+        <SiteConnection site={site} />
+      </td>
       <td role="cell" class="reason">
-        {reason?.text}
-        {others.length > 0 && <span class="detail"> and {others.length} more</span>}
+        {reason && <WithCode text={withoutTold(reason.text, told)} />}
+        {reasons.length > 1 && <span class="detail"> and {reasons.length - 1} more</span>}
         {failed !== undefined && (
           <>
             {" "}

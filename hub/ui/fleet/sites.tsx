@@ -20,8 +20,19 @@ const keys = computed(() => labelKeys(allSites.value).filter((key) => key !== "l
 const grouping = computed(() => defaultGrouping(allSites.value, keys.value));
 const hasMap = computed(() => allSites.value.some((site) => positionOf(site) !== null));
 
+export function SearchField() {
+  return (
+    <input
+      type="search"
+      value={currentFilter().text}
+      placeholder="s-0017 region=north pos@1.4.0"
+      onInput={({ currentTarget: { value } }) => setFilter({ find: value === "" ? null : value }, "replace")}
+    />
+  );
+}
+
 /** Shows an overview by group or on a map, followed by the list of sites. */
-export function Sites({ fleet }: { fleet: FleetView }) {
+export function Sites({ fleet, told }: { fleet: FleetView; told: readonly string[] }) {
   if (fleet.sites.length === 0) {
     return (
       <p class="empty-state">
@@ -63,14 +74,9 @@ export function Sites({ fleet }: { fleet: FleetView }) {
             );
           })}
         </div>
-        <label>
+        <label class="wide-search">
           Find
-          <input
-            type="search"
-            value={text}
-            placeholder="s-0017 region=north pos@1.4.0"
-            onInput={({ currentTarget: { value } }) => setFilter({ find: value === "" ? null : value }, "replace")}
-          />
+          <SearchField />
         </label>
         {hasMap.value && (
           <label>
@@ -104,7 +110,7 @@ export function Sites({ fleet }: { fleet: FleetView }) {
         <div class={isMap ? "with-map" : undefined}>
           {isMap ? <SiteMap sites={shown} /> : <SiteGroups sites={shown} label={label} />}
           <div>
-            <SiteTable sites={shown} />
+            <SiteTable sites={shown} told={isFiltered ? [] : told} />
           </div>
         </div>
       )}

@@ -1,17 +1,41 @@
+import type { FleetView } from "../../common/contract/fleet.ts";
 import type { AttentionItem } from "../../common/texts/attention.ts";
 import { TimeAgo } from "./clock.tsx";
+import { resumeButtonName } from "./fleet-pause.tsx";
 import { Icon } from "./icon.tsx";
+import { withButtonNames } from "./page-words.ts";
 import { WithCode } from "./summary.tsx";
 
+export function AttentionRows({ items, fleet }: { items: readonly AttentionItem[]; fleet: FleetView }) {
+  const buttons = resumeButtonName(fleet);
+  return (
+    <ul class="need-list">
+      {items.map(({ key, reason, next, ...item }) => (
+        <AttentionRow
+          key={key}
+          {...item}
+          reason={withButtonNames(reason, buttons)}
+          next={next && withButtonNames(next, buttons)}
+        />
+      ))}
+    </ul>
+  );
+}
+
 /** Shows what is wrong, since when, and why. The link leads to the page where a person can act. */
-export function AttentionRow({ sign, title, reason, next, since, href }: Omit<AttentionItem, "key">) {
+function AttentionRow({ sign, title, reason, next, since, href }: Omit<AttentionItem, "key">) {
   return (
     <li class={`need tone-${sign.tone}`}>
       <Icon name={sign.icon} />
       <a href={href}>{title}</a>
       <span class="need-since">{since !== null && <TimeAgo at={since} />}</span>
       <span class="why">
-        <WithCode text={next === undefined ? reason : `${reason} ${next}`} />
+        <WithCode text={reason} />
+        {next !== undefined && (
+          <span class="need-next">
+            <WithCode text={next} />
+          </span>
+        )}
       </span>
     </li>
   );

@@ -15,6 +15,17 @@ export function setHubTime(text: string): void {
   now.value = Date.now() + offset;
 }
 
+const MINUTE = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
+
+/** Shows a text such as `28 Dec, 02:07` in the browser's time zone, and the exact time on hover. */
+export function Time({ at }: { at: string }) {
+  return (
+    <time dateTime={at} title={at}>
+      {MINUTE.format(Date.parse(at))}
+    </time>
+  );
+}
+
 /** Shows a text such as `12 s ago` that keeps counting, and the exact time on hover. */
 export function TimeAgo({ at }: { at: string }) {
   return (

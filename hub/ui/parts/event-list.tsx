@@ -1,7 +1,7 @@
 import type { EventKind } from "../../../shared/messages/event.ts";
 import type { EventView } from "../../common/contract/fleet.ts";
 import { CODE_TEXT } from "../../common/texts/code-text.ts";
-import { eventText, type IconName, type Tone } from "../../common/texts/labels.ts";
+import { eventText, type IconName, STATE, type Tone } from "../../common/texts/labels.ts";
 import { bundleHref, siteHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
@@ -24,6 +24,14 @@ export const EVENT_STYLE: Readonly<Record<EventKind, readonly [Tone, IconName]>>
   source: ["away", "away"],
   run: ["moving", "dot"],
 };
+
+/** The page calls a site's rollback by that name, because *revert* is the command of a person. */
+export function kindText(kind: EventKind): string {
+  return kind === "reverting" || kind === "reverted" ? STATE[kind] : kind;
+}
+
+/** The first event of a rollback names the failed version, and the last one names the good one. */
+const DIRECTION: Readonly<Partial<Record<EventKind, string>>> = { reverting: "from ", reverted: "to " };
 
 /** Lists events in the given order. With `ofSite`, the rows leave out the name of the site. */
 export function EventList({ events, ofSite = false }: { events: readonly EventView[]; ofSite?: boolean }) {
@@ -50,11 +58,12 @@ function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
       )}
       <span class={`event-kind tone-${tone}`}>
         <Icon name={icon} />
-        {event.kind}
+        {kindText(event.kind)}
       </span>
       <span class="event-what">
         {event.bundle !== null && (
           <>
+            {DIRECTION[event.kind]}
             <a href={bundleHref(event.bundle)}>{event.bundle}</a>{" "}
             {version !== "" && <code class="version">{version}</code>}{" "}
           </>

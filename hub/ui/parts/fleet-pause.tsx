@@ -1,8 +1,27 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import { freezeText, pauseText } from "../../common/texts/freeze-text.ts";
+import { freezeText, isRestored } from "../../common/texts/freeze-text.ts";
 import { isLimitedFor } from "../state/person.ts";
-import { TimeAgo } from "./clock.tsx";
 import { openFleetVerb, openFreeze } from "./verb-dialog.tsx";
+
+const RESUME_ALL = "Resume all";
+
+/** Maps the command of the button to the words that point at it, if the page shows the button. */
+export function resumeButtonName(fleet: FleetView): Map<string, string> {
+  return new Map(offersResume(fleet) ? [["fleet resume", `"${RESUME_ALL}"`]] : []);
+}
+
+function offersResume(fleet: FleetView): boolean {
+  return (fleet.paused != null || isRestored(fleet)) && !isLimitedFor("resume");
+}
+
+export function ResumeButton({ fleet }: { fleet: FleetView }) {
+  if (!offersResume(fleet)) return null;
+  return (
+    <button type="button" class="verb small" onClick={() => openFleetVerb("resume")}>
+      {RESUME_ALL}
+    </button>
+  );
+}
 
 /** An incident can happen during a freeze, so only a pause without dates hides "Pause all". */
 export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) {
@@ -21,27 +40,15 @@ export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) 
   );
 }
 
-/** Shows the current pause of the fleet, and the freezes that have not begun. */
-export function FleetPauses({ fleet: { paused, freezes = [] } }: { fleet: FleetView }) {
+/** Shows the freezes that have not begun. */
+export function PlannedFreezes({ fleet: { freezes = [] } }: { fleet: FleetView }) {
   const mayResume = !isLimitedFor("resume");
   return (
     <>
-      {paused && (
-        <div class="fleet-pause">
-          <p>
-            <b>All rollouts are paused</b> <TimeAgo at={paused.since} /> {pauseText(paused)}
-          </p>
-          {mayResume && (
-            <button type="button" class="verb" onClick={() => openFleetVerb("resume")}>
-              Resume all
-            </button>
-          )}
-        </div>
-      )}
       {freezes
         .filter(({ hasBegun }) => !hasBegun)
         .map((freeze) => (
-          <div key={freezeText(freeze)} class="fleet-pause planned">
+          <div key={freezeText(freeze)} class="planned-freeze">
             <p>
               <b>A freeze is planned</b> {freezeText(freeze)}
             </p>

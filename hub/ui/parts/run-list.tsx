@@ -1,10 +1,11 @@
-import type { FleetView, RunView } from "../../common/contract/fleet.ts";
-import { failedFirst, hasFailed, PHASE, phaseLabel } from "../../common/texts/labels.ts";
+import type { FleetView, RolloutView, RunView } from "../../common/contract/fleet.ts";
+import { failedFirst, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
 import { runHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "./clock.tsx";
-import { FleetPauses, PauseButtons } from "./fleet-pause.tsx";
+import { PauseButtons, PlannedFreezes, ResumeButton, resumeButtonName } from "./fleet-pause.tsx";
 import { Badge } from "./icon.tsx";
-import { WithCode } from "./summary.tsx";
+import { withButtonNames } from "./page-words.ts";
+import { Standing, WithCode } from "./summary.tsx";
 import { WaveTrack } from "./wave-track.tsx";
 
 const ENDED: ReadonlySet<RunView["phase"]> = new Set<RunView["phase"]>([
@@ -14,8 +15,15 @@ const ENDED: ReadonlySet<RunView["phase"]> = new Set<RunView["phase"]>([
   "reverted",
 ]);
 
+interface Props {
+  fleet: FleetView;
+  /** The top of the page already says what has happened in these runs. */
+  told?: readonly RunView[];
+  isHeading?: boolean;
+}
+
 /** Shows the runs in progress with their waves, followed by the latest runs that have ended. */
-export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeading?: boolean }) {
+export function RunList({ fleet, told = [], isHeading = true }: Props) {
   const runs = failedFirst(fleet.runs.toReversed(), (run) => run);
   const open = runs.filter(({ phase }) => !ENDED.has(phase));
   const ended = runs.filter(({ phase }) => ENDED.has(phase));
@@ -25,9 +33,10 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
         <h2 id="runs-title" class={isHeading ? "" : "hidden"}>
           Rollouts
         </h2>
+        <ResumeButton fleet={fleet} />
         <PauseButtons fleet={fleet} />
       </div>
-      <FleetPauses fleet={fleet} />
+      <PlannedFreezes fleet={fleet} />
       {runs.length === 0 && (
         <p class="quiet">No runs yet. To start one, change the version in a rollout file of the fleet repository.</p>
       )}
@@ -43,10 +52,13 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
             <span class="quiet">
               <TimeAgo at={run.since} />
             </span>
+            <Standing file={fileOfNewest(run, fleet)} />
           </div>
-          <p class="because">
-            <WithCode text={run.words} />
-          </p>
+          {!told.includes(run) && (
+            <p class="because">
+              <WithCode text={withButtonNames(run.words, resumeButtonName(fleet))} />
+            </p>
+          )}
           <WaveTrack run={run} />
         </article>
       ))}
@@ -60,6 +72,7 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
               <span class="quiet">
                 <TimeAgo at={run.since} />
               </span>
+              <Standing file={fileOfNewest(run, fleet)} />
             </li>
           ))}
         </ul>
@@ -68,13 +81,19 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
   );
 }
 
+/** Returns the run's rollout, or undefined if that rollout has a newer run. */
+export function fileOfNewest({ id, rollout }: RunView, { runs, rollouts }: FleetView): RolloutView | undefined {
+  const isNewest = runs.findLast((run) => run.rollout === rollout)?.id === id;
+  return isNewest ? rollouts.find(({ name }) => name === rollout) : undefined;
+}
+
 function RunTitle({ run }: { run: RunView }) {
   return (
     <h3 id={`title-${run.id}`}>
       <a href={runHref(run)}>
-        {run.bundle} <span class="version">{run.version}</span>
+        {run.bundle} <span class="version">{runVersion(run)}</span>
       </a>
-      {run.back && <span class="back"> (rollback)</span>}
+      {run.back && <span class="back"> (return)</span>}
     </h3>
   );
 }

@@ -1,4 +1,5 @@
-import type { HealthCounts, RunView } from "../../common/contract/fleet.ts";
+import type { HealthCounts, RolloutView } from "../../common/contract/fleet.ts";
+import { standingText } from "../../common/texts/labels.ts";
 import { describeHealth } from "../../common/texts/site-health.ts";
 import { Icon } from "./icon.tsx";
 
@@ -21,13 +22,14 @@ export function HealthLine({ health }: { health: HealthCounts }) {
   );
 }
 
-/** Shows what a person can do next about a run, or nothing if no action is needed. */
-export function NextStep({ next }: Pick<RunView, "next"> | { next: undefined }) {
-  return next === undefined ? null : (
-    <p class="next-step">
-      <WithCode text={next} />
+/** Shows a rollout's stable version and candidate, and how many of its sites run neither. */
+export function Standing({ file }: { file: RolloutView | undefined }) {
+  const text = file && standingText(file);
+  return text ? (
+    <p class="quiet standing">
+      Rollout {file.name}: {text}
     </p>
-  );
+  ) : null;
 }
 
 /** Renders text between backticks as code. The hub's messages mark commands in this way. */

@@ -2,11 +2,19 @@ import { signal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { FreezeView, ReturnView, RunView } from "../../common/contract/fleet.ts";
+import { behindGroups } from "../../common/texts/behind-groups.ts";
 import { freezesEndedByResume, freezeText } from "../../common/texts/freeze-text.ts";
-import { formatCount, SITE_VERB, VERB } from "../../common/texts/labels.ts";
-import { fleetVerbEffect, migrationWarning, revertEffect, verbEffect } from "../../common/texts/verb-effect.ts";
+import { formatCount, runVersion, SITE_VERB, VERB } from "../../common/texts/labels.ts";
+import {
+  fleetVerbEffect,
+  migrationWarning,
+  resumesLateSites,
+  revertEffect,
+  verbEffect,
+} from "../../common/texts/verb-effect.ts";
 import { type Answer, askHub } from "../state/hub-answer.ts";
 import { fleetView } from "../state/hub-stream.ts";
+import { BehindList } from "./behind.tsx";
 import { clearResult, VerbForm } from "./verb-form.tsx";
 
 type RepairRequest =
@@ -15,6 +23,7 @@ type RepairRequest =
 
 type VerbRequest =
   | { run: RunView; verb: Verb }
+  | { recordsOf: RunView }
   | { site: string; siteVerb: SiteVerb }
   | { revertAt: string; bundle: string }
   | RepairRequest
@@ -29,6 +38,12 @@ export function openRunVerb(run: RunView, verb: Verb): void {
   open({ run, verb });
   revertPreview.value = null;
   if (verb === "revert") void loadRevertPreview(run);
+}
+
+export const RECORDS_ONLY = "Roll out site records only";
+
+export function openRecordsOnly(run: RunView): void {
+  open({ recordsOf: run });
 }
 
 export function openSiteRevert(site: string, bundle: string): void {
@@ -122,6 +137,7 @@ export function VerbDialog() {
 
 function Form({ request }: { request: VerbRequest }) {
   if ("run" in request) return <RunForm {...request} />;
+  if ("recordsOf" in request) return <RecordsForm {...request} />;
   if ("repair" in request) return <RepairForm {...request} />;
   if ("freeze" in request)
     return request.freeze === null ? <FreezeForm /> : <CancelFreezeForm freeze={request.freeze} />;
@@ -131,15 +147,32 @@ function Form({ request }: { request: VerbRequest }) {
 
 function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
   const title = VERB[verb];
+  const file = verb === "start" ? fleetView.value?.rollouts.find(({ name }) => name === run.rollout) : undefined;
+  const version = file?.version ?? runVersion(run);
   const request = (field: (name: string) => string) => ({
     path: `/api/v1/rollouts/${run.rollout}/runs/${run.id}/${verb}`,
     // The hub refuses the verb if another wave has opened in the meantime.
     body: { ...(run.wave !== null && { wave: run.wave }), ...(verb === "skip" && { site: field("site") }) },
   });
   return (
-    <VerbForm {...{ verb, close, request }} submitLabel={title} title={`${title} ${run.bundle} ${run.version}`}>
+    <VerbForm {...{ verb, close, request }} submitLabel={title} title={`${title} ${run.bundle} ${version}`}>
       <p>{verbEffect(run, verb)}</p>
       {verb === "revert" && <RevertPreview />}
+      {verb === "resume" && (
+        <WaitingSites rollout={run.rollout} reasons={resumesLateSites(run) ? ["failures", "upgrade"] : ["restore"]} />
+      )}
+      {file?.isStopped === true && (
+        <>
+          <p class="problem">
+            {version} is stopped, because it was reverted or aborted. Starting it lifts the stop. To bring only new
+            secrets or labels to the sites, cancel and choose "{RECORDS_ONLY}".
+          </p>
+          <label class="consent">
+            <input type="checkbox" required />
+            Lift the stop, and give {version} to the sites again
+          </label>
+        </>
+      )}
       {verb === "skip" && (
         <label>
           Site
@@ -147,6 +180,39 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
         </label>
       )}
     </VerbForm>
+  );
+}
+
+function RecordsForm({ recordsOf: { rollout, id } }: Extract<VerbRequest, { recordsOf: RunView }>) {
+  const request = () => ({ path: `/api/v1/rollouts/${rollout}/runs/${id}/start`, body: { recordsOnly: true } });
+  return (
+    <VerbForm {...{ close, request }} verb="start" submitLabel="Start" title={RECORDS_ONLY}>
+      <p>
+        The newest site records, with their secrets and labels, go through the waves of {rollout}. Each site keeps the
+        version that it runs, and a stopped version stays stopped.
+      </p>
+    </VerbForm>
+  );
+}
+
+/** Lists the sites that are behind for one of the `reasons`, which the dialog's verb ends. */
+function WaitingSites({ rollout, reasons }: { rollout?: string; reasons: readonly string[] }) {
+  const groups = behindGroups(fleetView.value?.sites ?? []).filter(
+    (group) => reasons.includes(group.reason) && (rollout === undefined || group.rollout === rollout),
+  );
+  if (groups.length === 0) return null;
+  return (
+    <div class="way-back">
+      <p>
+        <b>{formatCount(new Set(groups.flatMap(({ sites }) => sites)).size, "site")} would get another version:</b>
+      </p>
+      <BehindList groups={groups} />
+      {reasons.includes("restore") && (
+        <p class="problem">
+          If one of these versions was reverted after the backup, revert it again before you resume.
+        </p>
+      )}
+    </div>
   );
 }
 
@@ -171,8 +237,8 @@ function SiteRevertForm({ revertAt: site, bundle }: Extract<VerbRequest, { rever
       title={`Revert ${bundle} at ${site}`}
     >
       <p>
-        This site goes back to its previous version, and stays there until a newer version or a retry. Data does not go
-        back, also after a phase with <code>noReturn</code>.
+        This site goes back to its previous version, and stays there until you retry it or a run gives it another
+        version. Data does not go back, also after a phase with <code>noReturn</code>.
       </p>
     </VerbForm>
   );
@@ -209,12 +275,16 @@ function RepairForm({ site, repair, ...target }: RepairRequest) {
 
 function FleetForm({ fleetVerb: verb }: Extract<VerbRequest, { fleetVerb: FleetVerb }>) {
   const request = () => ({ path: `/api/v1/fleet/${verb}`, body: {} });
-  const fleet = fleetView.value ?? { runs: [] };
+  const fleet = fleetView.value;
+  if (fleet === null) return null;
   // A freeze can begin while the dialog is open, so a click on the button is not enough consent.
   const freezes = verb === "resume" ? freezesEndedByResume(fleet).map(freezeText) : [];
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={VERB[verb]} title={`${VERB[verb]} all rollouts`}>
       <p>{fleetVerbEffect(fleet, verb)}</p>
+      {verb === "resume" && (fleet.paused?.by ?? []).every(({ isFreeze }) => isFreeze) && (
+        <WaitingSites reasons={["restore"]} />
+      )}
       {freezes.length > 0 && <p class="problem">The fleet is frozen. If you resume, the freeze ends now.</p>}
       {freezes.map((freeze) => (
         <label key={freeze} class="consent">

@@ -1,21 +1,25 @@
 import type { BundleDetails } from "../../common/contract/bundle.ts";
 import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
+import { behindGroups } from "../../common/texts/behind-groups.ts";
 import { gateSentences } from "../../common/texts/gate-text.ts";
-import { formatCount, hasFailed, PHASE, phaseLabel } from "../../common/texts/labels.ts";
-import { bundleHref, rolloutHref } from "../../common/texts/links.ts";
+import { formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
+import { bundleHref, rolloutHref, sitesHref } from "../../common/texts/links.ts";
+import { BehindList } from "../parts/behind.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
+import { withButtonNames } from "../parts/page-words.ts";
+import { fileOfNewest } from "../parts/run-list.tsx";
 import { Loading, Notice, Refused } from "../parts/states.tsx";
-import { HealthLine, NextStep, WithCode } from "../parts/summary.tsx";
+import { HealthLine, Standing, WithCode } from "../parts/summary.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { WaveTrack } from "../parts/wave-track.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { Changes } from "./changes.tsx";
 import { Preview } from "./preview.tsx";
-import { RunActions } from "./run-actions.tsx";
+import { buttonNames, RunActions } from "./run-actions.tsx";
 import { RunSites } from "./run-sites.tsx";
 import { RunTable } from "./run-table.tsx";
 
@@ -27,7 +31,7 @@ export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: strin
     null,
   );
   const run = current ?? older.data;
-  if (run !== null) return <Run run={run} />;
+  if (run !== null) return <Run run={run} fleet={fleet} />;
   if (older.refusal !== null) return <Refused refusal={older.refusal} />;
   if (id !== undefined) return <Loading what="the run" />;
   const file = fleet.rollouts.find((rollout) => rollout.name === name);
@@ -43,14 +47,16 @@ export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: strin
   );
 }
 
-function Run({ run }: { run: RunView }) {
+function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
+  const file = fileOfNewest(run, fleet);
+  const buttons = buttonNames({ run, file });
   const sites = run.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
   const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}`, run).data;
   const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}`, run.phase).data;
   return (
     <div class={`rollout phase-${run.phase} ${hasFailed(run) ? "has-failed" : ""}`}>
       <PageTitle
-        title={`${run.bundle} ${run.version}`}
+        title={`${run.bundle} ${runVersion(run)}`}
         above={
           <>
             <a href="/rollouts">Rollouts</a> / <a href={rolloutHref(run.rollout)}>{run.rollout}</a> /{" "}
@@ -60,7 +66,7 @@ function Run({ run }: { run: RunView }) {
       >
         <Badge sign={phaseLabel(run)} detail={run.step === null ? "" : `: ${run.step}`} />
         <p class="facts">
-          {run.back && "Rollback. "}
+          {run.back && "Return to an earlier version. "}
           {formatCount(sites, "site")} in {formatCount(run.waves.length, "wave")}, started{" "}
           <TimeAgo at={run.startedAt} />
           {run.since !== run.startedAt && (
@@ -71,20 +77,31 @@ function Run({ run }: { run: RunView }) {
           . <a href={bundleHref(run.bundle)}>All versions of {run.bundle}</a>
         </p>
         <Origin run={run} bundle={bundle} rollout={rollout} />
+        <Standing file={file} />
       </PageTitle>
       {run.health && <HealthLine health={run.health} />}
-      <p class="because">
-        <WithCode text={run.words} />
-      </p>
-      <Reasons reasons={run.reasons} />
+      <div class="because">
+        <WithCode text={withButtonNames(run.words, buttons)} />
+        <Reasons reasons={run.reasons} />
+      </div>
       {run.inCommon?.map(({ trait, words }) => (
         <p key={trait} class="in-common">
           <b>In common:</b> {words}
         </p>
       ))}
-      <NextStep next={run.next} />
-      <RunActions run={run} />
-      <Changes key={run.id} run={run} />
+      {run.next !== undefined && (
+        <p class="next-step">
+          <WithCode text={withButtonNames(run.next, buttons)} />
+        </p>
+      )}
+      {file?.warnings?.map(({ code, title, message, next }) => (
+        <Notice key={code} title={title}>
+          <WithCode text={withButtonNames(`${message} ${next}`, buttons)} />
+        </Notice>
+      ))}
+      <RunActions run={run} file={file} />
+      {file && <SitesBehind sites={fleet.sites} rollout={run.rollout} buttons={buttons} />}
+      {run.recordsOnly !== true && <Changes key={run.id} run={run} />}
       <section aria-labelledby="waves-title">
         <h2 id="waves-title">Waves</h2>
         <WaveTrack run={run} />
@@ -107,6 +124,29 @@ function Run({ run }: { run: RunView }) {
         )}
       </div>
     </div>
+  );
+}
+
+interface BehindProps extends Pick<FleetView, "sites"> {
+  rollout: string;
+  buttons: ReadonlyMap<string, string>;
+}
+
+function SitesBehind({ sites, rollout, buttons }: BehindProps) {
+  const groups = behindGroups(sites)
+    .filter((group) => group.rollout === rollout)
+    .map((group) =>
+      group.next === null ? group : { ...group, message: `${group.message}. ${withButtonNames(group.next, buttons)}` },
+    );
+  if (groups.length === 0) return null;
+  return (
+    <section aria-labelledby="behind">
+      <div class="section-head">
+        <h2 id="behind">Sites that are behind</h2>
+        <a href={sitesHref({ is: "behind" })}>In the whole fleet</a>
+      </div>
+      <BehindList groups={groups} />
+    </section>
   );
 }
 

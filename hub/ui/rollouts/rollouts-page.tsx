@@ -1,25 +1,19 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import { refusedRollouts } from "../../common/texts/attention.ts";
+import { pausedFleet, refusedRollouts, rolloutWarnings } from "../../common/texts/attention.ts";
 import { fleetHealth } from "../../common/texts/site-health.ts";
-import { AttentionRow } from "../parts/attention-row.tsx";
+import { AttentionRows } from "../parts/attention-row.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
 import { HealthLine } from "../parts/summary.tsx";
 
-/** Shows the last run of each rollout, and the rollout files that the hub has refused. */
+/** Shows the last run of each rollout, below what keeps whole rollouts from going on. */
 export function RolloutsPage({ fleet }: { fleet: FleetView }) {
-  const refused = refusedRollouts(fleet);
+  const items = [...rolloutWarnings(fleet), ...pausedFleet(fleet), ...refusedRollouts(fleet)];
   return (
     <>
       <PageTitle title="Rollouts" />
       {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} />}
-      {refused.length > 0 && (
-        <ul class="refused">
-          {refused.map(({ key, ...item }) => (
-            <AttentionRow key={key} {...item} />
-          ))}
-        </ul>
-      )}
+      {items.length > 0 && <AttentionRows items={items} fleet={fleet} />}
       <RunList fleet={fleet} isHeading={false} />
     </>
   );

@@ -7,6 +7,8 @@ import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { ListTable } from "../parts/list-table.tsx";
+import { withoutTold } from "../parts/page-words.ts";
+import { WithCode } from "../parts/summary.tsx";
 import { siteById } from "../state/hub-stream.ts";
 import { hrefWith, queryValue } from "../state/router.ts";
 
@@ -37,6 +39,8 @@ export function RunSites({ run }: { run: RunView }) {
     .filter(({ rank, outcome }) => rank >= 0 && !(isRollback && outcome === "reverted"))
     .toSorted((a, b) => a.rank - b.rank || (a.site < b.site ? -1 : 1));
   if (waiting.length === 0) return null;
+  // With several causes, a row has to say which of them is its own.
+  const told = run.reasons.length === 1 ? run.reasons.map(({ words }) => words) : [];
   const maxRows = queryValue("waiting") === "all" ? ALL_ROWS : MAX_ROWS;
   return (
     <section aria-labelledby="waiting-sites">
@@ -55,7 +59,7 @@ export function RunSites({ run }: { run: RunView }) {
               <TimeAgo at={since} />
             </td>
             <td class="reason">
-              {whyOf(run, site) ?? (code && CODE_TEXT[code])}{" "}
+              <WithCode text={withoutTold(whyOf(run, site) ?? (code ? CODE_TEXT[code] : ""), told)} />{" "}
               {FAILED.has(outcome) && (
                 <a href={`${siteHref(site)}#bundle-${run.bundle}`} aria-label={`Logs of ${site}`}>
                   Logs

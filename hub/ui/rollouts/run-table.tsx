@@ -1,5 +1,5 @@
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
-import { formatCount, resultLabel } from "../../common/texts/labels.ts";
+import { formatCount, resultLabel, runVersion } from "../../common/texts/labels.ts";
 import { runHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
@@ -15,10 +15,10 @@ export function RunTable({ rollout, runs }: { rollout: string; runs: RolloutDeta
   return (
     <>
       <ListTable columns={["Version", "Result", "Started", "By", "What happened"]}>
-        {runs.slice(0, maxRows).map(({ id, version, phase, result, startedAt, startedBy, reason, words }) => (
+        {runs.slice(0, maxRows).map(({ id, phase, result, startedAt, startedBy, reason, words, ...run }) => (
           <tr key={id}>
             <th scope="row">
-              <a href={runHref({ rollout, id })}>{version}</a>
+              <a href={runHref({ rollout, id })}>{runVersion(run)}</a>
             </th>
             <td>
               <Badge sign={resultLabel({ phase, result })} />

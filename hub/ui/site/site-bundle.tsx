@@ -8,6 +8,8 @@ import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
+import { withButtonNames } from "../parts/page-words.ts";
+import { WithCode } from "../parts/summary.tsx";
 import { LastFailure, VersionHistory } from "./site-history.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 import { SiteObjects } from "./site-objects.tsx";
@@ -40,7 +42,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
         </div>
         {wanted !== null && (
           <div>
-            <dt>Should run</dt>
+            <dt>Assigned</dt>
             <dd>
               <Version {...wanted} />
               {isSame && wanted.values !== values && " with other values"}
@@ -67,7 +69,8 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
         <>
           {details.why !== null && !isSaidAbove(details.why, view, bundle) && (
             <p class="site-why">
-              <b>Why not:</b> {details.why}
+              <b>Why not:</b>{" "}
+              <WithCode text={withButtonNames(details.why, new Map([[`site retry ${site}`, '"Retry"']]))} />
             </p>
           )}
           {images !== undefined && !details.why?.includes(images.message) && (
@@ -83,8 +86,10 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
             />
           )}
           {details.lastFailure !== null && !allowsLogs(bundle.failed?.digest) && (
-            <p class="quiet">
-              That version allows no logs here: see <code>logs</code> in its <code>bundle.yaml</code>.
+            <p class="site-why">
+              <b>Logs:</b> This version does not let the site send its logs to the hub. To read them, run{" "}
+              <code>skerry-agent status</code> at the site. To see the logs of later versions here, add{" "}
+              <code>{"logs: { sites: {} }"}</code> to <code>bundle.yaml</code> before you release them.
             </p>
           )}
           {details.lastFailure !== null && allowsLogs(bundle.failed?.digest) && (
@@ -127,6 +132,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
 function isSaidAbove(text: string, site: SiteView, { failed, refused, blocked, waitingOn }: BundleView): boolean {
   const quotes = [failed?.words, blocked?.message, waitingOn, ...refused.map(({ words }) => words)];
   const said = reasonsOf(site).map((reason) => reason.text);
+  if (said.includes(text)) return true;
   return quotes.some((quote) => quote && text.endsWith(quote) && said.some((reason) => reason.includes(quote)));
 }
 

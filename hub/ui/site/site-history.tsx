@@ -21,7 +21,7 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
             <li key={from} class={`history-${how}`} style={{ flexGrow: Math.sqrt(seconds) }} title={`since ${from}`}>
               <b>{version ?? digest.slice(0, 8)}</b>
               <span>
-                {how === "reverted" && "restored, "}
+                {how === "reverted" && "after a rollback, "}
                 {formatDuration(seconds)}
               </span>
             </li>

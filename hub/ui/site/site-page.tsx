@@ -1,7 +1,7 @@
 import type { SiteVerb } from "../../../shared/run-verbs.ts";
 import type { EventList as Events, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
-import { CONDITION, CONNECTION, headText, SITE_VERB, WARNING } from "../../common/texts/labels.ts";
+import { CONDITION, headText, SITE_VERB, WARNING } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { shownCondition } from "../../common/texts/site-warnings.ts";
@@ -9,7 +9,9 @@ import { TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
+import { SiteConnection } from "../parts/site-connection.tsx";
 import { Notice } from "../parts/states.tsx";
+import { WithCode } from "../parts/summary.tsx";
 import { openSiteVerb } from "../parts/verb-dialog.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { fleetView, siteById } from "../state/hub-stream.ts";
@@ -80,12 +82,12 @@ function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"]
     record?.hostname && `machine ${record.hostname}`,
     record?.serial && `serial number ${record.serial}`,
   ].filter(Boolean);
-  const { labels, connection, lastHeard, agent } = site;
+  const { labels, lastHeard, agent } = site;
   const head = headText(site);
   return (
     <>
       <p class="facts">
-        {CONNECTION[connection]}
+        <SiteConnection site={site} />
         {lastHeard !== null && (
           <>
             , last message <TimeAgo at={lastHeard} />
@@ -111,11 +113,15 @@ function Reasons({ site }: { site: SiteView }) {
   if (reasons.length === 0) return null;
   return (
     <section aria-labelledby="reasons">
-      <h2 id="reasons">{PROBLEMS.has(site.condition) ? "What is wrong here" : "Good to know"}</h2>
+      <h2 id="reasons">
+        {PROBLEMS.has(site.condition) || shownCondition(site) === "unhealthy" ? "What is wrong here" : "Good to know"}
+      </h2>
       <ul>
         {reasons.map(({ text, since }) => (
           <li key={text} class={`site-reason tone-${CONDITION[shownCondition(site)].tone}`}>
-            <span>{text}</span>
+            <span>
+              <WithCode text={text} />
+            </span>
             {since !== null && <TimeAgo at={since} />}
           </li>
         ))}

@@ -19,3 +19,7 @@ test.each([
 ])("the event %j does not repeat its code", (words, text) => {
   expect(eventText({ kind: "refused", code: "record", words })).toBe(text);
 });
+
+test("an event does not show the number of an assignment", () => {
+  expect(eventText({ kind: "assigned", code: null, words: "assignment 1.10" })).not.toContain("1.10");
+});

@@ -1,0 +1,87 @@
+import { strict as assert } from "node:assert";
+import type { BehindReason, StableVersion, Standing } from "../../hub/rollout/standing.ts";
+import { availableVerbs } from "../../hub/rollout/verb-rules.ts";
+import type { Snapshot } from "../../hub/views/snapshot.ts";
+import { sampleOf, specOf } from "../hub/rollout/samples.ts";
+import { type Check, counts } from "./check.ts";
+import { lookAt } from "./failure-checks.ts";
+import { calm, memberFor, runFor, SHOPS } from "./scenes.ts";
+
+/** Version 1.2.0 has completed, and the shops in `late` still run 1.1.0. */
+function withLateShops(
+  late: Readonly<Record<string, BehindReason>>,
+  pausedBy: StableVersion["pausedBy"] = null,
+): Snapshot {
+  const now = Date.now();
+  const outcomes = Object.fromEntries(SHOPS.map(({ id }) => [id, id in late ? "pending" : "succeeded"] as const));
+  const spec = specOf({ windows: [{ cron: "0 2 29 2 *", for: "1h", zone: "UTC" }] });
+  const run = { ...runFor(outcomes, { kind: "completed", at: now - 60_000 }, now), spec };
+  const behind = new Map(Object.entries(late).map(([site, reason]) => [site, { reason }]));
+  const stable = { run: run.id, target: run.target, isStopped: false, pausedBy };
+  const standing: Standing = { rollout: "pos", bundle: "pos", stable, candidate: null, isStopped: false, behind };
+  const status = {
+    kind: "completed",
+    healthy: SHOPS.length - behind.size,
+    of: SHOPS.length,
+    behind: sampleOf("pending", ...behind.keys()),
+  } as const;
+  const scene = calm(now);
+  return {
+    ...scene,
+    members: SHOPS.map((shop) => memberFor(shop, shop.id in late ? undefined : "runs2", now)),
+    runs: [...scene.runs, { run, status, ...availableVerbs(run, [], standing) }],
+    standings: [standing],
+  };
+}
+
+export const BEHIND_CHECKS: readonly Check[] = [
+  {
+    what: "sites that are behind are counted and listed with their reasons, until they have caught up",
+    run: async (stage) => {
+      stage.hub.show(withLateShops({ "s-0010": "window", "s-0011": "window", "s-0012": "pinned" }));
+      const page = await stage.open();
+      await page.getByText("Rollout pos: stable 1.2.0, no candidate, 3 sites behind").waitFor();
+      await page.getByRole("link", { name: "3 sites behind" }).click();
+      await counts(page.locator(".site-table tbody tr"), 3);
+      assert.match(await page.locator("#site-s-0010").innerText(), /1\.1\.0 instead of 1\.2\.0.*opens at \d{4}-/);
+      await lookAt(stage, page, "behind-fleet");
+      await page.getByRole("link", { name: "pos 1.2.0" }).click();
+      const list = page.getByRole("region", { name: "Sites that are behind" });
+      assert.match(await list.innerText(), /s-0010, s-0011: .*window.*\ns-0012: .*pinned/);
+      await lookAt(stage, page, "behind-rollout");
+      stage.hub.show(withLateShops({}));
+      await counts(page.getByText("behind"), 0);
+    },
+  },
+  {
+    what: "sites that are behind after failures or an upgrade can be resumed from their completed run",
+    run: async (stage) => {
+      const failed = [{ site: "s-0012", outcome: "reverted", code: "unhealthy" } as const];
+      const pausedBy = { kind: "failures", wave: "rest", failed, ended: 1, over: "0%" } as const;
+      for (const [name, scene] of [
+        ["failures", withLateShops({ "s-0010": "failures", "s-0012": "failed" }, pausedBy)],
+        ["upgrade", withLateShops({ "s-0010": "upgrade", "s-0012": "pinned" })],
+      ] as const) {
+        stage.hub.show(scene);
+        const page = await stage.open({}, "rollouts/pos");
+        await page.getByText('choose "Resume"').first().waitFor();
+        await lookAt(stage, page, `behind-${name}`);
+        await page.getByRole("button", { name: "Resume" }).click();
+        assert.match(await page.getByRole("dialog").innerText(), /1 site would get another version:\s+s-0010: /);
+      }
+    },
+  },
+  {
+    what: "the dialog that resumes a restored fleet names the sites that are behind and would catch up",
+    run: async (stage) => {
+      stage.hub.show(withLateShops({ "s-0010": "restore", "s-0011": "restore", "s-0012": "pinned" }));
+      const page = await stage.open();
+      await page.getByRole("button", { name: "Resume all" }).click();
+      assert.match(
+        await page.getByRole("dialog").innerText(),
+        /2 sites would .*\s+s-0010, s-0011: runs pos 1\.1\.0 instead of 1\.2\.0/,
+      );
+      await lookAt(stage, page, "behind-restore");
+    },
+  },
+];
