@@ -1,7 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { isVerbAllowed, type RunVerb, VERBS } from "../../shared/run-verbs.ts";
 import { versionKey } from "../fleet/commits.ts";
-import { isRecent, isRepeated, withRequest } from "../fleet/requests.ts";
+import { isRecent, isRepeated, type PastRequest, withRequest } from "../fleet/requests.ts";
 import type { RunCommand } from "../people/commands.ts";
 import { applyAction, supersededBy } from "../rollout/apply-action.ts";
 import { isStop } from "../rollout/blockers.ts";
@@ -18,6 +18,7 @@ import type { DecisionInput } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
 import { restartRollout } from "./rollout-changes.ts";
 import { afterActionBy } from "./site-commands.ts";
+import { upgradeWaits, withoutUpgradeWaits } from "./upgrade-waits.ts";
 
 export interface PlannedCommand {
   /**
@@ -66,16 +67,16 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   if (verb !== "pause" && isRepeated(run.requests, request)) return { input: null, result };
   const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);
   const refusal = refusalReason(run, command, facts.runs.get(run.id)?.blockers ?? []);
-  // If the run itself has no pause to end, `resume` is for the sites that catch up.
-  const stable = verb === "resume" && refusal !== null ? resumeCatchUp(run.rollout, facts) : null;
-  if (refusal !== null && stable === null) throw new AppError("usage", refusal, { where: run.id });
-  const applied =
-    stable === null
-      ? applyAction(run, command, facts, state.members)
-      : { run: stable.id === run.id ? stable : run, news: `${stable.id}: the catching up was resumed` };
+  if (refusal !== null) {
+    // If the run itself has no pause to end, `resume` is for the sites that are behind.
+    const resumed = verb === "resume" ? resumeLateSites(run, command, request, facts) : null;
+    if (resumed === null) throw new AppError("usage", refusal, { where: run.id });
+    return { ...resumed, result };
+  }
+  const applied = applyAction(run, command, facts, state.members);
   if (verb === "pause" && applied.run === run) return { input: null, result };
   const notices = applied.news === null ? [] : [notice(now, "run", `${applied.news} by ${who}: ${reason}`, { who })];
-  const runs = [...(stable ? [stable] : []), { ...applied.run, requests: withRequest(run.requests, request) }];
+  const runs = [{ ...applied.run, requests: withRequest(run.requests, request) }];
   const endsRestore = hasPause(run, "restore") && !hasPause(applied.run, "restore");
   return {
     input: { runs, notices, command: auditedCommand({ ...command, run: run.id }) },
@@ -84,6 +85,33 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
       ...(site !== undefined && { sites: afterActionBy(who, state.site(site)) }),
     },
     result,
+  };
+}
+
+/**
+ * Ends the pause of the catching up and the waits after an upgrade. Returns null if the rollout has
+ * neither.
+ */
+function resumeLateSites(
+  run: Run,
+  command: RunCommand,
+  request: PastRequest,
+  facts: BundleFacts,
+): Pick<PlannedCommand, "input" | "more"> | null {
+  const { hub, now } = facts;
+  const { who, reason } = command;
+  const stable = resumeCatchUp(run.rollout, facts);
+  const waits = upgradeWaits(hub, now).filter(({ rollout }) => rollout === run.rollout);
+  const news = [
+    ...(stable === null ? [] : [`${stable.id}: the catching up was resumed`]),
+    ...(waits.length === 0 ? [] : [`${run.id}: the wait after the upgrade was ended`]),
+  ];
+  if (news.length === 0) return null;
+  const asked = { ...(stable?.id === run.id ? stable : run), requests: withRequest(run.requests, request) };
+  const notices = news.map((each) => notice(now, "run", `${each} by ${who}: ${reason}`, { who }));
+  return {
+    input: { runs: stable === null ? [asked] : [stable, asked], notices, command: auditedCommand(command) },
+    more: { sites: withoutUpgradeWaits(waits, hub) },
   };
 }
 

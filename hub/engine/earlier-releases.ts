@@ -14,7 +14,7 @@ import { isAutomatic, type Pause, type Phase, type Revert, type Run, type Stage 
 import { runNumber } from "../rollout/run-id.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 import type { StoredRun } from "../rollout/stored-run.ts";
-import type { Batch, Meta, SiteAssignment, StoredState } from "../store/store.ts";
+import type { Meta, SiteAssignment, StoredState } from "../store/store.ts";
 
 interface OldRollback {
   wave: number | null;
@@ -57,13 +57,10 @@ const DROPPED = new Set([
   "promoted",
 ]);
 
-/**
- * Returns the state in the current format, and the rows that the hub must store in one transaction
- * to make the conversion permanent. `converted` is null if nothing comes from an earlier release.
- */
-export function convertState(stored: StoredState): { state: StoredState; converted: Batch | null } {
+/** Returns the state in the format of 0.5.0. */
+export function convertState(stored: StoredState): StoredState {
   const all = [...stored.archive, ...stored.runs.map(({ run }) => run)];
-  if (all.every((run) => "stage" in run)) return { state: stored, converted: null };
+  if (all.every((run) => "stage" in run)) return stored;
   const old = all as unknown as OldRun[];
   const facts = new Map<string, Omit<Run, "sites">>();
   for (const ofRollout of Map.groupBy(old, ({ rollout }) => rollout).values()) {
@@ -80,12 +77,7 @@ export function convertState(stored: StoredState): { state: StoredState; convert
   const assignments = stored.assignments.map((each) => convertAssignment(each, targets, facts));
   const asked = new Map(stored.assignments.map((each) => [each.site, askedOf(each, targets, stored.meta)]));
   const withAsked = (site: Site): Site => ({ ...site, ...asked.get(site.id) });
-  const sites = stored.sites.map(withAsked);
-  const converted = { archive, runs, assignments };
-  return {
-    state: { ...stored, ...converted, sites },
-    converted: { ...converted, sites: sites.filter((site) => "asked" in site) },
-  };
+  return { ...stored, archive, runs, assignments, sites: stored.sites.map(withAsked) };
 }
 
 /**

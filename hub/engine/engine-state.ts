@@ -26,7 +26,6 @@ import { availableVerbs } from "../rollout/verb-rules.ts";
 import type { Batch, CommitStatus, Meta, SiteAssignment, StoredState } from "../store/store.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 import type { Decision, DecisionCache, SinceLastDecision } from "./decide.ts";
-import { convertState } from "./earlier-releases.ts";
 import type { TimedState } from "./rewind.ts";
 import { publishedTargets } from "./rollout-changes.ts";
 
@@ -54,8 +53,6 @@ export class EngineState {
   private readonly runStatuses = new Map<string, Omit<RunState, "run">>();
   private standings: readonly Standing[] = [];
   private published: ReadonlyMap<string, Target> = new Map();
-  /** Holds the converted data of an earlier release, which must be stored before anything else. */
-  converted: Batch | null;
   readonly sentStatuses = new Map<string, CommitStatus>();
   /** Groups the sites by what a prepared revision would change there. */
   readonly previewGroups = new SiteGroups();
@@ -73,9 +70,7 @@ export class EngineState {
   /** Lists the sites whose entry in `members` has changed since the last decision. */
   private changedSites = new Set<string>();
 
-  constructor(stored: StoredState, roots: readonly AcceptedRoot[], records: ReadonlyMap<string, AcceptedRecord>) {
-    const { state, converted } = convertState(stored);
-    this.converted = converted;
+  constructor(state: StoredState, roots: readonly AcceptedRoot[], records: ReadonlyMap<string, AcceptedRecord>) {
     this.meta = state.meta;
     this.roots = roots;
     const { diffs, ...rest } = state;

@@ -202,7 +202,7 @@ export class Engine implements HubPort, BusEvents {
       this.checkLimits(command);
       const { input, more, result } = planCommand(command, this.state, this.options.clock.now());
       if (input === null) return { ...result(), isRepeated: true };
-      await this.decide(input, more);
+      await this.carryOut(input, more);
       return result();
     });
   }
@@ -226,9 +226,15 @@ export class Engine implements HubPort, BusEvents {
     return this.command(async () => {
       const { change, result } = planFleetCommand(command, this.state, this.options.clock.now());
       if (change === null) return { ...result(), isRepeated: true };
-      await this.decide(change.input, change.more);
+      await this.carryOut(change.input, change.more);
       return result();
     });
+  }
+
+  /** A decision does not see the sites that are stored with it, so a second decision follows. */
+  private async carryOut(input: DecisionInput, more: Batch = {}): Promise<void> {
+    await this.decide(input, more);
+    if (more.sites?.length) await this.decide({}).catch((error) => this.errors.add(error));
   }
 
   /**
@@ -495,8 +501,6 @@ export class Engine implements HubPort, BusEvents {
   private async commit(effect: string, batch: Batch, onStored = (): void => {}): Promise<void> {
     const parts: unknown[] = Object.values(batch);
     if (parts.every((part) => Array.isArray(part) && part.length === 0)) return onStored();
-    if (this.state.converted !== null) await this.options.writer.commit("decide", this.state.converted);
-    this.state.converted = null;
     await this.options.writer.commit(effect, batch);
     onStored();
     this.state.applyCommitted(batch);

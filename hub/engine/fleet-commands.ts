@@ -1,4 +1,5 @@
 import { AppError } from "../../shared/errors.ts";
+import type { SiteChange } from "../common/contract/verb.ts";
 import type { Freeze, PauseEntry } from "../fleet/pause-entry.ts";
 import { entryOf, isInEffect, isSameEntry } from "../fleet/pause-entry.ts";
 import { isRepeated, withRequest } from "../fleet/requests.ts";
@@ -13,6 +14,7 @@ import { endRestore } from "./commands.ts";
 import { type DecisionInput, hasResumed } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
 import { describeDates, freezesAt, pausesAt, withFreeze } from "./freezes.ts";
+import { upgradeWaits, withoutUpgradeWaits } from "./upgrade-waits.ts";
 
 type State = Pick<EngineState, "runs" | "rollouts" | "rolloutFiles" | "meta" | "members" | "hubFacts">;
 
@@ -30,15 +32,17 @@ export interface PlannedFleetCommand {
 interface Change {
   meta: Meta;
   runs?: readonly Run[];
-  /** Describes the change of a freeze, for the event log and the audit log. */
+  /** Describes the change of a freeze or a wait, for the event log and the audit log. */
   what?: string;
   cancelled?: readonly Freeze[];
+  allowed?: SiteChange[];
 }
 
 /**
  * `pause` adds a pause or a freeze of the fleet. `resume` ends the first of these that exists: the
- * pauses without dates, the pause after a restore, or the freezes that have begun. It throws
- * `usage` if there is none. A run that is blocked for another reason keeps waiting.
+ * pauses without dates, the pause after a restore, the freezes that have begun, or the waits after
+ * an upgrade. The waits come last, so that a script that ends its own pause moves no further site.
+ * It throws `usage` if there is nothing to end. A run with another blocker keeps waiting.
  */
 export function planFleetCommand(command: FleetCommand, state: State, now: number): PlannedFleetCommand {
   const { verb, who, reason, origin, freeze } = command;
@@ -46,20 +50,25 @@ export function planFleetCommand(command: FleetCommand, state: State, now: numbe
   const request = { who, what: JSON.stringify([verb, reason, freeze, state.meta.term]), at: now };
   // A pause that is requested again after it has ended must take effect again.
   const isRepeat = verb === "resume" && isRepeated(state.meta.requests, request);
+  const waits = verb === "resume" ? upgradeWaits(state.hubFacts(), now) : [];
   const changed = isRepeat
     ? null
     : verb === "pause"
       ? afterPause(command, state.meta, now)
-      : afterResume(command, state, now);
+      : afterResume(command, state, waits, now);
   const result = () => ({
     ...changedRuns(before, state.runs),
     ...(changed?.cancelled && { cancelled: changed.cancelled }),
+    ...(changed?.allowed ? { allowed: changed.allowed } : waits.length > 0 && { waiting: waits }),
   });
   if (changed === null) return { change: null, result };
-  const { meta, runs = [], what } = changed;
+  const { meta, runs = [], what, allowed = [] } = changed;
   const audited = { action: verb, target: "fleet", who, reason, origin, ...(what && { result: what }) };
   const notices = [notice(now, "run", `${what ?? `fleet ${verb}d`} by ${who}: ${reason}`, { who })];
-  const more = { meta: { ...meta, requests: withRequest(meta.requests, request) } };
+  const more = {
+    meta: { ...meta, requests: withRequest(meta.requests, request) },
+    sites: withoutUpgradeWaits(allowed, state),
+  };
   return { change: { input: { runs, notices, command: audited }, more }, result };
 }
 
@@ -110,7 +119,7 @@ function afterPause(command: FleetCommand, meta: Meta, now: number): Change | nu
   };
 }
 
-function afterResume({ freeze: time }: FleetCommand, state: State, now: number): Change {
+function afterResume({ freeze: time }: FleetCommand, state: State, waits: SiteChange[], now: number): Change {
   const { meta } = state;
   const { paused, freezes = [] } = meta;
   const by = paused?.by ?? [];
@@ -124,6 +133,7 @@ function afterResume({ freeze: time }: FleetCommand, state: State, now: number):
     return { meta: endRestore(state).meta ?? meta, runs };
   }
   if (time === undefined && paused === undefined) {
+    if (waits.length > 0) return { meta, what: "the wait after the upgrade was ended", allowed: waits };
     const ofRuns =
       "see `skerry rollout ls` for paused rollouts, and resume each with `skerry rollout resume NAME --reason TEXT`";
     const ofFreezes = freezes.some(({ from }) => from > now) ? "; `--freeze TIME` cancels a planned freeze" : "";

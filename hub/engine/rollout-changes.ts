@@ -59,6 +59,7 @@ export function rolloutChanges(
   });
   for (const [name, file] of rollouts) {
     const seen = past.seen.get(name);
+    if (seen?.staysRefused && seen.refused !== null && seen.sha256 === file.sha256) continue;
     if (isProcessed(file, seen) && (file.move === null || file.move.number === seen?.move?.number)) continue;
     changes.push(changeOf(name, file, { bundles, mainCommits, seen, last: latest.get(name), people: past.people }));
   }

@@ -2,6 +2,7 @@ import type { LogQuery } from "../../shared/messages/site-logs.ts";
 import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
 import type { Origin } from "../common/audit/entry.ts";
+import type { SiteChange } from "../common/contract/verb.ts";
 import type { Freeze } from "../fleet/pause-entry.ts";
 
 /** What people can ask the hub to do, and the answers that they get. */
@@ -80,4 +81,7 @@ export interface FleetCommandResult extends Repeatable {
   left: { run: string; why: string }[];
   /** The freezes that `resume` ended. */
   cancelled?: readonly Freeze[];
+  /** The changes that had waited since an upgrade of the hub, and those that still wait. */
+  allowed?: SiteChange[];
+  waiting?: SiteChange[];
 }

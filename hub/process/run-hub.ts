@@ -7,6 +7,7 @@ import { type HubConfig, plainPorts, readAssignKey, readToken } from "../config.
 import { Engine } from "../engine/engine.ts";
 import { EngineState } from "../engine/engine-state.ts";
 import { SiteJoins } from "../engine/site-joins.ts";
+import { upgradeStore } from "../engine/upgrade-store.ts";
 import { SiteLogin } from "../http/auth/site-login.ts";
 import { apiServer } from "../http/server.ts";
 import { SiteProofs } from "../messages/site-proofs.ts";
@@ -88,7 +89,8 @@ export async function runHub(
     // mirror would wait for.
     cleanups.push(() => mirror.stop());
     cleanups.push(() => source.close());
-    const state = new EngineState(stored, roots, records);
+    const upgraded = await upgradeStore(stored, { store, writer: leaderLease, records, clock, log });
+    const state = new EngineState(upgraded, roots, records);
     const counters = new HubCounters(clock);
     const writer = counters.countCommits(recordProofs.addTo(leaderLease));
     // This happens once after an upgrade of the hub, or after a change of the assign key.

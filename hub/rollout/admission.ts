@@ -47,7 +47,8 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   // Even a stopped version, and even outside the window, is better than no application at all.
   const isFirstInstall = runsNothing(site, facts) && facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
   const isBlocked = isFirstInstall ? !blockers.every(isStop) : blockers.length > 0;
-  if (waitsAfterUpgrade(site, run.id, target)) return { reason: "upgrade" };
+  if (waitsAfterUpgrade(site, run.id, target) && (isFirstInstall || !blockers.some(isStop)))
+    return { reason: "upgrade" };
   if (isBlocked || stage.kind === "planned") return { reason: "blocked" };
 
   const request = requestFor(site, run.id, target);

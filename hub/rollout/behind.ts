@@ -47,6 +47,8 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
   const { owner, rollbackPlan, catchUp } = desired;
   const { member, item, bundle } = site;
   if (owner === undefined) return null;
+  // Such a site is named even if it runs the stable version, because it needs a person.
+  if (desired.waits?.reason === "upgrade" || catchUp?.waits?.reason === "upgrade") return { reason: "upgrade" };
   const { rollout } = owner.run;
   const newest = runOfFile(facts, rollout) as Run;
   const stable = facts.history.rollouts.get(rollout)?.stable?.target;

@@ -13,6 +13,11 @@ export interface SeenRollout {
   version: string | null;
   /** Says why the file did not start a run, or is null if it did. */
   refused: string | null;
+  /**
+   * Is set if an earlier release refused the file because of a stop. The hub does not try the same
+   * content again, because newer rules alone must not start a run.
+   */
+  staysRefused?: true;
   /** This is the file's newest signed order. It is left out if the root requires no orders. */
   move?: AuthorizedContent;
 }

@@ -31,11 +31,15 @@ export function availableVerbs(run: Run, blockers: readonly Blocker[], standing?
     const isIdle = verb === "approve" && !needsApproval;
     return { verb, blocker: isIdle ? "no approval is required now" : whyNotNow(verb, run, blockers) };
   });
-  if (run.superseded !== undefined || !standing?.stable?.pausedBy) return { openWave: open, verbs };
+  if (run.superseded !== undefined || !standing || !waitsForResume(standing)) return { openWave: open, verbs };
   return {
     openWave: open,
     verbs: [{ verb: "resume", blocker: null }, ...verbs.filter(({ verb }) => verb !== "resume")],
   };
+}
+
+function waitsForResume({ stable, behind }: Standing): boolean {
+  return stable?.pausedBy != null || [...behind.values()].some(({ reason }) => reason === "upgrade");
 }
 
 /** Returns the reason why a person's action is refused, or null if it is allowed. */

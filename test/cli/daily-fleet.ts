@@ -118,7 +118,7 @@ async function addPeople(lab: HubLab): Promise<void> {
 }
 
 /** The API of the hub, and `skerry` in a folder with a token file. */
-async function operator(lab: HubLab, terminal?: Terminal): Promise<Omit<DailyFleet, "lab">> {
+export async function operator(lab: HubLab, terminal?: Terminal): Promise<Omit<DailyFleet, "lab">> {
   const folder = mkdtempSync(join(tmpdir(), "skerry-daily-"));
   for (const file of ["app.js", "app.css"]) writeFileSync(join(folder, file), "");
   writeFileSync(join(folder, "token"), `${TOKEN}\n`);

@@ -7,6 +7,7 @@ import { hasPostgres } from "../contract/store/postgres-server.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { eventually, FleetStory } from "../lab/released/fleet-story.ts";
 import { OPENED_AT, openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
+import { releasedPrograms } from "../support/released-programs.ts";
 
 /**
  * The present programs go on with a fleet of release 0.4.0 (`test/golden/released/README.md`). The
@@ -138,6 +139,26 @@ test("reverts pass the freeze and the pause, and end on the earlier version and 
   await eventually(async () => expect(await passwords()).toEqual([OLD, OLD, OLD, OLD]));
   expect(await everRan("pos")).toEqual([[SUMMER, AUTUMN], [SUMMER], [SUMMER], [SUMMER]]);
   expect((await everRan("loyalty")).slice(1)).toEqual([[SPRING], [SPRING], [SPRING]]);
+});
+
+test("a file that went down during the freeze moves no site until the freeze ends", LONG, async () => {
+  await open();
+  const old = await fleet.startHub(releasedPrograms("0.4.0", undo));
+  fleet.edit("fleet/rollouts/stock.yaml", (text) => text.replace("1.1.0", "1.0.0").replace("summer", "spring"));
+  await story.run("git commit -am back");
+  await story.run("git push origin HEAD:main");
+  await story.runIs("stock-3", "paused");
+  await old.stop();
+
+  await fleet.startHub();
+  story.startAgents();
+  await expectRevertToEnd();
+  expect(await story.run("skerry fleet events")).toContain("stock from 1.1.0 to 1.0.0 at s-1, s-3, s-4 waits");
+  expect(await everRan("stock")).toEqual([[SUMMER], [SPRING], [SUMMER], [SUMMER]]);
+
+  await story.run("skerry fleet resume --freeze 2026-12-27 --reason early");
+  // The bundle is still suspended at s-3.
+  await story.runs(["s-1", "s-2", "s-4"], "stock", SPRING);
 });
 
 test("from the backup: the revert goes on after a resume, and the freeze still holds", LONG, async () => {

@@ -1,17 +1,21 @@
 import { Command } from "commander";
-import type { FleetVerbAnswer } from "../../../hub/common/contract/verb.ts";
+import type { FleetView } from "../../../hub/common/contract/fleet.ts";
+import type { FleetVerbAnswer, SiteChange } from "../../../hub/common/contract/verb.ts";
 import { freezesEndedByResume, freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
+import { changeTexts, upgradeWaitLines } from "../../../hub/common/texts/upgrade-text.ts";
 import { REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { FleetVerb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
+import { confirm } from "../../output/confirm.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { freezeTime } from "./freeze-time.ts";
 
 const TIME_FLAGS = ["from", "until", "freeze"] as const;
 const MAX_CLOCK_DIFFERENCE_MS = 300_000;
+const LOST_REVERTS = "the hub was restored, and does not know whether a version was reverted after the backup";
 
 type FleetVerbOptions = VerbOptions & Partial<Record<(typeof TIME_FLAGS)[number], string>>;
 
@@ -22,7 +26,7 @@ export function fleetPauseCommands(context: CliContext): Command {
     .option("--until <time>", "end the freeze then; an emergency with its approvals passes a freeze");
   const resume = new Command("resume")
     .description(
-      "continue the rollouts that `pause` or a restore stopped; in a terminal, it asks before it ends a freeze",
+      "continue what `pause`, a restore or an upgrade of the hub holds; in a terminal, it asks before it ends a freeze",
     )
     .option("--freeze <time>", "cancel only the freeze that includes this time, also before it begins");
   return new Command("fleet")
@@ -39,8 +43,9 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
   const body = { reason, ...(who && { who }), ...Object.fromEntries(times) };
   const hub = new HubClient(context, options);
   const isFreeze = times.length > 0;
-  if (verb === "resume" && !isFreeze && !(await mayEndFreezes(context, hub))) {
-    context.printError("nothing was changed: the fleet stays frozen");
+  const declined = verb === "resume" && !isFreeze ? await askBeforeResume(context, hub) : null;
+  if (declined !== null) {
+    context.printError(`nothing was changed: ${declined}`);
     return context.setExitCode(1);
   }
   const answer = await hub.runFleetVerb(verb, body).catch(explainOldHub);
@@ -51,23 +56,41 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
   else context.print(...answerLines(answer, isFreeze));
 }
 
-/** Only people in a terminal are asked, so that existing scripts can still end a freeze. */
-async function mayEndFreezes(context: CliContext, hub: HubClient): Promise<boolean> {
-  if (context.isInteractive !== true) return true;
-  const freezes = freezesEndedByResume(await hub.sites());
-  if (freezes.length === 0) return true;
-  context.printNotes(
-    "warning",
-    freezes.map((freeze) => `this ends the freeze ${freezeText(freeze)}`),
+/**
+ * Says beforehand what `resume` sets off. Returns what stays as it is if the person declines, and
+ * otherwise null. Only people in a terminal are asked, so that existing scripts keep working.
+ */
+async function askBeforeResume(context: CliContext, hub: HubClient): Promise<string | null> {
+  const fleet = context.isInteractive ? await hub.sites() : await hub.sites().catch(() => null);
+  if (fleet === null) return null;
+  const changes = changeTexts(changesAfterRestore(fleet)).map((change) => `this allows the change of ${change}`);
+  if (changes.length > 0) {
+    context.printNotes("warning", [LOST_REVERTS, ...changes]);
+    const mayGoOn = !context.isInteractive || (await confirm(context, "Let these sites catch up?"));
+    return mayGoOn ? null : "the rollouts stay paused";
+  }
+  const freezes = freezesEndedByResume(fleet).map((freeze) => `this ends the freeze ${freezeText(freeze)}`);
+  if (!context.isInteractive || freezes.length === 0) return null;
+  context.printNotes("warning", freezes);
+  return (await confirm(context, "End the freeze, and let all rollouts continue?")) ? null : "the fleet stays frozen";
+}
+
+/** Lists who catches up if `resume` ends the pause after a restore. A pause without dates ends first. */
+function changesAfterRestore({ paused, sites, rollouts }: FleetView): SiteChange[] {
+  if (paused?.by.some(({ isFreeze }) => !isFreeze)) return [];
+  return sites.flatMap(({ id, bundles, behind = [] }) =>
+    behind.flatMap(({ rollout, bundle, reason }) => {
+      const from = bundles.find((each) => each.bundle === bundle)?.version ?? null;
+      const to = rollouts.find(({ name }) => name === rollout)?.stable?.version;
+      return reason === "restore" && to !== undefined ? [{ site: id, rollout, bundle, from, to }] : [];
+    }),
   );
-  const reply = await context.readLine?.("End the freeze, and let all rollouts continue? [y/N] ");
-  return /^y(es)?$/i.test(reply?.trim() ?? "");
 }
 
 function answerLines(answer: FleetVerbAnswer, isFreeze: boolean): string[] {
-  const { verb, runs, left, paused, freezes = [], cancelled, isRepeated } = answer;
+  const { verb, runs, left, paused, freezes = [], cancelled, allowed = [], waiting = [], isRepeated } = answer;
   const isStillPaused = verb === "resume" && paused != null;
-  const isSilent = runs.length === 0 && (isFreeze || isStillPaused || isRepeated === true);
+  const isSilent = runs.length === 0 && (isFreeze || isStillPaused || isRepeated === true || allowed.length > 0);
   return [
     ...(isSilent ? [] : [`${verb}d: ${runs.join(", ") || "no rollout was under way"}`]),
     ...(verb === "pause" && !isFreeze ? ["new rollouts start paused, until `skerry fleet resume`"] : []),
@@ -76,6 +99,8 @@ function answerLines(answer: FleetVerbAnswer, isFreeze: boolean): string[] {
     ...(isStillPaused ? [`the fleet stays paused ${pauseText(paused)}`] : []),
     ...freezes.filter(({ hasBegun }) => !hasBegun || verb === "pause").map((each) => `freeze ${freezeText(each)}`),
     ...left.map(({ run, why }) => `${run} stays paused${/^(by|because) /.test(why) ? "" : ":"} ${why}`),
+    ...changeTexts(allowed).map((change) => `allowed the change of ${change}`),
+    ...upgradeWaitLines(waiting),
   ];
 }
 

@@ -103,6 +103,15 @@ export const fleetVerbRequest = z.strictObject({
   freeze: z.optional(timestamp),
 });
 
+/** `from` is null if the site lacks the bundle, and equals `to` if only values change. */
+const siteChange = z.object({
+  site: siteId,
+  rollout: dnsLabel,
+  bundle: dnsLabel,
+  from: z.nullable(z.string()),
+  to: z.string(),
+});
+
 export const fleetVerbAnswer = z.object({
   verb: z.enum(FLEET_VERBS),
   /** Lists the runs that the command paused or resumed. */
@@ -111,6 +120,10 @@ export const fleetVerbAnswer = z.object({
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
   /** Lists the freezes that `resume` ended. Hubs before 0.5.0 leave it out. */
   cancelled: z.optional(z.array(freezeDates)),
+  /** Lists the changes that had waited since an upgrade of the hub, and that `resume` has allowed. */
+  allowed: z.optional(z.array(siteChange)),
+  /** Lists the changes that still wait, because `resume` has ended a pause or a freeze instead. */
+  waiting: z.optional(z.array(siteChange)),
   isRepeated,
   /**
    * These fields give the hub's time and the pauses after the command. Hubs before 0.4.0 leave them
@@ -120,4 +133,5 @@ export const fleetVerbAnswer = z.object({
   ...fleetPauseView.shape,
 });
 
+export type SiteChange = z.infer<typeof siteChange>;
 export type FleetVerbAnswer = z.infer<typeof fleetVerbAnswer>;

@@ -160,6 +160,7 @@ function whyNotOwner(site: SiteState, { owner }: Desired, { run, facts }: SiteCo
 
 function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
   if (reason === "pinned") return { outcome: "ineligible", code: "rollback" };
+  if (reason === "upgrade") return { outcome: "deferred", code: "busy", why: "it waits since the upgrade of the hub" };
   const isOutcome = ["ineligible", "ahead", "held", "deferred", "offline"].includes(reason);
   return isOutcome ? { outcome: reason as SiteOutcome, code: code ?? null, why } : PENDING;
 }

@@ -6,6 +6,7 @@ import { markRestored } from "../../../hub/admin/restore-command.ts";
 import type { Bus } from "../../../hub/broker/bus.ts";
 import { Engine } from "../../../hub/engine/engine.ts";
 import { EngineState } from "../../../hub/engine/engine-state.ts";
+import { upgradeStore } from "../../../hub/engine/upgrade-store.ts";
 import { type RepositoryMirror, withMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { RecordProofs } from "../../../hub/repository/record-proof.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
@@ -95,11 +96,14 @@ export class HubLab {
     const reader = new RepositoryReader({ source: this.repository.source, journal, digest, roots, records });
     const repository = { poll: () => (this.polled = reader.poll()) };
     const write = (_fields: object, words: string) => void this.logged.push(words);
+    const log = { ...quiet, info: write, warn: write, error: write };
+    const writer = recordProofs.addTo(this.failing(await writerOf(store)));
+    const upgraded = await upgradeStore(state, { store, writer, records, clock: this.clock, log });
     const hub = new Engine({
       fleet: FLEET,
       store,
-      writer: recordProofs.addTo(this.failing(await writerOf(store))),
-      state: new EngineState(state, roots, records),
+      writer,
+      state: new EngineState(upgraded, roots, records),
       repository: this.mirror === null ? repository : withMirror(repository, this.mirror),
       assignKey: this.assignKey,
       lifetimeMs: 30 * 86_400_000,
@@ -111,7 +115,7 @@ export class HubLab {
       },
       random: () => 0.5,
       journal,
-      log: { ...quiet, info: write, warn: write, error: write },
+      log,
     });
     this.running = { hub, store, life };
     hub.start(this.bus());

@@ -16,6 +16,7 @@ export const OPENED_AT = {
   "0.2.0": "2026-12-25T12:48:10Z",
   "0.3.0": "2026-12-26T04:16:00Z",
   "0.4.0": "2026-12-26T12:45:30Z",
+  "0.5.0": "2026-12-28T04:47:14Z",
 } as const;
 export type Release = keyof typeof OPENED_AT;
 
@@ -37,7 +38,8 @@ export interface StoredFleet {
   addCluster(site: string): Promise<Cluster>;
   /** Runs `git` or a program in the operator's checkout. Spaces separate the arguments. */
   run(command: string): Promise<{ code: number; out: string; err: string }>;
-  startHub(): Promise<void>;
+  /** `folder` has other programs than those with which the fleet was opened. */
+  startHub(folder?: string): Promise<Program>;
   startAgent(site: string): Program;
 }
 
@@ -83,8 +85,8 @@ export async function openStoredFleet(
     SKERRY_TOKEN_FILE: join(dir, "token"),
     XDG_CONFIG_HOME: join(dir, "config"),
   };
-  const start = (program: string, name: string): Program => {
-    const args = [join(programs, `${program}.js`), "run", "--config", join(dir, `${name}.yaml`)];
+  const start = (program: string, name: string, folder = programs): Program => {
+    const args = [join(folder, `${program}.js`), "run", "--config", join(dir, `${name}.yaml`)];
     // Only an agent in a Pod writes this file.
     const pod = existsSync(join(dir, name, "acting")) && { SKERRY_DEPLOYMENT: "skerry-agent" };
     const log = join(dir, `${name}.log`);
@@ -120,7 +122,11 @@ export async function openStoredFleet(
         });
       });
     },
-    startHub: async () => void (await start("skerry-hub", "hub").line(({ msg }) => msg === "ready", 120_000)),
+    startHub: async (folder) => {
+      const hub = start("skerry-hub", "hub", folder);
+      await hub.line(({ msg }) => msg === "ready", 120_000);
+      return hub;
+    },
     startAgent: (site) => start("skerry-agent", site),
   };
 }

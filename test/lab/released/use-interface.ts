@@ -120,6 +120,24 @@ const USES: Record<Release, { site: string; uses: readonly string[] }> = {
       ...json("skerry rollout revert pos --reason x", "skerry fleet resume --reason x"),
     ],
   },
+  "0.5.0": {
+    site: "s-3",
+    uses: [
+      ...SINCE_0_2_0,
+      ...gets("fleet/export?with=scope", "sites/s-2", "sites/s-4", "rollouts/signage/runs/signage-1"),
+      ...gets("rollouts/pos/runs/pos-4", "rollouts/kiosk/runs/kiosk-3", "rollouts/stock/runs/stock-4/return"),
+      ...json(
+        ...["kiosk", "loyalty-north", "menu", "stock"].map((name) => `skerry rollout status ${name}`),
+        "skerry rollout history kiosk",
+        "skerry site show s-2",
+        "skerry site show s-4",
+      ),
+      // `pos` is reverted.
+      ...CHANGES_SINCE_0_2_0.map((command) => command.replace("pause pos", "pause stock")),
+      // These end the pause, repeat that request, and end the freeze.
+      ...json(...["x", "x", "y"].map((reason) => `skerry fleet resume --reason ${reason}`)),
+    ],
+  },
 };
 
 /** Uses a stored fleet as scripts do, and notes what they get. Its clock must stand still. */

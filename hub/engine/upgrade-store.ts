@@ -1,0 +1,113 @@
+import type { Clock, Log } from "../../shared/ports.ts";
+import { upgradeWaitLines } from "../common/texts/upgrade-text.ts";
+import { versionKey } from "../fleet/commits.ts";
+import type { Pin, Site } from "../fleet/site.ts";
+import type { AcceptedRecord } from "../repository/repository-state.ts";
+import { type BundleFacts, factsOfBundle } from "../rollout/bundle-facts.ts";
+import type { Revert, Run } from "../rollout/run.ts";
+import { rolloutOf, runNumber } from "../rollout/run-id.ts";
+import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import { runFromStore, type StoredRun } from "../rollout/stored-run.ts";
+import { notice } from "../store/notice.ts";
+import type { Store, StoredState, Writer } from "../store/store.ts";
+import { convertState, withSummary } from "./earlier-releases.ts";
+import { EngineState } from "./engine-state.ts";
+import { pausesAt } from "./freezes.ts";
+import { upgradeWaits, withUpgradeWaits } from "./upgrade-waits.ts";
+
+interface UpgradeOptions {
+  store: Store;
+  writer: Pick<Writer, "commit">;
+  records: ReadonlyMap<string, AcceptedRecord>;
+  clock: Pick<Clock, "now">;
+  log: Log;
+}
+
+/**
+ * Converts what a hub before 0.6.0 has stored, and returns the state with which the engine starts.
+ * The converted facts and the sites that wait are stored in one transaction, so a hub that is
+ * killed never finds the one without the other.
+ */
+export async function upgradeStore(stored: StoredState, options: UpgradeOptions): Promise<StoredState> {
+  const { isUnconverted, ...meta } = stored.meta;
+  if (!isUnconverted) return stored;
+  const { store, writer, records, clock, log } = options;
+  const now = clock.now();
+  const old = convertState(stored);
+  const runs = old.runs.map(({ run, sites }) => ({ run: withReach(run), sites }));
+  const state = new EngineState({ ...old, runs, archive: old.archive.map(withReach) }, [], records);
+  // A freeze may have begun or ended while no hub ran.
+  const hub = { ...state.hubFacts(), fleetPauses: pausesAt(now, meta) };
+  const bundles = [...new Set(runs.map(({ run }) => run.target.bundle))].map((name) => factsOfBundle(name, hub, now));
+  state.applyCommitted({ sites: old.sites.map((site) => bundles.reduce(withEndedPin, site)) });
+  const stable = await archivedStableRuns(bundles, store);
+  for (const run of stable) state.unarchive(runFromStore(run));
+  state.applyCommitted({ sites: withUpgradeWaits(hub, now) });
+
+  const messages = upgradeWaitLines(upgradeWaits(hub, now));
+  await writer.commit("decide", {
+    meta,
+    runs: [...runs, ...stable],
+    archive: [...state.archive.values()],
+    unarchived: stable.map(({ run }) => run.id),
+    sites: state.timedState().sites,
+    assignments: old.assignments,
+    rollouts: old.rollouts.map(withKeptRefusal),
+    notices: messages.map((message) => notice(now, "run", message)),
+  });
+  for (const message of messages) log.warn({}, message);
+  return store.load();
+}
+
+/** Earlier releases archived a superseded run even if its version was still the stable one. */
+async function archivedStableRuns(bundles: readonly BundleFacts[], store: Store): Promise<StoredRun[]> {
+  const summaries = bundles.flatMap(({ current, history, hub }) =>
+    current.flatMap(({ run }) => hub.archive.get(history.rollouts.get(run.rollout)?.stable?.id ?? "") ?? []),
+  );
+  const runs: StoredRun[] = [];
+  for (const summary of summaries) {
+    const run = await store.run(summary.id);
+    if (run !== null) runs.push(withSummary(run, summary));
+  }
+  return runs;
+}
+
+/**
+ * In 0.5.0, only the text tells that a file stepped back to other values of the same content. A
+ * version that was aborted or reverted before that stays stopped for all rollouts.
+ */
+function withReach<T extends Pick<Run, "revert" | "abort" | "milestones">>(run: T): T {
+  if (run.revert === undefined) return run;
+  const { forNewSites: _, ...revert }: Revert & { forNewSites?: unknown } = run.revert;
+  const { because, at } = revert;
+  const isOfValues = because.kind === "file" && because.words === "the file went back to earlier values";
+  const wasStopped = run.abort !== undefined || (run.milestones?.reverted ?? at) < at;
+  return { ...run, revert: isOfValues && !wasStopped ? { ...revert, isLocal: true } : revert };
+}
+
+function withEndedPin(site: Site, facts: BundleFacts): Site {
+  const asked = site.asked?.[facts.bundle];
+  if (asked?.pin === undefined || !hadEnded(asked.pin, site, facts)) return site;
+  return { ...site, asked: { ...site.asked, [facts.bundle]: { ...asked, pin: { ...asked.pin, ended: true } } } };
+}
+
+/**
+ * Release 0.5.0 kept a pin in the store, but ignored it once the file named another version, or
+ * another rollout had begun to bring the site one.
+ */
+function hadEnded(pin: Pin, { id }: Site, { history, runs }: BundleFacts): boolean {
+  const rollout = rolloutOf(pin.run);
+  if (runNumber(pin.run) < (history.rollouts.get(rollout)?.sameVersionSince ?? 0)) return true;
+  return [...runs.values()].some(
+    ({ run }) =>
+      run.rollout !== rollout &&
+      versionKey(run.target) !== pin.from &&
+      (run.begunAt ?? 0) > pin.at &&
+      run.sites.has(id),
+  );
+}
+
+/** Only the refusal of a stopped version recommends `start`. */
+function withKeptRefusal(seen: SeenRollout): SeenRollout {
+  return seen.refused?.includes("`skerry rollout start ") ? { ...seen, staysRefused: true } : seen;
+}
