@@ -7,6 +7,19 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Rollout {{ $labels.rollout }} has stopped: {{ $labels.reason }}"
+      # The reason is also `paused-person` if another rollout has stopped the version.
+      - alert: SkerryRolloutStopped
+        expr: >-
+          skerry_hub_rollout_failed == 1
+          and ignoring (reason) skerry_hub_rollout_waiting_since_timestamp_seconds{reason="paused-person"}
+        labels: { severity: critical }
+        annotations:
+          summary: "Rollout {{ $labels.rollout }} has failed, and needs a person"
+      - alert: SkerryRolloutWarning
+        expr: skerry_hub_rollout_warning == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "Rollout {{ $labels.rollout }} needs a person: {{ $labels.code }}"
       - alert: SkerryRolloutWaitsForApproval
         expr: time() - skerry_hub_rollout_waiting_since_timestamp_seconds{reason="approval"} > 900
         labels: { severity: warning }

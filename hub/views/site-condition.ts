@@ -132,10 +132,13 @@ function agentProblem({ member, connection }: Facts): Finding[] {
 }
 
 function noRollback({ member, context }: Facts): Finding[] {
-  for (const { target, sites } of context.rollbacks) {
+  for (const { target, passed = [], sites } of context.rollbacks) {
     const { returnTo, why } = sites.get(member.id) ?? {};
-    if (returnTo === null)
-      return [["failed", "not-reverted", `cannot roll back from ${target.bundle} ${target.version}, because ${why}`]];
+    if (returnTo !== null) continue;
+    // A file that steps back also reverts the versions that it passes, and the site may run one.
+    const running = itemOf(member.site, target.bundle)?.digest;
+    const { version } = passed.find(({ digest }) => shortenDigest(digest) === running) ?? target;
+    return [["failed", "not-reverted", `cannot roll back from ${target.bundle} ${version}, because ${why}`]];
   }
   return [];
 }

@@ -309,8 +309,8 @@ test("what needs me, and is anything about to run out?", async () => {
     "sites  5: 1 rolled back, 1 offline, 3 healthy",
     "pos    1.0.0 on 3, 1.1.0 on 2",
     "",
-    "ROLLOUT  VERSION  PHASE    SITES   STATUS",
-    `pos      1.1.0    rolling  2 of 5  ${SOAKING}.`,
+    "ROLLOUT  VERSION  PHASE    SITES   STABLE  CANDIDATE  STATUS",
+    `pos      1.1.0    rolling  2 of 5  1.0.0   1.1.0      ${SOAKING}.`,
   ]);
   expect(lines.slice(-3)).toEqual([
     "",

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import { type Api, apiServer } from "../../hub/http/server.ts";
+import { deliveryMetrics } from "../../hub/metrics/delivery-metrics.ts";
 import type { RolloutFile } from "../../hub/repository/repository-state.ts";
 import type { Phase } from "../../hub/rollout/run.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -14,6 +15,7 @@ import { rollingHub, type ScriptedHub } from "../hub/http/hub.ts";
 import { siteJoins } from "../hub/http/joins.ts";
 import { memberOf } from "../hub/rollout/samples.ts";
 import { NOW, seen } from "../hub/views/sample.ts";
+import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { waitUntil } from "../support/wait.ts";
 
@@ -75,8 +77,8 @@ test("ls lists rollouts with the status of their latest run", async () => {
     code: 0,
     err: [],
     out: [
-      "NAME  VERSION  RUN    PHASE    STATUS",
-      'pos   1.2.0    pos-2  rolling  In wave "lab", 0 of 1 sites are updated and healthy. The run waits for s-1 (applying).',
+      "NAME  VERSION  RUN    PHASE    STABLE  CANDIDATE  STATUS",
+      'pos   1.2.0    pos-2  rolling  -       -          In wave "lab", 0 of 1 sites are updated and healthy. The run waits for s-1 (applying).',
     ],
   });
   const { out } = await skerry("ls", "-o", "json");
@@ -353,4 +355,42 @@ test("the hub refuses an unknown token", async () => {
     1,
     expect.stringMatching(/^sender: the request carries no token that this hub knows; /),
   ]);
+});
+
+test("the commands name the stable version, the candidate, and a site that is behind", async () => {
+  const lab = await ShopLab.running();
+  await lab.disconnect("s-4");
+  await lab.release("1.1.0");
+  await lab.release("1.2.0", SOAKING);
+  await lab.ask("abort", "pos-3");
+  hub.show(lab.hub.read());
+  const printed = async (command: string): Promise<string> => (await skerryOf(...command.split(" "))).out.join("\n");
+  const message = "runs pos 1.0.0 instead of 1.1.0, because it waits for the candidate 1.2.0, which is stopped";
+  expect(await printed("fleet status")).toContain(`1 site is behind:\n  s-4: ${message}`);
+  expect(JSON.parse(await printed("fleet status -o json"))).toMatchObject({
+    behind: [{ reason: "aborted", sites: ["s-4"] }],
+    rollouts: [{ stable: { version: "1.1.0" }, candidate: { version: "1.2.0" }, behind: 1 }],
+  });
+  expect(await printed("site ls")).toContain(message);
+  expect(await printed("site show s-4")).toMatch(new RegExp(`behind +${message}\n +Release a fix`));
+  expect(await printed("rollout ls")).toMatch(/STABLE +CANDIDATE.*\n.* aborted +1\.1\.0 +1\.2\.0 /);
+  expect(await printed("rollout status pos")).toContain("stable 1.1.0, candidate 1.2.0 (stopped), 1 site behind");
+});
+
+test("a run with new site records does not pass for the stopped version of the file", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  await lab.ask("revert", "pos-2");
+  const delivery = deliveryMetrics(lab.hub.read());
+  await lab.hub.act({ run: "pos-2", verb: "start", recordsOnly: true, ...BY_ADA });
+  await lab.pass(8);
+  const snapshot = lab.hub.read();
+  hub.show({ ...snapshot, mainCommits: snapshot.mainCommits.map((commit) => ({ ...commit, id: "c".repeat(40) })) });
+  expect((await skerry("ls")).out[1]).toMatch(/^pos +new site records +pos-3 +completed /);
+  expect(await skerry("watch", "pos")).toMatchObject({ code: 0, out: [expect.stringContaining("new site records")] });
+  for (const option of ["--version=1.1.0", "--commit=ccccccc"]) {
+    const { code, err } = await skerry("watch", "pos", option);
+    expect([code, err.join()]).toEqual([1, expect.stringContaining("pos 1.1.0 was stopped")]);
+  }
+  expect([lab.commitStatus("pos")?.state, deliveryMetrics(snapshot)]).toEqual(["failure", delivery]);
 });

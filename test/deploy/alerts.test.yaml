@@ -21,6 +21,29 @@ tests:
         alertname: SkerryHubDown
         exp_alerts: []
 
+  - name: a stopped version and a pause of the catching up are told, and a person's pause is not
+    interval: 1m
+    input_series:
+      - series: skerry_hub_rollout_waiting_since_timestamp_seconds{rollout="pos", reason="paused-person"}
+        values: 1000x5
+      - series: skerry_hub_rollout_waiting_since_timestamp_seconds{rollout="till", reason="paused-person"}
+        values: 1000x5
+      - { series: 'skerry_hub_rollout_failed{rollout="pos"}', values: 1x5 }
+      - { series: 'skerry_hub_rollout_failed{rollout="till"}', values: 0x5 }
+      - { series: 'skerry_hub_rollout_warning{rollout="pos", code="outrun"}', values: 0x5 }
+      - { series: 'skerry_hub_rollout_warning{rollout="till", code="catch-up-paused"}', values: 1x5 }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: SkerryRolloutStopped
+        exp_alerts:
+          - exp_labels: { severity: critical, rollout: pos }
+            exp_annotations: { summary: "Rollout pos has failed, and needs a person" }
+      - eval_time: 2m
+        alertname: SkerryRolloutWarning
+        exp_alerts:
+          - exp_labels: { severity: warning, rollout: till, code: catch-up-paused }
+            exp_annotations: { summary: "Rollout till needs a person: catch-up-paused" }
+
   - name: an approval that is missing for a quarter of an hour
     interval: 1m
     input_series:

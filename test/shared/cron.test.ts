@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Cron, isTimeZone, lastOccurrence, parseCron } from "../../shared/cron.ts";
+import { type Cron, isTimeZone, lastOccurrence, nextOccurrence, parseCron } from "../../shared/cron.ts";
 
 const WEEK = 7 * 86_400_000;
 
@@ -99,4 +99,16 @@ it("recognises time zones", () => {
     false,
     false,
   ]);
+});
+
+it.each([
+  ["later on the same day", "0 22 * * *", "2026-11-02T08:00:00Z", "2026-11-02T21:00:00Z"],
+  ["never at this very moment", "0 22 * * *", "2026-11-02T21:00:00Z", "2026-11-03T21:00:00Z"],
+  ["on the next matching weekday", "0 0 * * sun", "2026-11-02T08:00:00Z", "2026-11-07T23:00:00Z"],
+  ["at the end of a skipped hour", "30 2 * * *", "2027-03-28T00:00:00Z", "2027-03-28T01:00:00Z"],
+  ["only once in a repeated hour", "30 2 * * *", "2026-10-25T01:10:00Z", "2026-10-26T01:30:00Z"],
+  ["on the next leap day", "0 12 29 2 *", "2026-11-02T08:00:00Z", "2028-02-29T11:00:00Z"],
+  ["never on a date that does not exist", "0 0 30 2 *", "2026-11-02T08:00:00Z", null],
+])("a schedule in Berlin is next due %s", (_title, text, now, next) => {
+  expect(nextOccurrence(cron(text), "Europe/Berlin", Date.parse(now))).toBe(next && Date.parse(next));
 });

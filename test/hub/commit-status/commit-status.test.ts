@@ -18,10 +18,15 @@ interface Scene {
   sent?: CommitStatus[];
 }
 
+function statusIn(phase: Phase): RunStatus | undefined {
+  if (phase.kind === "paused") return { kind: "paused", why: phase.because };
+  if (phase.kind !== "reverted") return phase.kind === "aborted" ? phase : undefined;
+  return { kind: "reverted", why: phase.because, back: 1, of: 1, behind: { count: 0, first: [] }, left: [], jobs: [] };
+}
+
 function unsent(phase: Phase, { file = {}, members = [siteOf("s-1"), siteOf("s-2")], sent = [] }: Scene = {}) {
-  const status: RunStatus | undefined = phase.kind === "paused" ? { kind: "paused", why: phase.because } : undefined;
   const older = seen(runOf({}, { id: "pos-1", phase: { kind: "completed", at: 1 } }));
-  const runs = [older, seen(runOf({ "s-1": [0, "reverted"], "s-2": [1, "pending"] }, { phase }), status)];
+  const runs = [older, seen(runOf({ "s-1": [0, "reverted"], "s-2": [1, "pending"] }, { phase }), statusIn(phase))];
   const snapshot = snapshotOf({ members, runs, rollouts: [fileOf("pos", { commit: COMMIT, ...file })] });
   return unsentStatuses(snapshot, new Map(sent.map((each) => [each.rollout, each])));
 }

@@ -4,6 +4,7 @@ import { transitionOf } from "../../../agent/reconcile/transition.ts";
 import type { BundleState, VersionMarks } from "../../../agent/store/store.ts";
 import { type Decision, decide, type UpdateProgress } from "../../../agent/target/decide.ts";
 import { type DesiredState, fromAssignment, type VersionOnDisk } from "../../../agent/target/desired-state.ts";
+import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { HEALTHY, type HealthVerdict } from "../../../shared/kubernetes/health.ts";
 import type { Assignment } from "../../../shared/messages/assignment.ts";
@@ -16,6 +17,7 @@ export interface SiteFacts {
   set: VerifiedAssignment | null;
   holds: { record: number };
   sick: ReadonlySet<string>;
+  floor: VersionOrder;
   waits: boolean;
   applies: boolean;
   verifies: boolean;
@@ -83,7 +85,11 @@ export class FakeBundle {
     const { set, waits } = this.site;
     const item = set?.items.find(({ bundle }) => bundle === this.name);
     if (set === null || item === undefined) return null;
-    const disk = { values: hashValues(item.values), isRecordOnDisk: true, onDisk: waits ? null : onDisk(item) };
+    const disk = {
+      values: hashValues(item.values),
+      isRecordOnDisk: true,
+      onDisk: waits ? null : onDisk(item, this.site.floor),
+    };
     return fromAssignment(item, set, disk);
   }
 
@@ -112,12 +118,12 @@ export class FakeBundle {
   }
 }
 
-function onDisk({ digest, version, pair }: Assignment): VersionOnDisk {
+function onDisk({ digest, version, pair }: Assignment, floor: VersionOrder): VersionOnDisk {
   return {
     digest,
     version,
     pair,
-    floor: [1, 1],
+    floor,
     from: null,
     inScope: true,
     earliestStart: null,

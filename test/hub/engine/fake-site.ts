@@ -68,6 +68,8 @@ export class FakeSite {
   suspended: ReportedSuspension[] = [];
   /** It neither receives nor sends anything. */
   dark = false;
+  /** Each version that the site installs has this floor. */
+  floor: [number, number] = [1, 1];
   private readonly options: SiteOptions;
   /** The last frames of the hub. */
   private readonly shown: NonNullable<Hello["shown"]> = {};

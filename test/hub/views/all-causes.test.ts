@@ -5,7 +5,7 @@ import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import { sitesByState } from "../../../hub/common/texts/site-warnings.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import type { Standing } from "../../../hub/rollout/standing.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { fleetFacts } from "../../../hub/views/run-summary.ts";
 import { siteList } from "../../../hub/views/site-list.ts";
@@ -13,8 +13,8 @@ import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { nodeOf } from "../../support/facts.ts";
 import { samplesOf } from "../metrics/samples.ts";
-import { digestOf, targetOf } from "../rollout/samples.ts";
-import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
+import { digestOf } from "../rollout/samples.ts";
+import { NOW, siteOf, snapshotOf, standingOf } from "./sample.ts";
 
 /** A trouble that concerns a bundle has a bundle of its own, with the name of the trouble. */
 interface Trouble {
@@ -26,16 +26,11 @@ interface Trouble {
   assigned?: number;
   report?: Partial<Report>;
   site?: Partial<FleetMember["site"]>;
-  runs?: Run[];
+  standing?: Standing;
 }
 
 const NEW = digestOf(2).slice(0, 32);
 const HALF = { total: 2, healthy: 1, drifted: 0 };
-
-function completedWithout(bundle: string, outcome: "offline" | "ineligible"): Run[] {
-  const names = { id: `${bundle}-1`, rollout: bundle, target: { ...targetOf(1), bundle } };
-  return [runOf({ "s-1": [1, outcome] }, { ...names, phase: { kind: "completed", at: NOW } })];
-}
 
 const ROLLBACK: Trouble = {
   name: "rollback",
@@ -54,7 +49,7 @@ const HARMLESS: readonly Trouble[] = [
   },
   { name: "install", code: "updating", item: { state: "verifying", digest: NEW, objects: HALF }, assigned: 2 },
   { name: "unbegun", code: "updating", item: {}, assigned: 2 },
-  { name: "coming", code: "updating", runs: completedWithout("coming", "offline") },
+  { name: "coming", code: "updating", standing: standingOf({ "s-1": "offline" }, "coming") },
 ];
 const HARMFUL: readonly Trouble[] = [
   {
@@ -64,7 +59,7 @@ const HARMFUL: readonly Trouble[] = [
   },
   { name: "stuck", code: "failed", item: { state: "stuck", failed: { digest: NEW, code: "kube" } } },
   { name: "sick", code: "objects", item: { objects: HALF, healthyFor: 0 } },
-  { name: "absent", code: "missing", runs: completedWithout("absent", "ineligible") },
+  { name: "absent", code: "missing", standing: standingOf({ "s-1": "ineligible" }, "absent") },
   { name: "disk", code: "storage", report: { problem: { kind: "storage", message: "the disk is full" } } },
   { name: "copy", code: "cloned", text: "two machines", site: { cloned: { since: NOW, connectedAt: NOW } } },
 ];
@@ -83,8 +78,8 @@ function withTrouble(member: FleetMember, { name, item, assigned = 1, report, si
 }
 
 function fleetWith(...troubles: Trouble[]): Snapshot {
-  const runs = troubles.flatMap((trouble) => trouble.runs ?? []).map((run) => seen(run));
-  return snapshotOf({ members: [troubles.reduce(withTrouble, siteOf("s-1"))], runs });
+  const standings = troubles.flatMap(({ standing }) => standing ?? []);
+  return snapshotOf({ members: [troubles.reduce(withTrouble, siteOf("s-1"))], standings });
 }
 
 function listed(snapshot: Snapshot, condition: "unhealthy" | "offline" | "unknown"): number {
@@ -116,6 +111,12 @@ test.each(PAIRS)("neither of the causes %s and %s hides the other", (_a, _b, pai
     expect(alerts.stuck.get("s-1")?.words).toContain(text);
     expect(harmful.length === 1 ? reasons[0] : reasons.join()).toContain(text);
   }
+});
+
+test.each(HARMFUL)("$name alone is alerted either as a node or as stuck", (trouble) => {
+  const hub = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
+  const alerts = problemsOf(fleetWith(trouble), hub, { offline: 1, stuck: 1, backup: 1, certificate: 1 });
+  expect([alerts.node.size, alerts.stuck.size]).toEqual(trouble.code === "node" ? [1, 0] : [0, 1]);
 });
 
 test.each(ALL)("$name alone is one cause", (trouble) => {

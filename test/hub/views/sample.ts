@@ -148,5 +148,6 @@ export function seen(
   run: Run,
   status: RunStatus = { kind: "completed", healthy: 1, of: 1, behind: sampleOf("pending") },
 ): RunSnapshot {
-  return { run, status, blockers: blockersOf(run), ...availableVerbs(run, blockersOf(run)) };
+  const paused = status.kind === "paused" && inPhase({ kind: "paused", because: status.why, since: NOW });
+  return { run, status, blockers: blockersOf({ ...paused, ...run }), ...availableVerbs(run, blockersOf(run)) };
 }

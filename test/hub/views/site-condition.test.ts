@@ -4,15 +4,14 @@ import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import type { Standing } from "../../../hub/rollout/standing.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { hubProblems } from "../../../hub/views/hub-problems.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { samplesOf } from "../metrics/samples.ts";
 import { digestOf } from "../rollout/samples.ts";
-import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
+import { NOW, runOf, seen, siteOf, snapshotOf, standingOf } from "./sample.ts";
 
 const TIMES = { offline: 1, stuck: 1, backup: 1, certificate: 1 };
 const HUB = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
@@ -24,15 +23,7 @@ function reporting(more: Partial<Report>): FleetMember {
 }
 
 const WITHOUT_POS = reporting({ items: [] });
-const COMPLETED = runOf(
-  {},
-  { id: "pos-1", phase: { kind: "superseded", by: "pos-2", at: NOW }, milestones: { completed: NOW } },
-);
-const ABORTED = { phase: { kind: "aborted", who: "ada", reason: "wrong", at: NOW } } as const;
-const withRuns = (...runs: Run[]): Partial<Snapshot> => ({
-  members: [WITHOUT_POS],
-  runs: runs.map((run) => seen(run)),
-});
+const lacking = (standing: Standing): Partial<Snapshot> => ({ members: [WITHOUT_POS], standings: [standing] });
 
 test.each<[code: string, condition: string, text: string, Partial<Snapshot>]>([
   [
@@ -54,7 +45,12 @@ test.each<[code: string, condition: string, text: string, Partial<Snapshot>]>([
     "since its agent started",
     { members: [siteOf("s-1", {}, { site: { boot: "f".repeat(16) } })] },
   ],
-  ["missing", "unhealthy", "lacks the bundle pos: run pos-2 is aborted", withRuns(COMPLETED, runOf({}, ABORTED))],
+  [
+    "missing",
+    "unhealthy",
+    "lacks the bundle pos 1.1.0, because it joined late",
+    lacking(standingOf({ "s-1": "late" })),
+  ],
 ])("view, page, metrics and alerts name the cause %s", (code, condition, text, more) => {
   const snapshot = snapshotOf(more);
   const fleet = fleetView(snapshot);
@@ -88,16 +84,19 @@ test("a site that the store knows as online is healthy only with a connection", 
 });
 
 describe("a site without a bundle", () => {
-  const others = { spec: { ...COMPLETED.spec, sites: parseSelector("role=office") } };
-  test.each<[string, string, Run[]]>([
-    ["is empty before the rollout has completed once", "empty", [runOf({ "s-1": [1, "pending"] })]],
-    ["is empty where only a later run selects it", "empty", [{ ...COMPLETED, ...others }, runOf({}, ABORTED)]],
-    ["is empty where the rollout selects others now", "empty", [COMPLETED, runOf({}, others)]],
-    ["is empty where a person skipped it", "empty", [COMPLETED, runOf({ "s-1": [0, "skipped"] })]],
-    ["is moving while it waits in a run", "moving", [COMPLETED, runOf({ "s-1": [1, "pending"] })]],
-    ["is unhealthy where it cannot have it", "unhealthy", [COMPLETED, runOf({ "s-1": [1, "ineligible"] })]],
-  ])("%s", (_title, condition, runs) => {
-    expect(fleetView(snapshotOf(withRuns(...runs))).sites).toMatchObject([{ condition }]);
+  test.each<[string, string, Standing]>([
+    [
+      "is empty before the rollout has completed once",
+      "empty",
+      { ...standingOf({ "s-1": "candidate" }), stable: null },
+    ],
+    ["is empty where only a later run selects it", "empty", standingOf({ "s-1": "no-stable" })],
+    ["is empty where the rollout selects others now", "empty", standingOf({ "s-2": "late" })],
+    ["is empty where a person skipped it", "empty", standingOf({ "s-1": "skipped" })],
+    ["is moving while it waits in a run", "moving", standingOf({ "s-1": "pace" })],
+    ["is unhealthy where it cannot have it", "unhealthy", standingOf({ "s-1": "ineligible" })],
+  ])("%s", (_title, condition, standing) => {
+    expect(fleetView(snapshotOf(lacking(standing))).sites).toMatchObject([{ condition }]);
   });
 });
 

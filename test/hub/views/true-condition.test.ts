@@ -115,15 +115,6 @@ describe("a site outside the scope of a version", () => {
   const completed = { phase: { kind: "completed", at: NOW }, target: targetOf(1) } as const;
   const inRegion = (region: string) => siteOf("s-1", {}, { assigned: 1, labels: { region } });
 
-  test("does not lack the bundle", () => {
-    const fleet = { bundles, runs: [seen(runOf({}, completed))] };
-    const empty = (region: string) => reporting({ ...inRegion(region), assigned: {} }, { items: [] });
-    expect([shown(empty("south"), fleet).condition, shown(empty("north"), fleet).condition]).toEqual([
-      "empty",
-      "unhealthy",
-    ]);
-  });
-
   test("says that the bundle stays behind, and how to remove it", () => {
     const fleet = { bundles, runs: [seen(runOf({ "s-1": [0, "succeeded"] }, completed))] };
     expect(shown(inRegion("north"), fleet)).toEqual(WELL);

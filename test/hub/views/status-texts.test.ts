@@ -1,0 +1,93 @@
+import { expect, test } from "vitest";
+import { attentionItems } from "../../../hub/common/texts/attention.ts";
+import { ZONE_LABEL } from "../../../hub/common/waves/time-zone.ts";
+import type { Site } from "../../../hub/fleet/site.ts";
+import { fleetView } from "../../../hub/views/fleet-view.ts";
+import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { ShopLab, SOAKING } from "./shop-lab.ts";
+
+function withFirstSite(snapshot: Snapshot, change: (site: Site) => Partial<Site>): Snapshot {
+  const members = snapshot.members.map((member) =>
+    member.id === "s-1" ? { ...member, site: { ...member.site, ...change(member.site) } } : member,
+  );
+  return { ...snapshot, members };
+}
+
+function withFullDisk({ report }: Site): Partial<Site> {
+  return { report: report && { ...report, body: { ...report.body, problem: { kind: "storage", message: "full" } } } };
+}
+
+test("a `git revert` does not call the file unusable", async () => {
+  const lab = await ShopLab.running();
+  for (const version of ["1.1.0", "1.0.0"]) await lab.release(version);
+  expect(lab.view("pos-2")?.words).toBe("Reverted because the file went back to 1.0.0. Superseded by pos-3.");
+  expect((await lab.notices()).join()).not.toContain("cannot be used");
+});
+
+test("sites that a floor keeps above the file's version are not counted as rolled back", async () => {
+  const lab = await ShopLab.running();
+  for (const site of lab.sites.values()) site.floor = [1, 2];
+  for (const version of ["1.1.0", "1.2.0", "1.0.0"]) await lab.release(version);
+  expect(lab.site("s-1").version("pos")).toBe("1.1.0");
+  expect(lab.view("pos-3")?.words).toMatch(/ 0 of 4 sites have rolled back\. .* cannot roll back\.$/);
+  expect(lab.row("s-1")?.cause?.message).toMatch(/^cannot roll back from pos 1\.1\.0, .*floor/);
+});
+
+test("a rollback that does not end on the file's version says where it ends", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  await lab.ask("revert", "pos-2");
+  for (const version of ["1.2.0", "1.1.0"]) await lab.release(version);
+  expect(lab.view("pos-3")?.words).toContain("the file went back to 1.1.0. 4 of 4 sites have rolled back to 1.0.0.");
+});
+
+test("a site that a rollout no longer selects is not said to be unable to run its version", async () => {
+  const lab = await ShopLab.open();
+  await lab.release("1.0.0", { sites: { ring: "shop" } });
+  lab.addSite("s-2", { ring: "office" }, [], 2);
+  await lab.pass(10);
+  expect(lab.row("s-2")?.bundles[0]?.why).toMatch(/^keeps pos without updates: no rollout selects the site/);
+});
+
+test("a run that waits for windows says when the first one opens, and each site names its own", async () => {
+  const lab = await ShopLab.running();
+  for (const id of lab.sites.keys())
+    lab.addSite(id, { [ZONE_LABEL]: id === "s-3" ? "Asia.Tokyo" : "Europe.Berlin" }, [], 2);
+  await lab.release("1.1.0", { windows: [{ cron: "0 3 1 1 *", zone: "site", for: "1h" }] });
+  expect(lab.view("pos-2")?.words).toMatch(/sites wait for their window\..* opens at 2026-12-31T18:00:00Z\.$/);
+  expect(lab.row("s-1")?.bundles[0]?.why).toContain("the window opens at 2027-01-01T02:00:00Z");
+});
+
+test("the advice after a rollout file was renamed lets the new rollout continue", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", SOAKING);
+  await lab.push({ tills: { version: "1.1.0" } });
+  expect(lab.view("pos-2")?.next).toMatch(/rollout abort pos .* and then `skerry rollout start tills /);
+  await lab.follow(lab.view("pos-2")?.next);
+  expect([lab.site("s-4").version("pos"), lab.attention()]).toEqual(["1.1.0", []]);
+});
+
+test("a completed run does not call a site healthy that its first line counts as unhealthy", async () => {
+  const lab = await ShopLab.running();
+  const words = "Completed: 4 of 4 sites are updated. s-1 is unhealthy for a reason outside this bundle.";
+  expect(fleetView(withFirstSite(lab.hub.read(), withFullDisk)).runs).toMatchObject([
+    { health: { unhealthy: 1 }, words },
+  ]);
+});
+
+test("a failure is one item with the site's own cause, and hides no other problem of the site", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-1").sick.add("1.1.0");
+  await lab.release("1.1.0", SOAKING);
+  const digest = shortenDigest(lab.run("pos-2").run.target.digest);
+  const failed = withFirstSite(lab.hub.read(), () => ({
+    refusals: [{ bundle: "pos", digest, words: "CrashLoopBackOff" }],
+  }));
+  const item = { key: "pos-2", reason: expect.stringContaining("s-1 reports: CrashLoopBackOff") };
+  expect(attentionItems(fleetView(failed), [])).toMatchObject([item]);
+  expect(attentionItems(fleetView(withFirstSite(failed, withFullDisk)), [])).toMatchObject([
+    item,
+    { key: "cause storage" },
+  ]);
+});

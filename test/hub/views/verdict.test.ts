@@ -1,0 +1,91 @@
+import { expect, test } from "vitest";
+import type { Grant } from "../../../hub/common/grants/grant.ts";
+import { attentionItems } from "../../../hub/common/texts/attention.ts";
+import { isRestored } from "../../../hub/common/texts/freeze-text.ts";
+import { judgeRun } from "../../../hub/common/texts/verdict.ts";
+import type { Blocker } from "../../../hub/rollout/blockers.ts";
+import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
+import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
+
+const SHOPS: Grant[] = [{ roles: ["viewer"], sites: { ring: "shop" } }];
+const FREEZE = { verb: "pause", who: "ada", reason: "holidays", until: Date.parse("2027-01-04T00:00:00Z") } as const;
+
+test.each<[Blocker["kind"][], hasFailed: boolean, needsPerson: boolean]>([
+  [["person"], false, true],
+  [["fleet"], false, true],
+  [["restore"], false, true],
+  [["freeze", "after", "queued"], false, false],
+  [["person", "gate"], true, true],
+  [["file"], true, true],
+  [["freeze", "staging"], true, true],
+  [["freeze", "stopped"], true, true],
+])("a run that is paused by %j has failed: %s, and needs a person: %s", (kinds, hasFailed, needsPerson) => {
+  const status = { kind: "paused", why: { kind: "person", ...BY_ADA } } as const;
+  expect(judgeRun({ status, blockers: kinds.map((kind) => ({ kind })) })).toEqual({ hasFailed, needsPerson });
+});
+
+/** Production has these settings for 1.1.0, which is then reverted in staging. */
+async function revertedInStaging(settings: object): Promise<ShopLab> {
+  const lab = await ShopLab.open();
+  const release = (version: string, more: object): Promise<void> =>
+    lab.push({
+      staging: { version, sites: { ring: "lab" } },
+      production: { version, sites: { ring: "shop" }, after: [{ rollout: "staging" }], ...more },
+    });
+  await release("1.0.0", {});
+  await release("1.1.0", settings);
+  await lab.ask("revert", "staging-2");
+  return lab;
+}
+
+test("all views agree that a stopped production run needs a person, even during a freeze", async () => {
+  const lab = await revertedInStaging({ waves: [{ name: "first", take: 1, soak: "1h" }, { name: "rest" }] });
+  await lab.hub.actOnFleet(FREEZE);
+  const verdict = { hasFailed: true, needsPerson: true };
+  const blockers = [{ kind: "freeze" }, { kind: "stopped" }];
+  expect(lab.view("production-2")).toMatchObject({ verdict, blockers, because: { why: { kind: "person" } } });
+  expect(lab.attention()).toMatchObject([{ key: "production-2", sign: { tone: "bad" } }, { key: "paused" }]);
+  expect([...lab.alerts().paused.keys()]).toEqual(["production-2"]);
+  expect(lab.commitStatus("production")).toMatchObject({
+    state: "failure",
+    words: expect.stringContaining("was reverted"),
+  });
+  for (const name of ["failed", "needs_person"]) expect(lab.metric(`rollout_${name}{rollout="production"}`)).toBe(1);
+  const limited = fleetView(limitSnapshot(lab.hub.read(), SHOPS));
+  expect(limited.runs).toMatchObject([{ verdict }]);
+  expect(JSON.stringify(limited)).not.toContain("staging");
+});
+
+test.each([
+  ["has completed", {}, "stable-stopped production"],
+  ["has not begun", { after: [{ rollout: "staging", soak: "1h" }] }, "after-stopped production"],
+])("production warns of a stop if its run %s, and the advice ends the warning", async (_title, settings, key) => {
+  const lab = await revertedInStaging(settings);
+  expect(lab.attention()).toMatchObject([{ key }]);
+  await lab.follow(lab.attention()[0]?.next);
+  expect(lab.attention()).toEqual([]);
+});
+
+test.each(["hub", "rollout staging"])("a person who is called %s is still a person", async (who) => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", SOAKING);
+  await lab.hub.act({ run: "pos-2", verb: "pause", who, reason: "stock-taking" });
+  const fleet = fleetView(limitSnapshot(lab.hub.read(), SHOPS));
+  expect(fleet.runs).toMatchObject([{ words: `Paused by ${who}: stock-taking.`, verdict: { hasFailed: false } }]);
+  expect(isRestored(fleet)).toBe(false);
+});
+
+test.each([
+  ["paused", { verb: "pause", ...BY_ADA }, "To continue, run `skerry fleet resume --reason TEXT`."],
+  ["frozen", FREEZE, "The freeze ends by itself at 2027-01-04T00:00:00Z."],
+] as const)("a %s fleet is one item, with or without a run that waits, at any hub", async (state, pause, next) => {
+  const lab = await ShopLab.running();
+  await lab.hub.actOnFleet(pause);
+  const items = [{ title: `The fleet is ${state}`, next }];
+  expect(lab.attention()).toMatchObject(items);
+  await lab.release("1.1.0");
+  expect(lab.attention()).toMatchObject(items);
+  const runs = lab.fleet().runs.map(({ blockers: _blockers, verdict: _verdict, ...ofOlderHub }) => ofOlderHub);
+  expect(attentionItems({ ...lab.fleet(), runs }, [])).toMatchObject(items);
+});
