@@ -36,7 +36,7 @@ export const full: FieldStory = {
     await shop.deploy();
     await shows("fleet status", siteIsFull);
     await shop.untilHealed("1.1.0");
-    await shows("site ls -o wide", /shop-1 +failed .*cannot write to its disk/);
+    await shows("site ls -o wide", /shop-1 +failed,unhealthy .*cannot write to its disk/);
     await shows("site show shop-1", /cause +cannot write to its disk/);
     yield "a site with a full disk heals drift, and the hub names the disk";
 
