@@ -137,7 +137,7 @@ function noRollback({ member, context }: Facts): Finding[] {
     if (returnTo !== null) continue;
     // A file that steps back also reverts the versions that it passes, and the site may run one.
     const running = itemOf(member.site, target.bundle)?.digest;
-    const { version } = passed.find(({ digest }) => shortenDigest(digest) === running) ?? target;
+    const { version } = passed.find((each) => shortenDigest(each.target.digest) === running)?.target ?? target;
     return [["failed", "not-reverted", `cannot roll back from ${target.bundle} ${version}, because ${why}`]];
   }
   return [];
