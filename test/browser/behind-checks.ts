@@ -14,7 +14,7 @@ function withLateShops(
 ): Snapshot {
   const now = Date.now();
   const outcomes = Object.fromEntries(SHOPS.map(({ id }) => [id, id in late ? "pending" : "succeeded"] as const));
-  const spec = specOf({ windows: [{ cron: "0 2 29 2 *", for: "1h", zone: "UTC" }] });
+  const spec = specOf({ windows: [{ cron: "0 2 * * *", for: "1h", zone: "UTC" }] });
   const run = { ...runFor(outcomes, { kind: "completed", at: now - 60_000 }, now), spec };
   const behind = new Map(Object.entries(late).map(([site, reason]) => [site, { reason }]));
   const stable = { run: run.id, target: run.target, isStopped: false, pausedBy };
@@ -82,6 +82,8 @@ export const BEHIND_CHECKS: readonly Check[] = [
         /2 sites would .*\s+s-0010, s-0011: runs pos 1\.1\.0 instead of 1\.2\.0/,
       );
       await lookAt(stage, page, "behind-restore");
+      await page.getByRole("dialog").getByRole("link", { name: "s-0010" }).click();
+      await counts(page.locator("dialog[open]"), 0);
     },
   },
 ];

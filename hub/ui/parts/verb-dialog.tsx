@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { FreezeView, ReturnView, RunView } from "../../common/contract/fleet.ts";
 import { behindGroups } from "../../common/texts/behind-groups.ts";
@@ -14,6 +14,7 @@ import {
 } from "../../common/texts/verb-effect.ts";
 import { type Answer, askHub } from "../state/hub-answer.ts";
 import { fleetView } from "../state/hub-stream.ts";
+import { path } from "../state/router.ts";
 import { BehindList } from "./behind.tsx";
 import { clearResult, VerbForm } from "./verb-form.tsx";
 
@@ -128,6 +129,8 @@ export function VerbDialog() {
     if (current !== null) dialog.current?.showModal();
     else dialog.current?.close();
   }, [current]);
+  // A link in the dialog leads to another page, which the dialog must not cover.
+  useLayoutEffect(close, [path.value.join("/")]);
   return (
     <dialog ref={dialog} aria-labelledby="verb-title" onCancel={close}>
       {current !== null && <Form request={current} />}
