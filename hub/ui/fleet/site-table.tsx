@@ -90,7 +90,7 @@ function Row({ site, told }: { site: SiteView; told: readonly string[] }) {
   );
   const failed = bundles.find((bundle) => bundle.failed !== null && isStillFailed(bundle));
   const reasons = reasonsOf(site);
-  // A list that is filtered by a warning explains that warning. Other columns say "offline" already.
+  // A list that is filtered by a warning explains that warning. Other columns say "offline".
   const topic = currentFilter().state ?? (site.condition === "offline" ? "behind" : undefined);
   const reason = reasons.find(({ warning }) => warning === topic) ?? reasons[0];
   return (

@@ -14,7 +14,7 @@ interface Props {
   file: RolloutView | undefined;
 }
 
-/** Shows buttons for the usual next steps. The other verbs are folded away, each with its effect. */
+/** Shows buttons for the usual next steps. The other verbs are folded away. */
 export function RunActions({ run, file }: Props) {
   const usual = usualVerbs(run);
   const others = run.verbs.filter((verb) => !usual.includes(verb));

@@ -44,7 +44,7 @@ it.each([
   ["promote", "Wave rest with 18 sites opens now"],
   ["retry", "2 failed sites will get this version again"],
   ["abort", "18 sites will not get this version"],
-  ["start", "A new run assigns this version to 26 sites"],
+  ["start", "A new run assigns the version in the rollout file to 26 sites"],
 ] as const)("says what %s will do to how many sites", (verb, text) => {
   expect(verbEffect(run({ kind: "paused" }), verb)).toContain(text);
 });
