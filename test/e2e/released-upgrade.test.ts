@@ -31,7 +31,8 @@ const CHANGES: Record<Release, { underWay: string[]; waiting: string[] }> = {
   "0.3.0": { underWay: [], waiting: [] },
   "0.4.0": { underWay: [], waiting: [] },
   "0.5.0": {
-    underWay: [],
+    // After the freeze, `kiosk-3` brings s-2 the site record with its new label.
+    underWay: ["s-2 kiosk 1.0.0"],
     waiting: ["s-2 loyalty 1.0.0", "s-2 menu 1.1.0", "s-4 loyalty 1.0.0", "s-4 pos 1.2.0", "s-4 signage 1.2.0"],
   },
 };
