@@ -11,6 +11,7 @@ let clock: FakeClock;
 let published: string[];
 let attempts: number;
 let confirmed: SiteAssignment[];
+let batchSizes: number[];
 let isDown: boolean;
 /** Until the site has the message. */
 let onTheWay: () => Promise<void>;
@@ -21,6 +22,7 @@ beforeEach(() => {
   published = [];
   attempts = 0;
   confirmed = [];
+  batchSizes = [];
   isDown = false;
   onTheWay = async () => {};
   outbox = new Outbox({
@@ -39,7 +41,10 @@ beforeEach(() => {
     random: () => 1,
     journal: noJournal,
     log: quiet,
-    onPublished: (sets) => confirmed.push(...sets),
+    onPublished: (sets) => {
+      confirmed.push(...sets);
+      batchSizes.push(sets.length);
+    },
   });
 });
 
@@ -120,4 +125,33 @@ test("at most 35 sets are on the way, and what waits is replaced by a newer set"
     "skerry/1/shops/s-0/down/assign 2 retained",
   ]);
   expect(confirmed).toHaveLength(61);
+});
+
+const setsOf = (sites: number) => Array.from({ length: sites }, (_, index) => setOf(`s-${index}`, 1));
+
+test.each([
+  [1_000, [500, 500]],
+  [501, [500, 1]],
+])("%i sets are marked as published in batches of %j", async (sites, sizes) => {
+  outbox.enqueue(setsOf(sites));
+  await setImmediate();
+  expect(batchSizes).toEqual(sizes);
+});
+
+test("after a failure, no further set is published before the retry, even if it is new", async () => {
+  onTheWay = async () => {
+    if (attempts === 1) throw new AppError("unreachable", "down");
+  };
+  outbox.enqueue(setsOf(60));
+  await setImmediate();
+  outbox.enqueue([setOf("s-60", 1)]);
+  await setImmediate();
+  expect(attempts).toBe(35);
+});
+
+test("a stop waits only for the sets that are on the way", async () => {
+  outbox.enqueue(setsOf(60));
+  await outbox.stop();
+  await setImmediate();
+  expect(published).toHaveLength(35);
 });

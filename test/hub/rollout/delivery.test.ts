@@ -54,3 +54,24 @@ test("a run that never began is no deployment, and one of 0.1.0 shows its end on
   const old = run(1, undefined, { phase: { kind: "completed", at: 3 * HOUR } });
   expect(deliveryOf([old], 0)).toMatchObject({ deployments: 1, leadTimeMs: 2.5 * HOUR });
 });
+
+test.each([
+  ["a failure before the period is not counted", run(1, { failed: 2 }), null],
+  [
+    "a run that only brings site records is not counted",
+    { ...run(4, { failed: 5 }), keepsVersions: true as const },
+    null,
+  ],
+  [
+    "a reverted run of 0.1.0 has failed",
+    run(4, undefined, { phase: { kind: "reverted", because: { kind: "file", words: "" }, at: 5 * HOUR } }),
+    1,
+  ],
+  [
+    "a superseded run of 0.1.0 has no result",
+    run(4, undefined, { phase: { kind: "superseded", by: "pos-2", at: 5 * HOUR } }),
+    null,
+  ],
+])("%s", (_, only, failureRatio) => {
+  expect(deliveryOf([only], 3 * HOUR).failureRatio).toBe(failureRatio);
+});

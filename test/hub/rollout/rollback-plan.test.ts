@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { rollbackPreview } from "../../../hub/rollout/revert.ts";
 import { played, type Scenario } from "./scenario.ts";
+import { fleetAfter } from "./tables/events.ts";
 
 /** Version 2 has completed at one site with its first record. */
 const onVersion2 = () => played("join s-1 runs=v1; rollout v2; step; report s-1 committed v2; step");
@@ -66,4 +68,11 @@ test("a new site gets no version whose stop was lifted by a run that has not com
   );
   expect(scenario.hub.itemOf("s-1")?.version).toBe("1.2.0");
   expect(scenario.hub.itemOf("s-3")).toBeUndefined();
+});
+
+test("the preview of a return has only the sites that a person may see", () => {
+  const { hub } = fleetAfter(
+    "a opens, b opens, c opens, north completes v1, north completes v2, c drops the bundle, north names v1",
+  );
+  expect(rollbackPreview(hub.run("north"), hub.facts(), [hub.member("a")])).toEqual({ sites: 1, left: [], jobs: [] });
 });

@@ -1,0 +1,192 @@
+# A site belongs to a rollout by its labels of today.
+
+- given: a opens, b opens, c opens in the south, d opens in the south, north completes v1, south completes v1
+  rules:
+    - rule: A site that moves joins the other rollout as a late site
+      when: south completes v2, b moves south
+      expect: { b gets: v2, b is assigned by: south-2 }
+    - rule: A rollout has no claim on a site that it no longer selects
+      when: north names v2, b moves south
+      expect: { b gets: nothing, b is: ineligible }
+    - rule: A site that moves with a higher version is ahead, stays, and is named
+      when: north completes v2, b moves south
+      expect: { b gets: nothing, b is behind: ahead, b is in south: ahead }
+    - rule: A site that moves gets the values of its new rollout
+      when: south completes v1+5, south names v2, revert south, north completes v1+6, b moves south
+      expect: { b gets: v1+5 }
+    - rule: A site that moves waits for the candidate of its new rollout
+      when: south completes v2, south names v3, b moves south
+      expect: { b gets: nothing, b is behind: candidate }
+    - rule: A site that moves uses its newest record
+      when: south completes v2, b has a new secret, b moves south
+      expect: { b gets: v2#2 }
+    - rule: A move alone does not bring new values to a site that has the version
+      when: b has a new secret, b moves south
+      expect: { b gets: nothing }
+    - rule: The version number says whether a site is ahead of a hotfix
+      when: north completes v3, south completes v2.1, b moves south
+      expect: { b gets: nothing, b is behind: ahead }
+    - rule: A site with a hotfix goes up to a version that was published before it
+      when: north completes v3, south completes v2.1, c moves north
+      expect: { c is assigned: v3 back }
+    - rule: A revert covers a site that took the version and has moved since
+      when: north completes v2, b moves south, revert north
+      expect: { b gets: v1 }
+    - rule: A revert covers a site that no rollout selects any more
+      when: north completes v2, b moves west, revert north
+      expect: { b gets: v1 }
+    - rule: A revert does not cover a site that took the version from another rollout
+      when: south completes v2, north completes v2, revert north, sites follow, c moves north
+      expect: { c gets: nothing, c is behind: 'no' }
+    - rule: A revert does not cover a site that moved away before it took the version
+      when: north names v2 soaking, b moves south, south completes v2, revert north
+      expect: { b gets: nothing }
+    - rule: A rollout does not take a site down from a version that it never named
+      when: north completes v2, b moves south, south names v3, south names v1
+      expect: { b gets: nothing }
+    - rule: A site that no rollout selects keeps what it runs
+      when: b moves west, north completes v2
+      expect: { b is assigned: v1, b is behind: 'no' }
+    - rule: A run does not wait for another run because of a site that has moved
+      when: south names v2, pause south, d moves north, north names v3
+      expect: { north is: rolling, d gets: v3 }
+    - rule: A failure at a site that no rollout selects any more does not count
+      when: north names v2, b fails, b moves west
+      expect: { b is: ineligible }
+    - rule: A site that moves with a version that both rollouts have had is ahead
+      when: south names v2, south completes v1, north completes v2, b moves south
+      expect: { b gets: nothing, b is behind: ahead }
+    - rule: A revert covers a site that has moved to a rollout with the same version
+      when: south completes v2, north completes v2, b moves south, b accepts, revert north
+      expect: { b gets: v1 }
+    - rule: A revert of the new rollout does not cover a site that brought the version along
+      when: north completes v2, south names v2 nightly, b moves south, revert south
+      expect: { b gets: nothing }
+    - rule: A revert covers a site that moved in and then took the version
+      when: south completes v2, b moves south, b commits, revert south
+      expect: { b gets: v1 }
+    - rule: A revert does not cover a site of another rollout that has the version from a USB drive
+      when: north completes v2, c installs v2 by USB, revert north
+      expect: { c gets: nothing }
+    - rule: A revert covers a site of its own that has the version from a USB drive
+      when: e installs v1 by USB, e is held, north completes v2, e installs v2 by USB, revert north, e is released
+      expect: { e gets: v1 }
+    - rule: A revert in one rollout leaves the version completed in another
+      when: south completes v2, north completes v2, revert north, e opens in the west, west names v2 after-south
+      expect: { west is blocked by: stopped }
+
+- given: a opens, b opens, north completes v1
+  rules:
+    - rule: Of two rollouts that select a site, the one that began last has it
+      when: kiosk completes v2 only-a
+      expect: { a runs: v2, a is behind: 'no', a is: succeeded }
+    - rule: A new run of the first rollout takes the site back
+      when: kiosk completes v2 only-a, north names v3
+      expect: { a gets: v3 }
+    - rule: A site keeps a higher version of the other rollout
+      when: kiosk completes v3 only-a, north names v2
+      expect: { a is assigned by: kiosk-1, a is: ahead, a is behind: 'no' }
+    - rule: A deleted file keeps its sites
+      when: kiosk completes v1+5 only-a, kiosk loses its file
+      expect: { a gets: nothing, kiosk is blocked by: nothing }
+    - rule: Another run that begins takes the sites of a deleted file
+      when: kiosk completes v1+5 only-a, kiosk loses its file, north names v2
+      expect: { a gets: v2 }
+    - rule: A rollout that ignores late sites leaves a new site to the other rollout
+      when: kiosk completes v2 everywhere ignoring-late, c opens
+      expect: { c gets: v1, a is assigned by: kiosk-1 }
+    - rule: A new site belongs to the rollout that began last
+      when: kiosk completes v2 everywhere, c opens
+      expect: { c gets: v2 }
+    - rule: A rollout that was aborted without a stable version leaves a new site to the other rollout
+      when: kiosk names v2 everywhere, abort kiosk, c opens
+      expect: { c gets: v1 }
+    - rule: A rollout that was aborted gives a new site its own stable version
+      when: kiosk completes v2 everywhere, kiosk names v3 everywhere, abort kiosk, c opens
+      expect: { c gets: v2 }
+    - rule: A site keeps the values that an aborted rollout has given it
+      when: kiosk names v1+5 everywhere, a commits, abort kiosk
+      expect: { a gets: nothing }
+    - rule: A rollout leaves a skipped site to the other rollout
+      when: kiosk names v2 everywhere, skip kiosk --site b
+      expect: { b is assigned by: north-1, b is behind: 'no' }
+    - rule: A site does not catch up to leave what a later run of another rollout has given it
+      when: kiosk completes v1+5 only-a, north names v2 nightly, revert north
+      expect: { a gets: nothing, a is behind: ahead }
+    - rule: A site catches up from what an earlier run of another rollout has given it
+      when: kiosk completes v2 only-a, a leaves, north completes v3, north names v4, revert north, a returns
+      expect: { a gets: v3 }
+    - rule: A second run for the same sites waits for the first
+      when: north names v2, kiosk names v3 only-a
+      expect: { kiosk is blocked by: queued, a gets: v2, kiosk says: /same sites .a.\.$/ }
+    - rule: A run that prepares makes the second run wait, too
+      when: north names v2 prepared, kiosk names v3 only-a
+      expect: { kiosk is blocked by: queued }
+    - rule: A run for other sites does not wait
+      when: north names v2, c opens in the south, south names v3
+      expect: { south is: rolling }
+    - rule: Waiting runs begin in the order in which they were started
+      when: north names v2, zebra names v3 only-a, kiosk names v4 only-a, abort north
+      expect: { zebra is: rolling, kiosk is: planned }
+    - rule: A run from a newer commit inherits the place of the run that it supersedes
+      when: north names v2, kiosk names v3 only-a, north names v4
+      expect: { north is: rolling, kiosk is: planned }
+    - rule: A run does not inherit the place of an aborted run
+      when: north names v2, zebra names v3 only-a, kiosk names v4 only-a, abort zebra, zebra names v5 only-a,
+        abort north
+      expect: { kiosk is: rolling }
+    - rule: A run does not inherit the place of a completed run
+      when: zebra names v2 only-a, kiosk names v3 only-a, north names v4, abort zebra
+      expect: { kiosk is: rolling }
+    - rule: A run that was paused before it began lets others pass
+      when: north names v2, zebra names v3 only-a, pause zebra, kiosk names v4 only-a, abort north
+      expect: { kiosk is: rolling }
+    - rule: A site with a higher version from a USB drive is ahead
+      when: b installs v3 by USB, north names v2
+      expect: { b is: ahead, b gets: nothing }
+    - rule: A site is ahead with a later version that the hub does not know
+      when: b installs an unknown v3 by USB, north names v2
+      expect: { b is: ahead }
+    - rule: A site is updated from an earlier version that the hub does not know
+      when: b installs an unknown v2 by USB, north names v3
+      expect: { b gets: v3 }
+    - rule: A site is ahead with another rollout's version from a USB drive
+      when: c opens in the south, south completes v3, b installs v3 by USB, north names v4, north names v2
+      expect: { b is: ahead }
+    - rule: A rollout takes a site down from a USB version below its own highest version
+      when: b installs v3 by USB, north names v4, north names v2
+      expect: { b gets: v2 }
+    - rule: A site of a closed wave is pending, even if it is ahead
+      when: b installs v3 by USB, north names v2 soaking
+      expect: { b is: pending }
+    - rule: A rollout that has not begun leaves a new site to the other rollout
+      when: north names v2 ignoring-late, kiosk names v3 everywhere after-south, c opens
+      expect: { c is behind: late }
+    - rule: A superseded run that never began holds up no other run
+      when: zebra names v2 only-a after-south, zebra names v3 only-a after-south, c opens in the south,
+        south completes v2, north names v4
+      expect: { north is: rolling }
+    - rule: A run does not wait for a run that ignores their only common site
+      when: north names v2 ignoring-late, c opens, kiosk names v3 only-c
+      expect: { kiosk is: rolling }
+    - rule: A new site does not join a run that has not begun
+      when: north names v2 after-south, c opens
+      expect: { c is: absent }
+    - rule: A site that is installing its first, unknown version is not ahead
+      when: c begins an unknown v3
+      expect: { c gets: v1 }
+
+- given: a installs v1 by USB, north names v2 nightly, a installs v2 by USB
+  rules:
+    - rule: A revert covers a site of the run that was never assigned anything
+      when: revert north
+      expect: { a gets: v1 }
+
+- given: a opens, c opens in the south, kiosk completes v1 only-a, south completes v1, kiosk names v2 only-a soaking,
+    a commits, south completes v3, a moves south
+  rules:
+    - rule: A run that is under way keeps a site that it has updated
+      expect: { a gets: nothing }
+    - rule: The rollout that began last gets the site when that run has ended
+      when: promote kiosk --wave lab
+      expect: { a gets: v3 }

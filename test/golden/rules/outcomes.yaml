@@ -1,0 +1,180 @@
+# The outcome of a site in a run follows from its assignment and its reports.
+
+- given: a opens, b opens, north completes v1, north names v2
+  rules:
+    - rule: A site that waits for another bundle is deferred, without a deadline
+      when: a is blocked by requires, 1h pass
+      expect: { a is: deferred }
+    - rule: A site that will not start the version has failed
+      when: a is blocked by from
+      expect: { a is: failed }
+    - rule: A site at which the version had failed before counts as rolled back
+      when: a is blocked by failed-before
+      expect: { a is: reverted }
+    - rule: A site that still fetches the version is applying it
+      when: a is blocked by not-on-disk
+      expect: { a is: applying }
+    - rule: A retry that waits to start has not failed yet
+      when: a fails, retry north, a is blocked by not-on-disk
+      expect: { a is: applying }
+    - rule: An ended assignment does not hide a failure
+      when: a fails, a is blocked by ended
+      expect: { a is: reverted }
+    - rule: A retried site has no result until it has seen the retry
+      when: a gets stuck, retry north
+      expect: { a is: notified }
+    - rule: The reports of a cloned site do not count
+      when: a commits, a is cloned
+      expect: { a is: held }
+    - rule: The deadline starts again when the site accepts
+      when: 4m pass, a begins, 28m pass
+      expect: { a is: applying }
+    - rule: A site that is not healthy by its deadline times out
+      when: a begins, 30m pass
+      expect: { a is: timedOut, a has code: unreachable }
+    - rule: A timeout is announced once, even if its code changes
+      when: a begins, 30m pass, a verifies
+      expect: { a has code: unhealthy, news: nothing }
+    - rule: A site that timed out without starting gets the whole deadline again after the pause
+      when: a accepts, 30m pass, retry north, a accepts, 20m pass
+      expect: { a is: applying }
+    - rule: A healthy site did not have to report while the hub was down
+      when: a commits, the hub restarts, 1h pass
+      expect: { a is: verifying }
+    - rule: A healthy site that falls silent in an open wave times out
+      when: a commits, 1h pass
+      expect: { a is: timedOut }
+    - rule: A healthy site did not have to report during a pause
+      when: a commits, pause north, 1h pass
+      expect: { a is: verifying }
+    - rule: A replaced machine that gets the older version during a pause is pending
+      when: a begins, pause north, a loses its disk
+      expect: { a is: pending, a gets: v1 }
+    - rule: A site that the record excludes is ineligible even if it has failed
+      when: a fails, a drops the bundle
+      expect: { a is: ineligible }
+    - rule: A failed site that has a higher version by now is ahead
+      when: a refuses, a installs v3 by USB
+      expect: { a is: ahead }
+
+- given: a opens, b opens, north completes v1, north names v2 prepared canary
+  rules:
+    - rule: All sites prepare before the first wave opens
+      expect: { a prepares: v2, b prepares: v2, a gets: nothing }
+    - rule: A site that is ready keeps its request until its wave opens
+      when: a is ready, b is ready
+      expect: { a gets: v2, a prepares: nothing, b prepares: v2, b is: ready }
+    - rule: A held site is not counted
+      when: b is held, a is ready
+      expect: { b is: held, a gets: v2 }
+    - rule: A site prepares again with a newer record
+      when: a is ready, a has a new record
+      expect: { a is: preparing, a prepares: v2#2 }
+    - rule: A pause keeps the requests, and lets no deadline pass
+      when: a accepts, pause north, 1h pass
+      expect: { a is: preparing, a prepares: v2 }
+    - rule: A paused run asks for nothing new
+      when: pause north, a has a new record
+      expect: { a prepares: v2, a is: pending }
+    - rule: A site that did not answer stays ineligible during the pause
+      when: a accepts, 30m pass
+      expect: { a is: ineligible, a has code: unreachable, north is: paused }
+    - rule: A site that withdraws its refusal during the pause is pending
+      when: a is not ready, a accepts
+      expect: { a is: pending }
+    - rule: A site that downloads images and loses its connection is offline
+      when: a downloads, a leaves
+      expect: { a is: offline }
+    - rule: An offline site is asked to prepare with its newest record
+      when: 5m pass, a has a new record
+      expect: { a is: offline, a prepares: v2#2 }
+    - rule: A site that is not ready is asked again with a newer record
+      when: b is not ready, promote north, b has a new record
+      expect: { b prepares: v2#2 }
+    - rule: Retry asks a site that was not ready once more
+      when: a is not ready, retry north
+      expect: { a prepares: v2 retry, a is: preparing }
+    - rule: An agent before 0.5.0 first gets a set without the request
+      when: a has agent 0.4.0, a is not ready, retry north
+      expect: { a prepares: nothing }
+    - rule: That agent keeps the new request once it has answered
+      when: a has agent 0.4.0, a is not ready, retry north, a accepts, a is ready
+      expect: { a prepares: v2 retry, a is: ready }
+    - rule: A site that is not ready again stays so when its set changes
+      when: a is not ready, retry north, a is not ready, the hub is restored
+      expect: { a is: ineligible }
+    - rule: A site that is ready after a retry stays so when its set changes
+      when: a is not ready, retry north, a is ready, the hub is restored
+      expect: { a is: ready }
+    - rule: A site that is retried after a failure does not prepare again
+      when: a is ready, b is ready, a fails, retry north
+      expect: { a gets: v2 }
+    - rule: That site is pending while a person's pause lasts
+      when: a is ready, b is ready, a fails, pause north, retry north
+      expect: { a is: pending }
+    - rule: After start, a site prepares a version that had failed there
+      when: a is ready, b is ready, a fails, abort north, start north
+      expect: { a prepares: v2 retry, b prepares: v2 }
+    - rule: A commit does not ask that site to try again
+      when: a is ready, b is ready, a fails, north names v2+5, north names v2 prepared
+      expect: { a prepares: v2 }
+    - rule: A revert withdraws the requests
+      when: a is ready, revert north
+      expect: { a prepares: nothing, a is: pending }
+    - rule: A run that has not begun asks no site to prepare
+      when: a is ready, the fleet is paused, north names v2 prepared
+      expect: { a prepares: nothing, a is: pending }
+    - rule: A held site loses the request for a superseded version
+      when: b is held, north names v3 prepared
+      expect: { b prepares: nothing }
+    - rule: An answer for other values does not count
+      when: a is ready, north names v2+5 prepared
+      expect: { a is: preparing }
+    - rule: A run pauses if no site can prepare
+      when: skip north --site a, skip north --site b
+      expect: { north says: /all sites of the run/ }
+
+- given: a opens, b opens, north completes v1
+  rules:
+    - rule: A site that runs the content with other values has to prepare
+      when: north names v1+5 prepared
+      expect: { a is: preparing }
+    - rule: A site that has not committed the version has to prepare
+      when: north names v2, a begins, north names v2 prepared
+      expect: { a is: preparing }
+    - rule: A site may prepare a version that was published before its hotfix
+      when: north completes v2.1, north names v3 prepared
+      expect: { a prepares: v3 back }
+    - rule: An emergency run asks no site to prepare
+      when: north names v2 prepared, north names v2 prepared emergency canary, approve north, approve north as bob
+      expect: { b prepares: nothing }
+    - rule: A site of a closed wave is pending, even if it is cloned
+      when: north names v2 canary, b is cloned
+      expect: { b is: pending }
+    - rule: A site that a run of another rollout updates is pending in the completed run
+      when: b leaves, north completes v2, kiosk names v3 everywhere
+      expect: { b is: pending }
+    - rule: That site is ahead once the other run has completed
+      when: b leaves, north completes v2, kiosk completes v2+5 everywhere
+      expect: { b is: ahead }
+    - rule: A run keeps the failure of a site that another rollout has taken over
+      when: north names v2 tolerant, a commits, b fails, kiosk completes v3 everywhere
+      expect: { b is: reverted }
+    - rule: A pinned site that was still verifying is out of the run at once
+      when: north names v2, a verifies, a is pinned
+      expect: { a is: ineligible }
+    - rule: A site that timed out without starting is held when a person holds it
+      when: north names v2 tolerant, a commits, b accepts, 30m pass, b is held
+      expect: { b is: held }
+    - rule: A site that returns gets the whole deadline
+      when: north names v2, 1h pass, a says hello
+      expect: { a is: notified }
+    - rule: A site that falls ill has its deadline from that report
+      when: north completes v2, a falls ill, 30m pass
+      expect: { a is: timedOut }
+    - rule: A deferred site shows its present reason
+      when: v2 requires base, north names v2, a runs old-base
+      expect: { a has reason: /site has 1.0.0/ }
+    - rule: A site that is not ready and then drops the bundle no longer counts against the gate
+      when: north names v2 half-prepared, a is not ready, a drops the bundle
+      expect: { a prepares: nothing }

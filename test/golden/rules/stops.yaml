@@ -1,0 +1,167 @@
+# A stop keeps a reverted or aborted version from further sites, and it has a reach.
+
+- given: a opens, b opens, c opens in the south, d opens in the south, north completes v1, south completes v1
+  rules:
+    - rule: A revert blocks the candidates of other rollouts, and rolls none of their sites back
+      when: south names v2, north names v2, a commits, revert south
+      expect:
+        north is blocked by: stopped
+        north is stopped: 'yes'
+        a gets: nothing
+        b gets: nothing
+        north says: /was reverted.*a is still on the reverted version/
+        north allows: pause skip revert abort start
+    - rule: An abort blocks the candidates of other rollouts
+      when: south names v2, north names v2, a commits, abort south
+      expect: { north is blocked by: stopped, north says: '/^(?!.*reverted version).*was aborted/' }
+    - rule: A failure rule blocks the candidates of other rollouts
+      when: south names v2 revertAll, north names v2, c fails
+      expect: { north is blocked by: stopped }
+    - rule: A file that steps back to other content blocks the candidates of other rollouts
+      when: south names v2, north names v2, south names v1
+      expect: { north is blocked by: stopped }
+    - rule: Resume never lifts a stop
+      when: south names v2, north names v2, abort south, resume north
+      expect: { refusal: /rollout start north/ }
+    - rule: Resume ends a pause beside a stop
+      when: south names v2, north names v2, abort south, pause north, resume north
+      expect: { north is blocked by: stopped }
+    - rule: Start lifts the stop only for its own rollout
+      when: south names v2, north names v2, abort south, start south
+      expect: { c gets: v2, north is blocked by: stopped, south is stopped: 'no' }
+    - rule: The stop ends for all rollouts when the version completes again
+      when: south names v2, north names v2, abort south, start south, c commits, d commits
+      expect: { a gets: v2 }
+    - rule: A revert after an abort is a new stop
+      when: south names v2, north names v2, abort south, start north, revert south
+      expect: { north is blocked by: stopped }
+    - rule: A completion elsewhere does not end the revert for the sites that it covers
+      when: north completes v2, b leaves, revert north, a commits, south completes v2, b returns
+      expect: { b gets: v1, north is stopped: 'yes' }
+    - rule: A site still rolls back while another rollout tries the version again
+      when: north completes v2, revert north, south names v2
+      expect: { b gets: v1, c gets: v2 }
+    - rule: A file that steps back to other values does not block other rollouts
+      when: south completes v1+5, north names v1+5, south names v1
+      expect: { north is blocked by: nothing, a gets: v1+5, c gets: v1 }
+    - rule: That step back blocks a candidate that waits for the rollout by after
+      when: south completes v1+5, north names v1+5 after-south, south names v1
+      expect: { north is blocked by: stopped, north is stopped: 'yes' }
+    - rule: That step back changes nothing where the values are stable
+      when: south completes v1+5, north completes v1+5 after-south, south names v1
+      expect: { north stable: v1+5, north is blocked by: nothing }
+    - rule: Values that a person has stopped stay stopped for all when the file steps back
+      when: south names v1+5, north names v1+5, abort south, south names v1
+      expect: { north is blocked by: stopped }
+    - rule: Values that a step back passes are not stopped for other rollouts
+      when: south completes v1+5, south completes v1+6, north names v1+5, south names v1
+      expect: { north is blocked by: nothing }
+    - rule: What another rollout did with a version never changes where a site rolls back to
+      when: north completes v2, south completes v2, north completes v3, revert south, revert north
+      expect: { a gets: v2 }
+    - rule: A run pauses if the rollout in after takes the content back
+      when: south completes v2+5, north names v2 after-south, revert south
+      expect: { north is blocked by: staging, a gets: nothing }
+    - rule: Resume ends that pause
+      when: south completes v2+5, north names v2 after-south, revert south, resume north
+      expect: { a gets: v2 }
+    - rule: That resume also holds for the sites that catch up later
+      when: south completes v2+5, north names v2 after-south, revert south, resume north, b leaves, 5m pass, a commits,
+        north names v3, revert north
+      expect: { b gets: v2 }
+    - rule: No site catches up to content that the rollout in after has taken back
+      when: south completes v2+5, b leaves, north completes v2 after-south, north names v3, revert north, revert south
+      expect: { b gets: nothing, b is behind: stopped }
+    - rule: A revert of other values does not pause a run whose content is still complete there
+      when: south completes v2, south names v2+5, north names v2 after-south, revert south
+      expect: { north is blocked by: nothing }
+    - rule: A revert of the same values is only a stop
+      when: south names v1+5, abort south, e opens in the west, west names v2+5, abort west, south completes v2,
+        north names v2 after-south, revert south
+      expect: { north is blocked by: stopped }
+    - rule: A run that has not begun waits again for the rollout that took the version back
+      when: south names v2, north names v2 after-south, revert south
+      expect: { north status: after, north is: planned }
+    - rule: A file does not step back to a version that another rollout has aborted
+      when: south names v2, abort south, north names v3, north names v2
+      expect: { refusal: /aborted in another rollout/ }
+    - rule: A file does not step back to a version that another rollout has reverted
+      when: south names v2, revert south, north names v3, north names v2
+      expect: { refusal: /reverted in another rollout/ }
+    - rule: A new file does not lift a stop
+      when: south names v2, revert south, e opens in the west, west names v2
+      expect: { west is blocked by: stopped, e is behind: no-stable }
+    - rule: An edit of another line does not lift the stop of another rollout
+      when: south names v2, north names v2, revert south, north names v2 canary
+      expect: { north is blocked by: stopped }
+
+- given: a opens, b opens, c opens in the south, d opens in the south, north completes v1, south completes v1,
+    south completes v2, b leaves, north completes v2, revert south, b returns
+  rules:
+    - rule: Sites keep a stable version that is stopped, and the status warns
+      expect: { a gets: nothing, a is behind: 'no', north stable: v2 stopped, north says: /is stopped.*a is still on/ }
+    - rule: No site that runs something catches up to a stopped version
+      expect: { b gets: nothing, b is behind: stopped }
+    - rule: A site that runs nothing gets the stopped stable version
+      when: e opens
+      expect: { e gets: v2 }
+    - rule: That site neither prepares the stopped version nor waits for ever for a slot
+      when: north names v3 prepared one-by-one, revert north, e opens
+      expect: { e gets: v2 }
+    - rule: The stop is named before a pause of the fleet, except at a site that runs nothing
+      when: the fleet is paused, e opens
+      expect: { b is behind: stopped, e is behind: paused }
+
+- given: a opens, b opens, north completes v1, north names v2, a commits, b fails, revert north, a commits, b accepts
+  rules:
+    - rule: An edit of another line does not lift a stop
+      when: north names v2 canary
+      expect: { refusal: /edit of another line/ }
+    - rule: Other values do not lift the stop of content that has never completed
+      when: north names v2+5
+      expect: { refusal: /was reverted/ }
+    - rule: Start lifts the stop, and a site at which the version had failed tries once more
+      when: start north
+      expect: { a is assigned: v2, b is assigned: v2 retry }
+    - rule: A site that tries once more keeps that permission while it updates
+      when: start north, b begins
+      expect: { b is assigned: v2 retry }
+    - rule: A file that goes up to the stopped version lifts the stop, and retries nothing
+      when: north completes v1, north names v2
+      expect: { a gets: v2, b is assigned: v2 }
+    - rule: A file that comes from a higher version does not lift the stop
+      when: north names v3, north names v2
+      expect: { refusal: /reverted in run north-2.*starts no run/ }
+    - rule: That file starts no run with other values either
+      when: north names v3, north names v2+5
+      expect: { refusal: /starts no run/ }
+    - rule: That file still reverts the version that it leaves
+      when: north completes v3, north names v2
+      expect: { refusal: /starts no run/, a gets: v1 }
+    - rule: The stop of one version does not keep a file from stepping back to another
+      when: north names v4, north names v3
+      expect: { a gets: v3 }
+    - rule: A replaced machine does not get the stopped version
+      when: a loses its disk
+      expect: { a gets: v1 }
+    - rule: A version that has completed again is a good version to roll back to
+      when: start north, sites follow, north completes v3, revert north
+      expect: { a gets: v2 }
+
+- given: a opens, b opens, north completes v1, north names v1+5, revert north
+  rules:
+    - rule: Other values start a run if the content has completed before
+      when: north names v1+6
+      expect: { a gets: v1+6 }
+    - rule: The same values do not start a run
+      when: north names v1+5 canary
+      expect: { refusal: /edit of another line/ }
+    - rule: A file does not go back to values that a person has reverted
+      when: north names v1+6, north names v1+5
+      expect: { refusal: /starts no run/ }
+    - rule: A file may go up to these values again
+      when: north completes v1, north names v1+5
+      expect: { a gets: v1+5 }
+    - rule: Stopped values do not keep a file from stepping back to good values
+      when: north completes v2, north names v1
+      expect: { a gets: v1 }

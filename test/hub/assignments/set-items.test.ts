@@ -1,0 +1,58 @@
+import { expect, it } from "vitest";
+import { preparationsOf, type SetContent, withDesired } from "../../../hub/assignments/set-items.ts";
+import { type Desired, desiredVersion } from "../../../hub/rollout/desired-version.ts";
+import type { Revision } from "../../../hub/rollout/revision.ts";
+import type { Assignment, AssignmentSet } from "../../../shared/messages/assignment.ts";
+import { targetOf } from "../rollout/samples.ts";
+import { fleetAfter } from "../rollout/tables/events.ts";
+
+const NEW_SET: [term: number, number: number] = [1, 99];
+
+/** Changes the desired version of a site that runs v1 with its second record. */
+function setAfter(reason: Desired["reason"], change: Partial<Revision>, otherBundles: string[] = []): SetContent {
+  const site = fleetAfter("a opens, a has a new record, north completes v1").site("a");
+  const [{ member }, facts, item] = [site.state, site.hub.facts(), site.item("run") as Assignment];
+  const desired = desiredVersion(site.state, facts, () => true);
+  const revision = { ...(desired.revision as Revision), ...change };
+  const before = { items: [...otherBundles.map((bundle) => ({ ...item, bundle })), item], assigned: member.assigned };
+  return withDesired(before, { ...desired, reason, revision }, member, facts, NEW_SET);
+}
+
+it.each<[string, Desired["reason"], Partial<Revision>, boolean]>([
+  ["the reports of a site that stays keep counting", "staying", {}, false],
+  ["they keep counting when the assignment ends", "staying", { mayStart: false }, false],
+  ["a site must acknowledge an older record first", "staying", { record: 1 }, true],
+  ["a site must acknowledge a retry first", "staying", { retry: 5 }, true],
+  ["a site must acknowledge a pin first, even to the version that it has", "pinned", {}, true],
+  ["a site must acknowledge the record to which it catches up first", "catching-up", { record: 3 }, true],
+])("%s", (_, reason, change, isIntroduced) => {
+  expect(setAfter(reason, change).assigned["pos"]?.introduced === NEW_SET).toBe(isIntroduced);
+});
+
+it("a change of one bundle keeps the items of the others, and the items are sorted by bundle", () => {
+  const { items } = setAfter("staying", { mayStart: false }, ["base", "web"]);
+  expect(items.map(({ bundle, ended }) => [bundle, ended])).toEqual([
+    ["base", undefined],
+    ["pos", true],
+    ["web", undefined],
+  ]);
+});
+
+it("the hub stores the target with an assignment if no run has that version", () => {
+  expect(setAfter("pinned", { target: targetOf(4) }).assigned["pos"]?.target).toEqual(targetOf(4));
+});
+
+it.each([
+  ["north names v2", undefined],
+  ["north names v2 prepared", { pos: expect.objectContaining({ run: "north-2", digest: targetOf(2).digest }) }],
+])("after `%s`, only a request to prepare counts as a preparation", (event, expected) => {
+  const { hub } = fleetAfter(`a opens, north completes v1, ${event}`);
+  expect(preparationsOf(hub.sets.get("a")?.set as AssignmentSet)).toEqual(expected);
+});
+
+it("the dry run of another bundle does not delay a retry at an agent before 0.5.0", () => {
+  const fleet = fleetAfter("a opens, a has agent 0.4.0, north names v1 prepared, a is not ready, retry north");
+  fleet.site("a").accept({ prepared: [{ bundle: "web", digest: "0".repeat(32), values: "", record: 1 }] });
+  fleet.hub.settle();
+  expect(fleet.site("a").item("prepare")).toMatchObject({ retry: true });
+});

@@ -1,0 +1,77 @@
+import { describe, expect, it } from "vitest";
+import type { Failure, PauseReason, RunStatus } from "../../../hub/common/contract/run-status.ts";
+import { stepAfterPause } from "../../../hub/rollout/pause-text.ts";
+import { describeStatus, type StatusDetails } from "../../../hub/rollout/run-status.ts";
+import { ALL_COUNTED, sampleOf } from "./samples.ts";
+
+const NONE = sampleOf("pending");
+const GATE = { wave: "lab", of: 4, needed: 3, waitingFor: NONE, ...ALL_COUNTED };
+const MOVING = { kind: "moving", healthy: 1, ...GATE } as const;
+const QUORUM = { kind: "quorum", counted: 1, ...GATE } as const;
+const QUEUED = { kind: "queued", run: "kiosk-1", rollout: "kiosk", site: "a", sites: 1 } as const;
+const BY_ADA: PauseReason = { kind: "person", who: "ada", reason: "lunch!" };
+const FAILURES: PauseReason = { kind: "failures", wave: "lab", failed: [], ended: 8, over: "2%" };
+const REVERTED = { kind: "reverted", why: BY_ADA, back: 2, of: 2, behind: NONE, left: [], jobs: [] } as const;
+
+const one = (site: Partial<Failure>) => ({
+  count: 1,
+  first: [{ site: "a", outcome: "applying", code: null, ...site } as const],
+});
+
+describe("a person with a limited role", () => {
+  it.each<[string, RunStatus, RegExp]>([
+    [
+      "sees no numbers of the first gate",
+      { kind: "preparing", ready: 1, notReady: NONE, ...GATE },
+      /^Too few .* In your part of the fleet, 1 of 4 sites is ready\.$/,
+    ],
+    ["sees no numbers of a wave's gate", MOVING, /too few .* In your part of the fleet, 1 of 4 .* healthy\.$/],
+    ["sees no numbers of the quorum", QUORUM, /too few sites are available\.$/],
+    ["does not see who is missing after a restart", { ...QUORUM, returning: true, offline: one({}) }, /before\.$/],
+    ["sees the run that goes first, but not its sites", QUEUED, /kiosk-1, which updates some of the same sites/],
+    ["does not see a run that is hidden", { ...QUEUED, run: "kiosk" }, /waits for another run/],
+    ["learns that the failures are elsewhere", { kind: "paused", why: FAILURES }, /too many .* None of your sites/],
+    ["sees the failures of their own sites", { kind: "paused", why: { ...FAILURES, failed: one({}).first } }, /At a,/],
+    [
+      "learns that the offline sites are elsewhere",
+      { kind: "paused", why: { kind: "silent", sites: [], of: 4, atMost: "5%" } },
+      /None of your sites/,
+    ],
+    ["is told that only their sites are counted", REVERTED, /Only your sites are counted/],
+  ])("%s", (_, status, text) => {
+    expect(describeStatus({ ...status, partial: true } as RunStatus)).toMatch(text);
+  });
+});
+
+it.each<[string, RunStatus, RegExp, StatusDetails?]>([
+  ["a person's reason keeps its own punctuation", { kind: "paused", why: BY_ADA, finishing: NONE }, /lunch!$/],
+  ["a dead node is named", { ...MOVING, waitingFor: one({ note: "node-down", node: "box" }) }, /node box is not ready/],
+  ["a lost connection is named", { ...MOVING, waitingFor: one({ note: "disconnected" }) }, /a \(not connected/],
+  ["a suspension is named", { ...MOVING, held: one({ note: "suspended" }) }, /a \(suspended\) is held/],
+  ["a wait for another update is named", { ...MOVING, deferred: one({ code: "busy" }) }, /another update/],
+  ["a wait for a window is named", { ...QUORUM, deferred: sampleOf("deferred", "a") }, /wait for their window/],
+  ["a signed delay is no window", { ...QUORUM, deferred: one({ outcome: "deferred", code: "rushed" }) }, /too few/],
+  ["an unhealthy site is not called healthy", MOVING, /is updated, .* a is unhealthy/, { unhealthy: ["a"] }],
+  [
+    "a completed run without sites has lost none",
+    { kind: "completed", healthy: 0, of: 0, behind: NONE },
+    /^Completed:/,
+  ],
+  ["a rollback names its version", REVERTED, /have rolled back to 1\.1\.0/, { rolledBackTo: ["1.1.0"] }],
+  ["a revert says if it has changed no site", { ...REVERTED, back: 0, of: 0 }, /No site has to roll back/],
+  ["a revert names a Job that ran", { ...REVERTED, jobs: [{ job: "migrate", sites: 1 }] }, /undo Job migrate\.$/],
+  [
+    "a file that steps back is not called unusable",
+    { ...REVERTED, why: { kind: "file", words: "the file went back" } },
+    /^Reverted because the file went back/,
+  ],
+])("%s", (_, status, text, details) => {
+  expect(describeStatus(status, details)).toMatch(text);
+});
+
+it.each([
+  [null, "skerry rollout promote pos --reason"],
+  ["lab", "skerry rollout promote pos --wave lab --reason"],
+])("the advice for the empty wave %s is `%s`", (wave, command) => {
+  expect(stepAfterPause({ kind: "nobody", wave, sites: 1 }, "pos")).toContain(command);
+});

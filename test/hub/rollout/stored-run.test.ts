@@ -1,0 +1,52 @@
+import { expect, it } from "vitest";
+import { countedWaves } from "../../../hub/rollout/archived-run.ts";
+import { pendingProgress, type SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
+import { changesToStore, runFromStore } from "../../../hub/rollout/stored-run.ts";
+import { memberOf, runOf } from "./samples.ts";
+import { fleetAfter } from "./tables/events.ts";
+
+it.each<[rule: string, site: string, progress: Partial<SiteProgress>, rows: string[]]>([
+  ["a site in its initial state has no row", "a", {}, []],
+  ["a site with an outcome has a row", "a", { outcome: "skipped" }, ["a"]],
+  ["a site that is pending again has a row", "a", { since: 5 }, ["a"]],
+  ["a site that a revert covers has a row", "a", { returnTo: null }, ["a"]],
+  ["a site that is retried has a row", "a", { retriedAt: 0 }, ["a"]],
+  ["a site that joined later has a row", "c", {}, ["c"]],
+])("%s", (_, site, progress, rows) => {
+  const planned = runOf([memberOf("a"), memberOf("b")]);
+  const run = { ...planned, sites: planned.sites.with([[site, { ...pendingProgress(0, 0), ...progress }]]) };
+  const stored = changesToStore(run, undefined);
+  expect(stored.sites.map(([id]) => id)).toEqual(rows);
+  expect([...runFromStore(stored).sites]).toEqual([...run.sites]);
+});
+
+it("only the changed sites of a stored run are written, even if they are in their initial state again", () => {
+  const before = runOf([memberOf("a"), memberOf("b")]);
+  const run = { ...before, sites: before.sites.with([["a", pendingProgress(0, 0)]]) };
+  run.sites.with([["b", pendingProgress(0, 1)]]);
+  expect(changesToStore(run, before).sites.map(([id]) => id)).toEqual(["a"]);
+});
+
+it("an archived run keeps the counts of its waves", () => {
+  const { hub } = fleetAfter("a opens, north completes v1, north completes v2, north completes v3");
+  expect([...hub.archive.values()].flatMap(countedWaves)).toMatchObject([{ name: "rest", counts: { succeeded: 1 } }]);
+});
+
+it.each([
+  "north names v2 approved, a commits, approve north --wave lab",
+  "north completes v2, revert north, a commits",
+  "north completes v2, north names v1",
+  "a has a new record, a is redeployed",
+])("after `%s`, storing the facts as JSON changes nothing", (events) => {
+  const { hub } = fleetAfter(`a opens, b opens, north completes v1, ${events}`);
+  const runs = [...hub.runs.values()].map((run) => changesToStore(run, undefined));
+  const facts = { runs, members: [...hub.fleet.values()] };
+  expect(JSON.parse(JSON.stringify(facts))).toStrictEqual(facts);
+});
+
+it("an ordinary run stores none of the fields for special cases", () => {
+  const { hub } = fleetAfter("a opens, north completes v1, north names v2 one-by-one");
+  const special = ["provenFrom", "ran", "repeats", "lifts", "pauses", "place", "given", "milestones"];
+  expect(special.filter((field) => field in hub.run("north"))).toEqual([]);
+  expect(hub.run("north").plan).not.toHaveProperty("had");
+});

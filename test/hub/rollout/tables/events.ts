@@ -1,0 +1,192 @@
+/** This file lists what can happen in a row of the tables. */
+import { versionKey } from "../../../../hub/fleet/commits.ts";
+import { askAgain, revertSite } from "../../../../hub/rollout/sites/site-requests.ts";
+import { durationMs, shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import type { BlockReason } from "../../../../shared/messages/blocked.ts";
+import type { ReportedState } from "../../../../shared/messages/report.ts";
+import type { RunVerb } from "../../../../shared/run-verbs.ts";
+import { reportOf } from "../samples.ts";
+import { ScenarioSite } from "../scenario-site.ts";
+import { TableHub } from "./table-hub.ts";
+import { TableSite } from "./table-site.ts";
+import { lookUp, OTHER_BUNDLES, PROPERTIES, VERSIONS } from "./vocabulary.ts";
+
+/** Each key is a regular expression, whose groups become the further arguments. */
+type Events<Subject> = Readonly<Record<string, (subject: Subject, ...words: string[]) => void>>;
+
+/** These events follow the name of a site, which is one letter. */
+const OF_SITE: Events<TableSite> = {
+  "has a record": () => {},
+  opens: (site) => site.report(),
+  "(?:opens in the|moves) (north|south|west)": (site, region) => {
+    site.changeRecord({ labels: { id: site.id, region } });
+    site.report();
+  },
+  leaves: (site) => {
+    site.isOnline = false;
+    site.store({ presence: "offline" });
+  },
+  returns: (site) => {
+    site.isOnline = true;
+    site.report();
+  },
+  "says hello": (site) => site.store({ heardAt: site.hub.now }),
+  accepts: (site) => site.accept(),
+  begins: (site) => advance(site, "applying"),
+  verifies: (site) => advance(site, "verifying"),
+  commits: (site) => advance(site, "committed"),
+  fails: (site) => fail(site, "reverted"),
+  "gets stuck": (site) => fail(site, "stuck"),
+  "falls ill": (site) => {
+    site.unhealthyObjects = 1;
+    site.accept();
+  },
+  refuses: (site) => site.accept({ refused: [{ ...site.wanted(), code: "digest" }] }),
+  "is blocked by (.+)": (site, reason) => site.accept({ blocked: [{ bundle: "pos", reason: reason as BlockReason }] }),
+  downloads: (site) => site.accept({ images: [{ ...site.wanted(), state: "downloading", message: "" }] }),
+  "is ready": (site) => site.accept({ prepared: [site.wanted()] }),
+  "is not ready": (site) => site.accept({ prepared: [{ ...site.wanted(), code: "kube" }] }),
+  "installs (an unknown )?(\\S+) by USB": (site, unknown, name) => {
+    const target = unknown ? lookUp(VERSIONS, name) : site.hub.version(name);
+    site.disk.update({ ...target, record: site.state.member.record }, "committed");
+    site.report();
+  },
+  "begins an unknown (\\S+)": (site, name) => {
+    site.disk.update({ ...lookUp(VERSIONS, name), record: 1 }, "applying");
+    site.report();
+  },
+  "runs (\\S+)": (site, name) => {
+    const target = lookUp(OTHER_BUNDLES, name);
+    site.hub.publish(target);
+    site.otherBundles.push(
+      ...reportOf({ bundle: target.bundle, digest: shortenDigest(target.digest) }, undefined).items,
+    );
+    site.report();
+  },
+  "loses its disk": (site) => {
+    site.disk = new ScenarioSite();
+    site.report();
+  },
+  "has a new record": (site) => site.changeRecord({ record: site.state.member.record + 1 }),
+  "has a new secret": (site) => site.changeValues(),
+  "has a new secret with --no-return": (site) => site.changeRecord({ recordFloors: { pos: site.changeValues() } }),
+  "drops the bundle": (site) => site.changeRecord({ bundles: [] }),
+  "is deleted": ({ hub, id }) => hub.fleet.delete(id),
+  "has agent (.+)": (site, agent) => site.store({ agent }),
+  "is cloned": (site) => site.store({ cloned: { since: 0, connectedAt: 0 } }),
+  "is held": (site) => site.store({ hold: { who: "ada", reason: "sale", at: 0 } }),
+  "is released": (site) => {
+    const { hold: _, ...released } = site.state.member.site;
+    site.hub.addSite({ ...site.state.member, site: released });
+  },
+  "is pinned": (site) => site.storeAnswer(revertSite(site.state, site.hub.facts())),
+  "is retried": (site) => site.storeAnswer(askAgain("retry", site.state, site.hub.facts())),
+  "is redeployed": (site) => site.storeAnswer(askAgain("redeploy", site.state, site.hub.facts())),
+  "waits after an upgrade for (\\S+) of (\\S+)": (site, name, run) =>
+    site.store({ asked: { pos: { upgrade: { run, version: versionKey(site.hub.version(name)) } } } }),
+};
+
+const OF_FLEET: Events<TableFleet> = {
+  "([a-f]) (.+)": (fleet, id, event) => dispatch(OF_SITE, fleet.site(id), event),
+  "(v\\S+) (.+)": ({ hub }, name, property) => hub.publish({ ...hub.version(name), ...lookUp(PROPERTIES, property) }),
+  "(\\w+) names (\\S+)(.*)": ({ hub }, rollout, name, settings) =>
+    hub.commitFile(rollout, name, settings.split(" ").slice(1)),
+  "(\\w+) completes (.+)": (fleet, rollout, file) => fleet.complete(rollout, file),
+  "(\\w+) loses its file": ({ hub }, rollout) => hub.deleteFile(rollout),
+  "the repository is emptied": ({ hub }) => Object.assign(hub.overrides, { published: new Map() }),
+  "sites follow": (fleet) => fleet.follow(),
+  "(\\S+) pass": ({ hub }, duration) => {
+    hub.now += durationMs(duration);
+  },
+  "start (\\w+)": ({ hub }, rollout) => hub.start(rollout),
+  "start (\\w+) --records-only": ({ hub }, rollout) => hub.startRecordsOnly(rollout),
+  "resume the catching up of (\\w+)": ({ hub }, rollout) => hub.resumeCatchingUp(rollout),
+  "(pause|resume|approve|promote|skip|retry|revert|abort) (\\S+)(?: --wave (\\w+))?(?: --site (\\w))?(?: as (\\w+))?": (
+    { hub },
+    verb,
+    run,
+    wave,
+    site,
+    who = "ada",
+  ) => hub.command(run, { verb: verb as RunVerb, who, reason: "test", wave, site }),
+  "the fleet is (paused|frozen)": ({ hub }, state) => {
+    const pause = { who: "bob", reason: "sale", ...(state === "frozen" && { isFreeze: true as const }) };
+    hub.overrides.fleetPauses = [...hub.state().fleetPauses, pause];
+  },
+  "the fleet resumes": ({ hub }) => Object.assign(hub.overrides, { fleetPauses: [] }),
+  "the hub is restored": ({ hub }) => Object.assign(hub.overrides, { term: 2, restored: "the hub was restored" }),
+  // Each run keeps its own pause until it is resumed.
+  "the restore ends": ({ hub }) => Object.assign(hub.overrides, { restored: null }),
+  "the hub restarts": ({ hub }) =>
+    Object.assign(hub.overrides, { returning: { reconnected: 1, of: 2, missing: ["b"] } }),
+  "all sites have reconnected": ({ hub }) => Object.assign(hub.overrides, { returning: null }),
+};
+
+export class TableFleet {
+  readonly hub = new TableHub();
+  readonly #sites = new Map<string, TableSite>();
+
+  /** A site joins the fleet when an event first names it. */
+  site(id: string): TableSite {
+    const site = this.#sites.get(id) ?? new TableSite(id, this.hub);
+    this.#sites.set(id, site);
+    return site;
+  }
+
+  play(event: string): void {
+    this.hub.now += 1_000;
+    this.hub.news = [];
+    const { decision } = this.hub;
+    dispatch(OF_FLEET, this, event);
+    if (this.hub.decision === decision) this.hub.settle();
+  }
+
+  /** The sites that are online commit what they are offered, until nothing more is offered. */
+  follow(sites: readonly TableSite[] = [...this.#sites.values()]): void {
+    const online = sites.filter(({ isOnline }) => isOnline);
+    do {
+      for (const site of online) {
+        if (site.offered() === undefined) site.accept();
+        else advance(site, "committed");
+      }
+      this.hub.settle();
+    } while (online.some((site) => site.offered() !== undefined));
+  }
+
+  complete(rollout: string, file: string): void {
+    this.play(`${rollout} names ${file}`);
+    const sites = [...this.hub.run(rollout).sites].map(([id]) => this.site(id));
+    // A gate waits five minutes for a site that has left.
+    if (sites.some(({ isOnline }) => !isOnline)) this.hub.now += durationMs("5m");
+    this.follow(sites);
+    const { id, phase } = this.hub.run(rollout);
+    if (phase.kind !== "completed") throw new Error(`${id} has not completed, but is ${phase.kind}`);
+  }
+}
+
+function advance(site: TableSite, state: "applying" | "verifying" | "committed"): void {
+  site.disk.update(site.update(), state);
+  site.accept();
+}
+
+function fail(site: TableSite, state: ReportedState): void {
+  site.disk.fail(site.update(), "unhealthy", state, false);
+  site.accept();
+}
+
+const PATTERNS = new Map(Object.keys({ ...OF_SITE, ...OF_FLEET }).map((key) => [key, new RegExp(`^${key}$`)]));
+
+function dispatch<Subject>(events: Events<Subject>, subject: Subject, event: string): void {
+  for (const [key, happen] of Object.entries(events)) {
+    const match = PATTERNS.get(key)?.exec(event);
+    if (match) return happen(subject, ...match.slice(1));
+  }
+  throw new Error(`the tables have no event "${event}"`);
+}
+
+/** Plays events that are separated by commas, for tests that look at more than a row can. */
+export function fleetAfter(events: string): TableFleet {
+  const fleet = new TableFleet();
+  for (const event of events.split(", ")) fleet.play(event);
+  return fleet;
+}

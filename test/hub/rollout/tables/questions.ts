@@ -1,0 +1,75 @@
+/** This file lists what a row of the tables can expect. */
+import { rollbackPreview } from "../../../../hub/rollout/revert.ts";
+import { describeStatus } from "../../../../hub/rollout/run-status.ts";
+import type { Standing } from "../../../../hub/rollout/standing.ts";
+import type { RunState } from "../../../../hub/rollout/step.ts";
+import { availableVerbs } from "../../../../hub/rollout/verb-rules.ts";
+import type { Assignment } from "../../../../shared/messages/assignment.ts";
+import type { TableFleet } from "./events.ts";
+import type { TableHub } from "./table-hub.ts";
+import type { TableSite } from "./table-site.ts";
+import { lookUp, nameOf } from "./vocabulary.ts";
+
+/** A question about a site's progress is about north's newest run, unless it ends with `in RUN`. */
+const OF_SITE: Readonly<Record<string, (site: TableSite, run: string) => string>> = {
+  gets: (site) => nameOf(site.offered()),
+  runs: ({ disk }) => nameOf(disk.state?.running),
+  "is assigned": (site) => describeItem(site, "run"),
+  "is assigned by": ({ state: { sent } }) => words([sent?.run, sent?.kind]),
+  prepares: (site) => describeItem(site, "prepare"),
+  "reports every": (site) => words([site.item("run")?.reportEvery]),
+  "is behind": ({ hub, id }) =>
+    words(
+      hub.standings().map(({ behind }) => behind.get(id)?.reason),
+      "no",
+    ),
+  is: ({ hub, id }, run) => hub.run(run).sites.get(id)?.outcome ?? "absent",
+  "rolls back to": ({ hub, id }, run) => nameOf(hub.run(run).sites.get(id)?.returnTo ?? undefined),
+  "has code": ({ hub, id }, run) => words([hub.run(run).sites.get(id)?.code]),
+  "has reason": ({ hub, id }, run) => words([hub.run(run).sites.get(id)?.why]),
+};
+
+/** These questions follow the id of a run, or the name of a rollout for its newest run. */
+const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standing: Standing }) => string>> = {
+  is: ({ run }) => run.phase.kind,
+  "is a return": ({ run }) => (run.back ? "yes" : "no"),
+  "is stopped": ({ standing }) => (standing.isStopped ? "yes" : "no"),
+  "is blocked by": ({ blockers }) => words(blockers.map(({ kind }) => kind)),
+  "has reached": ({ run }) => words(Object.keys(run.milestones ?? {})),
+  status: ({ status }) => status.kind,
+  says: ({ status }) => describeStatus(status),
+  stable: ({ standing: { stable } }) =>
+    words([nameOf(stable?.target), stable?.isStopped && "stopped", stable?.pausedBy && "paused"]),
+  candidate: ({ standing }) => nameOf(standing.candidate?.target),
+  allows: ({ run, blockers, standing }) =>
+    words(availableVerbs(run, blockers, standing).verbs.map(({ verb, blocker }) => blocker === null && verb)),
+  previews: ({ run, hub }) => {
+    const { jobs: _, left, ...counts } = rollbackPreview(run, hub.facts(), hub.fleet.values());
+    return words([
+      ...Object.entries(counts).map((entry) => entry.join("=")),
+      ...left.map(({ site }) => `left=${site}`),
+    ]);
+  },
+};
+
+export function answer(fleet: TableFleet, question: string): string {
+  const { hub } = fleet;
+  if (question === "news") return words(hub.news);
+  if (question === "archive") return words([...hub.archive.keys()].toSorted());
+  const [, subject = "", about = "", within = "north"] = /^(\S+) (.+?)(?: in (\S+))?$/.exec(question) ?? [];
+  if (subject.length === 1) return lookUp(OF_SITE, about)(fleet.site(subject), within);
+  const { id, rollout } = hub.run(subject);
+  const state = hub.decision?.states.find(({ run }) => run.id === id) as RunState;
+  const standing = hub.standings().find((each) => each.rollout === rollout) as Standing;
+  return lookUp(OF_RUN, about)({ ...state, hub, standing });
+}
+
+const FLAGS = ["back", "retry", "ended", "emergency", "notAfter"] as const;
+
+function describeItem(site: TableSite, mode: Assignment["mode"]): string {
+  return words([nameOf(site.revision(mode)), ...FLAGS.filter((flag) => site.item(mode)?.[flag])]);
+}
+
+function words(parts: readonly (string | false | null | undefined)[], otherwise = "nothing"): string {
+  return parts.filter(Boolean).join(" ") || otherwise;
+}

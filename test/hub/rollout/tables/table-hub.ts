@@ -1,0 +1,122 @@
+import { expect } from "vitest";
+import type { Target } from "../../../../hub/common/waves/plan.ts";
+import { type Decision, type DecisionInput, decide } from "../../../../hub/engine/decide.ts";
+import type { RolloutChange } from "../../../../hub/engine/rollout-changes.ts";
+import { applyAction, supersededBy } from "../../../../hub/rollout/apply-action.ts";
+import type { ArchivedRun } from "../../../../hub/rollout/archived-run.ts";
+import { resumeCatchUp } from "../../../../hub/rollout/catch-up.ts";
+import type { Run } from "../../../../hub/rollout/run.ts";
+import type { Standing } from "../../../../hub/rollout/standing.ts";
+import { startRunOfRecords } from "../../../../hub/rollout/start-run.ts";
+import { type RunAction, refusalReason } from "../../../../hub/rollout/verb-rules.ts";
+import { shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../../shared/errors.ts";
+import { FakeHub, resultOf } from "../fake-hub.ts";
+import { specOf } from "../samples.ts";
+import { lookUp, NOON, SETTINGS, VERSIONS } from "./vocabulary.ts";
+
+type Start = Extract<RolloutChange, { kind: "start" }>;
+
+/** Builds the facts of a hub from what people do. A refused command throws an `AppError`. */
+export class TableHub extends FakeHub {
+  override now = Date.parse(NOON);
+  /** Holds the messages for people that the last event has caused. */
+  news: string[] = [];
+  decision: Decision | undefined;
+  readonly archive = new Map<string, ArchivedRun>();
+  readonly #starts = new Map<string, Start>();
+
+  constructor() {
+    super();
+    this.overrides.archive = this.archive;
+  }
+
+  /** Publishes the version if it is new. */
+  version(name: string): Target {
+    const { given, values, ...content } = lookUp(VERSIONS, name);
+    const published = this.state().published.get(shortenDigest(content.digest));
+    if (published === undefined) this.publish({ ...content, given: {}, values: "" });
+    return { ...(published ?? content), given, values };
+  }
+
+  /** Takes the id of a run, or the name of a rollout for its newest run. */
+  run(name: string): Run {
+    const run = this.runs.get(name) ?? [...this.runs.values()].findLast(({ rollout }) => rollout === name);
+    if (run === undefined) throw new Error(`there is no run ${name}`);
+    return run;
+  }
+
+  standings(decision = this.decision): readonly Standing[] {
+    return decision?.cache.steps.get("pos")?.standings ?? [];
+  }
+
+  commitFile(name: string, version: string, settings: readonly string[]): void {
+    const target = this.version(version);
+    const file = { sites: { region: name }, version: target.version, values: target.given };
+    const spec = specOf(Object.assign(file, ...settings.map((setting) => lookUp(SETTINGS, setting))));
+    const seen = { name, commit: `${this.now}`, sha256: "seed", version: target.version, refused: null };
+    const start: Start = { kind: "start", seen, target, order: { spec }, wentUp: false, where: (pointer) => pointer };
+    this.#starts.set(name, start);
+    this.settle({ changes: [start] });
+    const refusal = this.files.get(name)?.refused;
+    if (refusal) throw new AppError("usage", refusal);
+  }
+
+  deleteFile(name: string): void {
+    const seen = { name, commit: `${this.now}`, sha256: null, version: null, refused: null };
+    this.files = new Map(this.files).set(name, seen);
+  }
+
+  start(rollout: string): void {
+    const start = this.#starts.get(rollout) as Start;
+    this.settle({ changes: [{ ...start, order: { ...start.order, reason: "once more" } }] });
+  }
+
+  startRecordsOnly(rollout: string): void {
+    const last = this.run(rollout);
+    const run = startRunOfRecords(last, { who: "ada", reason: "rotation" }, this.facts(), [...this.fleet.values()]);
+    this.settle({ runs: [supersededBy(last, run), run] });
+  }
+
+  command(name: string, action: RunAction): void {
+    const [before, facts] = [this.run(name), this.facts()];
+    const refusal = refusalReason(before, action, facts.runs.get(before.id)?.blockers ?? []);
+    if (refusal !== null) throw new AppError("usage", refusal);
+    const { run, news } = applyAction(before, action, facts, this.fleet);
+    if (news !== null) this.news.push(news);
+    this.settle({ runs: [run] });
+  }
+
+  resumeCatchingUp(rollout: string): void {
+    const run = resumeCatchUp(rollout, this.facts());
+    if (run === null) throw new AppError("usage", "the catching up is not paused");
+    this.settle({ runs: [run] });
+  }
+
+  /** Decides from what has changed, and stores the decision. */
+  settle(input: DecisionInput = {}): void {
+    const since = this.decision && { cache: this.decision.cache, changed: this.fleet.takeChanged() };
+    this.decision = decide(this.state(), input, this.now, since);
+    const { runs, archive, rollouts, sets, notices } = this.decision;
+    for (const run of runs) this.runs.set(run.id, run);
+    for (const seen of rollouts) this.files = new Map(this.files).set(seen.name, seen);
+    for (const run of archive) {
+      this.runs.delete(run.id);
+      this.archive.set(run.id, run);
+    }
+    for (const set of sets) {
+      this.sets.set(set.site, { ...set, frame: new Uint8Array(), published: true });
+      this.addSite(this.member(set.site));
+    }
+    this.news.push(...notices.map(({ event }) => event.words ?? ""));
+    if (archive.length > 0) this.settle();
+  }
+
+  /** A hub that starts again has no caches, and must come to the same result. */
+  expectSameAfterRestart(): void {
+    this.settle();
+    const again = decide(this.state(), {}, this.now);
+    expect(resultOf(again)).toEqual({ ...resultOf(this.decision as Decision), runs: [], sets: [] });
+    expect(this.standings(again)).toEqual(this.standings());
+  }
+}

@@ -1,0 +1,117 @@
+import type { Revision } from "../../../../agent/store/store.ts";
+import { isSameRevision } from "../../../../agent/target/bundle-state.ts";
+import type { FleetMember, Site } from "../../../../hub/fleet/site.ts";
+import { withEndedPins } from "../../../../hub/rollout/pin.ts";
+import { type SiteState, siteState } from "../../../../hub/rollout/sites/evidence.ts";
+import type { Answer } from "../../../../hub/rollout/sites/site-requests.ts";
+import { compareVersionOrder, shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../../shared/errors.ts";
+import type { Assignment } from "../../../../shared/messages/assignment.ts";
+import type { Report, ReportItem } from "../../../../shared/messages/report.ts";
+import { hashValues } from "../../../../shared/render/values-hash.ts";
+import { memberOf, reportOf, withReport } from "../samples.ts";
+import { ScenarioSite } from "../scenario-site.ts";
+import type { TableHub } from "./table-hub.ts";
+import { nameOf } from "./vocabulary.ts";
+
+/** Builds the facts about one site from what its agent does. The site begins in the north. */
+export class TableSite {
+  readonly id: string;
+  readonly hub: TableHub;
+  readonly otherBundles: ReportItem[] = [];
+  disk = new ScenarioSite();
+  isOnline = true;
+  unhealthyObjects = 0;
+  #accepted: Report["assignment"];
+
+  constructor(id: string, hub: TableHub) {
+    [this.id, this.hub] = [id, hub];
+    hub.addSite(memberOf(id, { id, region: "north" }));
+    this.store({ agent: "0.6.0" });
+  }
+
+  get state(): SiteState {
+    return siteState(this.hub.member(this.id), "pos");
+  }
+
+  item(mode: Assignment["mode"]): Assignment | undefined {
+    return this.hub.sets.get(this.id)?.set.items.find((item) => item.mode === mode);
+  }
+
+  revision(mode: Assignment["mode"]): Revision | undefined {
+    const item = this.item(mode);
+    return (
+      item && {
+        ...this.hub.version(nameOf({ digest: item.digest, values: hashValues(item.values) })),
+        record: item.record,
+      }
+    );
+  }
+
+  /** Returns the revision that an agent would start because of its assignment, if there is one. */
+  offered(): Revision | undefined {
+    const [item, revision, { state, marks }] = [this.item("run"), this.revision("run"), this.disk];
+    if (item === undefined || revision === undefined || item.ended) return undefined;
+    if (state === null) return revision;
+    const hasFailed = state.failed.some((failed) => isSameRevision(failed, revision));
+    if (hasFailed || isSameRevision(state.running, revision)) return hasFailed && item.retry ? revision : undefined;
+    const isDowngrade = marks !== null && compareVersionOrder(revision.pair, marks.pair) < 0;
+    return isDowngrade && !item.back && revision.digest !== state.committed?.digest ? undefined : revision;
+  }
+
+  /** Returns the revision that the site starts, or else the one that it is installing. */
+  update(): Revision {
+    const { state } = this.disk;
+    const revision =
+      this.offered() ?? (state?.state === "applying" || state?.state === "verifying" ? state.running : null);
+    if (revision === null) throw new Error(`${this.id} has nothing to install`);
+    return revision;
+  }
+
+  /** Names the version to prepare, or else the version to run, as a report does. */
+  wanted(): Pick<ReportItem, "bundle" | "digest" | "values" | "record"> {
+    const { digest, values, record } = this.revision("prepare") ?? this.update();
+    return { bundle: "pos", digest: shortenDigest(digest), values, record };
+  }
+
+  /** Acknowledges the newest set in a report. */
+  accept(more: Partial<Report> = {}): void {
+    const set = this.hub.sets.get(this.id)?.set;
+    this.#accepted = set && [set.term, set.number];
+    this.report(more);
+  }
+
+  /** The report of a site that is offline is lost. */
+  report(more: Partial<Report> = {}): void {
+    if (!this.isOnline) return;
+    const { member } = this.state;
+    const items = [...this.otherBundles, ...this.disk.item(86_400, this.unhealthyObjects)];
+    const { site } = withReport(
+      member,
+      { ...reportOf({}, this.#accepted), record: member.record, items, ...more },
+      this.hub.now,
+    );
+    this.store({ ...withEndedPins(site, member.assigned, this.hub.runs), presence: "online" });
+  }
+
+  store(facts: Partial<Site>): void {
+    this.hub.changeSite(this.id, {}, facts);
+  }
+
+  changeRecord(record: Partial<FleetMember>): void {
+    this.hub.changeSite(this.id, record);
+  }
+
+  /** Gives the site a newer record with other values, and returns the record's number. */
+  changeValues(): number {
+    const record = this.state.member.record + 1;
+    this.hub.changeSite(this.id, { record }, { valuesSince: { pos: record }, valuesChangedAt: { pos: this.hub.now } });
+    return record;
+  }
+
+  storeAnswer(answer: Answer | null): void {
+    if (answer === null || "refusal" in answer) throw new AppError("usage", answer?.refusal ?? "nothing to do");
+    this.store({ asked: { pos: answer.asked } });
+    this.hub.news.push(answer.message);
+  }
+}

@@ -1,0 +1,29 @@
+import { expect, it } from "vitest";
+import { withApproval } from "../../../hub/rollout/approvals.ts";
+import type { Run } from "../../../hub/rollout/run.ts";
+import { type RunAction, refusalReason } from "../../../hub/rollout/verb-rules.ts";
+import { memberOf, runOf, specOf } from "./samples.ts";
+
+const spec = specOf({ lane: "emergency", waves: [{ name: "lab", take: 1 }] });
+const RUN = runOf([memberOf("a"), memberOf("b")], { spec, startedBy: "ada", author: "Bob <bob@example.com>" });
+const PREPARING: Run = { ...RUN, phase: { kind: "preparing", since: 0 } };
+
+it.each<[string, Partial<RunAction>, RegExp | null]>([
+  ["the person who started a run cannot approve it", { who: "ada" }, /ada started pos-1/],
+  ["the author of the version cannot approve it", { who: "bob" }, /bob wrote the commit/],
+  ["the author is recognised by an address", { aliases: ["bob@example.com"] }, /wrote the commit/],
+  ["another person can approve", { who: "Carol <carol@example.com>" }, null],
+  ["the person who started a run can pause it", { verb: "pause", who: "ada" }, null],
+  ["the author can pause it", { verb: "pause", who: "bob" }, null],
+  ["the first wave is approved without a name", { wave: "lab" }, /no wave is open now; to open lab, approve without/],
+  ["a command for a wave that is not open is refused", { verb: "pause", wave: "lab" }, /no wave is open now$/],
+  ["promote cannot skip approvals", { verb: "promote" }, /2 more approvals required/],
+])("%s", (_, action, refusal) => {
+  const reason = refusalReason(PREPARING, { verb: "approve", who: "carol", reason: "test", ...action }, []);
+  expect(reason).toEqual(refusal && expect.stringMatching(refusal));
+});
+
+it("one person cannot approve twice under two names", () => {
+  const once = withApproval(RUN, { who: "carol", aliases: ["c@example.com"], reason: "good" }, 0);
+  expect(withApproval(once, { who: "c@example.com", reason: "good" }, 0).approvals).toHaveLength(1);
+});
