@@ -35,7 +35,7 @@ export function withRequest(past: readonly PastRequest[] | undefined, request: P
   return [...(past ?? []).filter(({ who }) => who !== request.who), request].slice(-MAX_PEOPLE);
 }
 
-/** Returns true if the report shows a failure or a refusal that the report `before` did not show. */
+/** Returns true if the report shows a failure or a refusal that `before` did not show. */
 export function hasNewFailure({ items, refused = [] }: Report, before: Report | undefined): boolean {
   return (
     items.some((item) => AFTER_FAILURE.has(item.state) && !before?.items.some((was) => isSameFailure(was, item))) ||

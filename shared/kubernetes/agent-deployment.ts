@@ -68,7 +68,7 @@ export function deploymentNameOf(version: string): string {
   return `${FIRST_DEPLOYMENT}-${version.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}`;
 }
 
-/** Returns the version in a name from `deploymentNameOf` without a suffix, or null if it has none. */
+/** Returns the version in a name from `deploymentNameOf` without its suffix, or else null. */
 export function agentVersionOf(deployment: string): string | null {
   const numbers = /^-v?(\d+)-(\d+)-(\d+)/.exec(deployment.slice(FIRST_DEPLOYMENT.length));
   return numbers?.slice(1).join(".") ?? null;

@@ -15,7 +15,7 @@ export function finishedJobsAt(members: Iterable<PlanSite>, bundle: string): Fin
 }
 
 /**
- * Counts the Jobs at the sites of the plan that run a higher version than the target. If `published`
+ * Counts the Jobs at the planned sites that run a higher version than the target. If `published`
  * does not have the version of a site, the order of publication decides.
  */
 export function jobsOfDowngrades(
