@@ -7,10 +7,15 @@ import { type AgeIdentity, generateAgeIdentity } from "../../shared/crypto/age-k
 import { openValue } from "../../shared/crypto/sealed-value.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
-import { until } from "../lab/demo/stage.ts";
+import { ask as askCluster } from "../lab/demo/cluster.ts";
+import { labClusters } from "../lab/demo/clusters.ts";
+import { setStage, until } from "../lab/demo/stage.ts";
+import { join1, ROLLOUT } from "../lab/demo/story.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { joinStage } from "../lab/join/stage.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
+import { temporaryFile } from "../support/temporary-file.ts";
+import { waitFor } from "../support/wait.ts";
 
 const LONG_MS = 240_000;
 const KEY = ["--key", "../keys/site"];
@@ -19,18 +24,22 @@ const SKERRY = join(import.meta.dirname, "../../dist/skerry.js");
 const undo = new Undo();
 afterAll(() => undo.all(), LONG_MS);
 
-// The hub is an old one: it reads records as strictly as the agents of its release.
-test("a new and a replaced machine get their values, also through a hub of 0.2.0", { timeout: LONG_MS }, async () => {
-  const stage = await joinStage(undo, { programs: releasedPrograms("0.2.0", undo) });
-  const env = { ...stage.env, XDG_CONFIG_HOME: join(stage.dir, "config") };
-  const skerry = (args: readonly string[], input = ""): Promise<string> => {
-    const running = promisify(execFile)(process.execPath, [SKERRY, ...args], { cwd: stage.fleet.dir, env });
+function skerryIn(cwd: string, env: NodeJS.ProcessEnv): (args: readonly string[], input?: string) => Promise<string> {
+  return (args, input = "") => {
+    const running = promisify(execFile)(process.execPath, [SKERRY, ...args], { cwd, env });
     running.child.stdin?.end(input);
     return running.then(
       ({ stdout }) => stdout,
       ({ code, stdout, stderr }: Record<string, string>) => `exit ${code}: ${stdout}${stderr}`,
     );
   };
+}
+
+// The hub is an old one: it reads records as strictly as the agents of its release.
+test("a new and a replaced machine get their values, also through a hub of 0.2.0", { timeout: LONG_MS }, async () => {
+  const stage = await joinStage(undo, { programs: releasedPrograms("0.2.0", undo) });
+  const env = { ...stage.env, XDG_CONFIG_HOME: join(stage.dir, "config") };
+  const skerry = skerryIn(stage.fleet.dir, env);
   const path = join(stage.fleet.dir, "sites/s-1.json");
   const valueFor = (box: AgeIdentity) => {
     const { sealed = "" } = sealedValuesOf(JSON.parse(readFileSync(path, "utf8")) as SiteRecord, "till")["PIN"] ?? {};
@@ -68,4 +77,82 @@ test("a new and a replaced machine get their values, also through a hub of 0.2.0
   expect(valueFor(second.box)).toBe("of the north");
   expect(() => valueFor(first.box)).toThrow("encrypted for other keys");
   await second.accepted();
+});
+
+const BUNDLE = `kind: BundleSource/v1
+name: till
+version: 1.2.0
+content: { manifests: . }
+scope: [{ sites: {} }]
+health: { holdFor: 1s, deadline: 2m }
+secretVariables: [PIN]
+`;
+const manifestsOf = (version: string): string => `apiVersion: v1
+kind: Namespace
+metadata: { name: till }
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: till, namespace: till, labels: { version: ${version} } }
+stringData: { pin: "\${PIN}" }
+`;
+
+test("a rotation after a revert changes no program, and the release follows a hotfix", {
+  timeout: 600_000,
+}, async () => {
+  const clusters = await labClusters(2, undo, { hasWatchList: true });
+  const hubTokenFile = temporaryFile("token");
+  writeFileSync(hubTokenFile, "a-long-random-word");
+  const stage = await setStage({ clusters, hubTokenFile, rollout: ROLLOUT, say: () => {}, undo });
+  await join1.play(stage, () => {});
+  const { fleet, sites, hub, dir } = stage;
+  const run = skerryIn(fleet.dir, {
+    ...process.env,
+    SKERRY_HUB: hub.url,
+    SKERRY_TOKEN_FILE: hubTokenFile,
+    XDG_CONFIG_HOME: join(dir, "config"),
+  });
+  const skerry = async (command: string, input?: string): Promise<string> => {
+    const output = await run(command.match(/"[^"]*"|\S+/g) ?? [], input);
+    expect(output).not.toMatch(/^exit /);
+    return output;
+  };
+  const key = (name: string) => `--key ${join(fleet.keys, name)}`;
+  const release = (version: string) => {
+    fleet.put("bundles/till/all.yaml", manifestsOf(version));
+    return skerry(`release till --version ${version} --watch ${key("pos")}`);
+  };
+  const untilSitesRun = (version: string, pin: string) =>
+    waitFor(async () => {
+      for (const cluster of clusters) {
+        const { body } = await askCluster(cluster, "GET", "/api/v1/namespaces/till/secrets/till");
+        expect(body).toMatchObject({ metadata: { labels: { version } }, data: { pin: btoa(pin) } });
+      }
+    });
+  for (const { id, labels, reportKey, logFile } of sites) {
+    const [box] = /age1\w+/.exec(readFileSync(logFile, "utf8")) ?? [];
+    fleet.put(`sites/${id}.yaml`, JSON.stringify({ id, labels, box, bundles: ["pos"], reportKeys: [reportKey] }));
+    await skerry(`site sign sites/${id}.yaml ${key("site")}`);
+  }
+  await fleet.publishTrust();
+  fleet.put("bundles/till/bundle.yaml", BUNDLE);
+  fleet.put("bundles/till/all.yaml", manifestsOf("1.2.0"));
+  await skerry(`bundle add till ${key("root")} ${key("site")}`);
+  await skerry(`secret set till PIN ${key("site")}`, "old password");
+  await release("1.2.0");
+  await release("1.3.0");
+  await skerry("rollout revert till --reason bad --who ada");
+  await waitFor(async () => expect(await run(["rollout", "status", "till"])).toContain("1.3.0 reverted:"));
+  await untilSitesRun("1.2.0", "old password");
+
+  const advice = await skerry(`secret set till PIN ${key("site")}`, "new password");
+  const [recommended = ""] = /rollout start [^`]*/.exec(advice) ?? [];
+  await skerry(`${recommended} --who ada`);
+  await skerry("rollout watch till");
+  await untilSitesRun("1.2.0", "new password");
+
+  await release("1.2.1");
+  await untilSitesRun("1.2.1", "new password");
+  await release("1.3.0");
+  await untilSitesRun("1.3.0", "new password");
 });
