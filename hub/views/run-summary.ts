@@ -45,8 +45,9 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
     rollouts: snapshot.rollouts,
     versions: knownVersions(snapshot),
     healthOf: (site) => {
-      if (!known.has(site)) known.set(site, compute(members.get(site)));
-      return known.get(site) ?? null;
+      let health = known.get(site);
+      if (health === undefined) known.set(site, (health = compute(members.get(site))));
+      return health;
     },
   };
 }
@@ -85,7 +86,7 @@ function detailsOf(
   for (const [site, { outcome }] of health.unhealthy > 0 ? sites : []) {
     if (outcome === "succeeded" && fleet.healthOf(site) === "unhealthy") unhealthy.push(site);
   }
-  // The cause of such a revert names the file's version, which a floor may keep sites from reaching.
+  // The cause of such a revert names the file's version, but sites may roll back to another one.
   const versions = new Set<string>();
   for (const [, { outcome, returnTo }] of revert?.because.kind === "file" ? sites : []) {
     if (outcome === "reverted" && returnTo != null) versions.add(returnTo.version);

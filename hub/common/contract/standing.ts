@@ -2,8 +2,8 @@ import * as z from "zod/mini";
 import { count, dnsLabel, timestamp, variableValues, version } from "../../../shared/documents/schema-types.ts";
 
 /**
- * These schemas describe a rollout's stable version and candidate, and the sites that run neither of
- * them. Hubs before 0.6.0 send none of these fields.
+ * These schemas describe a rollout's stable version and candidate, and the sites that run neither
+ * of them. Hubs before 0.6.0 send none of these fields.
  */
 
 /** Says why a site runs neither the stable version nor the candidate of its rollout. */
@@ -12,7 +12,7 @@ export const behindView = z.object({
   bundle: dnsLabel,
   /** This is a code such as `offline`, `window` or `pinned`. Newer hubs may add codes. */
   reason: z.string(),
-  /** Says what the site runs, what it should run, and why it does not. It follows the site's name. */
+  /** Follows the site's name, and says what it runs, what it should run, and why it does not. */
   message: z.string(),
   /** Is true if the site stays behind until a person acts. */
   needsPerson: z.boolean(),

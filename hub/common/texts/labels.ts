@@ -156,7 +156,7 @@ export function runVersion({ version, recordsOnly }: Pick<RunView, "version" | "
   return recordsOnly ? "new site records" : version;
 }
 
-/** For example: `stable 1.2.0, candidate 1.3.0, 2 sites behind`. It is null for hubs before 0.6.0. */
+/** For example: `stable 1.2.0, candidate 1.3.0, 2 sites behind`. It is null for older hubs. */
 export function standingText({ stable, candidate, isStopped, behind = 0 }: RolloutView): string | null {
   if (stable === undefined) return null;
   const hasOtherValues =
