@@ -51,7 +51,7 @@ export const CASES: readonly Case[] = [
   {
     name: "a pause neither stops the way back after a git revert, nor sends a site up again",
     sequence: "completed, pause: git revert, pause",
-    ends: { late: "nothing", others: "v3 > v2" },
+    ends: { late: "v2", others: "v3 > v2" },
   },
   {
     name: "a revert after an edit takes back what the run before did",
@@ -94,15 +94,14 @@ export const CASES: readonly Case[] = [
     ends: { offline: "v2", held: "v2", last: "v2", late: "v2", others: "v3" },
   },
   {
-    name: "a site that joins during a rollback gets no version that revertAll has stopped",
+    name: "a site that joins during a rollback gets the stable version, even if revertAll has stopped that",
     sequence: "completed, revertAll: widen, release bad for slow, wait, comment",
-    ends: { spare: "v4", late: "nothing", others: "v3" },
-    shows: /late: lacks the bundle/,
+    ends: { spare: "v4", others: "v3" },
   },
   {
     name: "a site that loses its disk gets the version that the file went back to",
     sequence: "half way, pause: wait, git revert, release with requires, abort, disks are lost",
-    ends: { late: "nothing", others: "v2" },
+    ends: { others: "v2" },
     shows: /canary +healthy +pos v2/,
   },
   {
@@ -175,7 +174,7 @@ export const CASES: readonly Case[] = [
   {
     name: "site retry does not pass a pause",
     sequence: "failed, pause: sites return, repair, site retry",
-    ends: { frail: "v2 > v3 (crashed) > v2", canary: "v3", slow: "v3", mute: "v3", late: "", others: "v2" },
+    ends: { frail: "v2 > v3 (crashed) > v2", canary: "v3", slow: "v3", mute: "v3", others: "v2" },
   },
   {
     name: "a site that a new record has repaired is healthy",
@@ -294,12 +293,12 @@ export const CASES: readonly Case[] = [
   {
     name: "a site that loses its disk during an aborted update gets its last committed version",
     sequence: "two bundles, pause: release, wait, slow loses its disk, abort",
-    ends: { slow: "v3 (not healthy) > v2", canary: "v3", frail: "v3", mute: "v3", late: "nothing", others: "v2" },
+    ends: { slow: "v3 (not healthy) > v2", canary: "v3", frail: "v3", mute: "v3", others: "v2" },
   },
   {
     name: "a site that reports late keeps its password after the run has completed",
     sequence: "ready, pause: with windows, release, wait, window closes, secret set",
-    ends: { offline: "v2 > v3@2", held: "v2 > v3@2", others: "v3" },
+    ends: { others: "v3" },
     shows: /The newest values are not at canary/,
   },
   {
@@ -317,7 +316,7 @@ export const CASES: readonly Case[] = [
     name: "the abort of a return does not halt an earlier rollback",
     sequence: "completed, pause: revert, wait, release, wait, wait, release, git revert, abort",
     // The last report of `mute` shows v3, so it is sent back whenever no run admits it.
-    ends: { offline: "v3 > v2", held: "v3 > v2", mute: "v2", late: "nothing", others: "v4" },
+    ends: { offline: "v3 > v2", held: "v3 > v2", mute: "v2", others: "v4" },
   },
   {
     name: "a pin that another rollout has ended does not come back",

@@ -1,21 +1,25 @@
 import type * as stateOf from "../../agent/target/bundle-state.ts";
 import type * as desiredOf from "../../agent/target/desired-state.ts";
+import type * as orderOf from "../../hub/common/waves/version-order.ts";
 import type * as blockedOf from "../../hub/fleet/blocked.ts";
 import type * as commitOf from "../../hub/fleet/commits.ts";
 import type * as admissionOf from "../../hub/rollout/admission.ts";
 import type * as blockerOf from "../../hub/rollout/blockers.ts";
 import type * as factsOf from "../../hub/rollout/bundle-facts.ts";
+import type * as changeOf from "../../hub/rollout/file-change.ts";
 import type * as historyOf from "../../hub/rollout/history.ts";
+import type * as membershipOf from "../../hub/rollout/membership.ts";
 import type * as wayOf from "../../hub/rollout/rollback-plan.ts";
 import type * as startOf from "../../hub/rollout/start-run.ts";
 import type * as verbOf from "../../hub/rollout/verb-rules.ts";
 import type * as conditionOf from "../../hub/views/site-condition.ts";
 import type * as suspensionOf from "../../shared/messages/suspension.ts";
+import type { PROPERTIES } from "./oracle/properties.ts";
 
 /** A cause that once broke a promise, put back into the product. The oracle must notice it. */
 export interface PlantedBug {
   name: string;
-  promise: number;
+  promise: number | (typeof PROPERTIES)[number];
   /** It keeps all promises without the bug. */
   sequence: string;
   /** By `module function`. */
@@ -29,7 +33,7 @@ function replacing<F>(key: string, by: (real: F) => F): PlantedBug["functions"] 
 const START = "hub/rollout/start-run.ts startRun";
 const ADMISSION = "hub/rollout/admission.ts admission";
 const BLOCKERS = "hub/rollout/blockers.ts blockers";
-const HISTORY = "hub/rollout/history.ts historyOf";
+const STEP_BACK = "hub/rollout/file-change.ts revertedByFile";
 const WAY_BACK = "hub/rollout/rollback-plan.ts rollbackPlan";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
@@ -96,13 +100,11 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a run takes no site down from a version of an earlier run",
     promise: 5,
     sequence: "completed, pause: sites return, name v1",
-    functions: replacing<typeof historyOf.historyOf>(HISTORY, (real) => (runs) => {
-      const history = real(runs);
-      const rollouts = [...history.rollouts].map(
-        ([name, each]) => [name, { ...each, highest: [1, 1] as [number, number] }] as const,
-      );
-      return { ...history, rollouts: new Map(rollouts) };
-    }),
+    functions: replacing<typeof membershipOf.exclusion>(
+      "hub/rollout/membership.ts exclusion",
+      (real) => (run, site, facts) =>
+        (site.item?.marks?.[0][1] ?? 0) > run.target.pair[1] ? { reason: "ahead" } : real(run, site, facts),
+    ),
   },
   {
     name: "an admitted site may never go down",
@@ -217,5 +219,43 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
         return item !== undefined && item.failed?.digest === item.digest ? { ...found, condition: "failed" } : found;
       },
     ),
+  },
+  {
+    name: "a site that has moved belongs to no rollout",
+    promise: "twins agree",
+    sequence: "regions, pause: south releases, wait, n3 moves",
+    functions: replacing<typeof membershipOf.ownerOf>("hub/rollout/membership.ts ownerOf", (real) => (site, facts) => {
+      const owner = real(site, facts);
+      return site.sent?.run.startsWith(`${owner?.run.rollout}-`) === false ? undefined : owner;
+    }),
+  },
+  {
+    name: "a step back to other values stops them in all rollouts",
+    promise: "neighbours do not matter",
+    sequence: "regions, pause: both raise a value, north goes back",
+    functions: replacing<typeof changeOf.revertedByFile>(STEP_BACK, (real) => (...given) => {
+      const run = real(...given);
+      if (run.revert === undefined) return run;
+      const { isLocal: _, ...revert } = run.revert;
+      return { ...run, revert };
+    }),
+  },
+  {
+    name: "the order of publication says whether a file steps back",
+    promise: "no detours",
+    sequence: "regions, pause: south releases, north releases a hotfix, wait, north follows",
+    functions: replacing<typeof orderOf.compareVersions>(
+      "hub/common/waves/version-order.ts compareVersions",
+      () => (one, other) => one.pair[1] - other.pair[1],
+    ),
+  },
+  {
+    name: "a file that steps back reverts only its last version",
+    promise: "steps back add up",
+    sequence: "regions, pause: north releases, wait, north releases, wait, fleet pause, north goes back two",
+    functions: replacing<typeof changeOf.revertedByFile>(STEP_BACK, (real) => (...given) => ({
+      ...real(...given),
+      passed: [],
+    })),
   },
 ];

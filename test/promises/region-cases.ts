@@ -139,8 +139,14 @@ export const REGION_CASES: readonly Case[] = [
   },
   {
     name: "a late shop gets the newest password that has completed",
+    sequence: "regions, pause: secret set, n3 leaves, north releases, wait, north releases, north reverts",
+    ends: { n1: "v1.2.0@2", n2: "v1.2.0@2", n3: "v1.1.0 > v1.2.0@2", others: "v1.1.0" },
+  },
+  {
+    name: "a late shop keeps its own password while the newest one has not completed",
     sequence: "regions, pause: secret set, n3 leaves, north releases, wait, north releases, north reverts, secret set",
-    ends: { n1: "", n2: "", n3: "v1.1.0 > v1.2.0@2", others: "v1.1.0" },
+    ends: { n1: "v1.2.0@2", n2: "v1.2.0@2", n3: "v1.1.0 > v1.2.0", others: "v1.1.0" },
+    shows: /The newest values are not at .*n3/,
   },
   {
     name: "a late shop gets the newest password if --no-return forbids the older one",

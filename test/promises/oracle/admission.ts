@@ -45,13 +45,15 @@ export function judgeRecordsOnly(past: Past, wish: Wish, step: Step): string | n
 export function judgeLateRecord(past: Past, { rollout }: Wish, { site, held, earlier }: Step): string | null {
   const from = earlier.at(-1);
   if (held.bundle !== "pos" || isSame(from, held)) return null;
-  const proven = Math.max(past.intent.provenSecrets.get(rollout) ?? 0, from?.secret ?? 0);
+  const proven = Math.max(past.intent.provenSecret(rollout), from?.secret ?? 0);
   const isForbidden = past.deeds("secret set").some(({ secret, isNoReturn }) => isNoReturn && secret > proven);
   const expected = from === undefined || isForbidden ? past.secretAt(past.now) : proven;
   // A site that has moved may have no record with both its new labels and the proven values.
   const allowed = Math.max(expected, past.secretAt(past.selectedSince(site)));
   if (held.secret > allowed) return "8: a late site gets values that have not completed";
-  return held.secret < expected ? "8: a late site gets older values than it should" : null;
+  // An agent has only its newest record and those that it has used, so it may lack the proven one.
+  const keepsItsOwn = expected < past.secretAt(past.now) && held.secret === from?.secret;
+  return held.secret < expected && !keepsItsOwn ? "8: a late site gets older values than it should" : null;
 }
 
 function judgeStops({ intent }: Past, wish: Wish): string | null {
@@ -69,7 +71,8 @@ export function judgePauses(past: Past, wish: Wish): string | null {
   const found = judgeFleetPauses(past, wish);
   if (found !== null) return found;
   if (wish.pauses.size > 0) return "4: a version passes the pause of a run";
-  const needsFile = wish.end === null && wish.completedAt === null;
+  // New records can go through the waves while the file is refused for its stopped version.
+  const needsFile = wish.end === null && wish.completedAt === null && !(wish.beneath && wish.badFile?.refused);
   return needsFile && wish.badFile !== null && !wish.badFile.isPassed ? "4: a run goes on without a valid file" : null;
 }
 

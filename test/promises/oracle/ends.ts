@@ -44,8 +44,7 @@ function* judgeRollback(past: Past, site: string, history: readonly Held[]): Gen
 
 /** It was reverted, here or in another rollout, and nobody has asked for it since. */
 function isStillReverted({ intent }: Past, held: Held): boolean {
-  const asked = intent.rollbacks.filter(({ release }) => isSame(release, held)).map(({ liftedAt }) => liftedAt ?? -1);
-  return intent.stopsOf(held).some(({ by, isSure, at }) => by === "revert" && isSure && at > Math.max(...asked));
+  return intent.stopsOf(held).some(({ by, isSure, isLifted }) => by === "revert" && isSure && !isLifted);
 }
 
 function* judgePin(past: Past, site: string, history: readonly Held[]): Generator<Breach> {

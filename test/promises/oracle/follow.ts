@@ -74,6 +74,7 @@ export function follow(past: Past, deed: Event): void {
     case "site revert":
       return pinSite(past, deed.site);
     case "site retry":
+      intent.sentBackFrom.delete(deed.site);
       return void intent.pins.delete(deed.site);
     default:
       if ("isLimited" in deed) command(past, deed);
@@ -85,6 +86,7 @@ function pinSite(past: Past, site: string): void {
   const files = [...intent.wishes.values()].map(({ file }) => file);
   const named = files.filter((file) => file.bundle === "pos" && past.selects(file, site));
   const left = past.history(site, "pos").at(-1);
+  intent.sentBackFrom.set(site, left);
   intent.pins.set(site, { at: now, left, named, mayHaveEnded: false, waitsForResume: false });
 }
 
@@ -125,6 +127,12 @@ function goDown(past: Past, wish: Wish, file: RolloutFile): void {
     stepsBack(past, rollout, each, file) ? "passed" : "kept",
   );
   past.intent.unpassed.set(rollout, kept);
+  // Steps back add up, so the stops of a content's other values now reach as far as its own stop.
+  const contents = new Set(passed.flatMap(({ version }) => (version === file.version ? [] : version)));
+  for (const each of past.intent.stops.filter(
+    ({ onlyIn, release }) => onlyIn === rollout && contents.has(release.version),
+  ))
+    stop(past, wish, { ...each, onlyIn: null, at: past.now, isSure: false });
   for (const release of passed) {
     const sites = new Set([...release.sites, ...(isSame(release, wish.file) ? wish.listed : [])]);
     takeBack(past, wish, { release, sites }, release.version === file.version ? rollout : null);
@@ -158,6 +166,7 @@ function ask(past: Past, rollout: string, file: RolloutFile, isDown: boolean): W
   if (intent.isRestored) wish.pauses.add("restore");
   intent.wishes.set(rollout, wish);
   if (isDown) return wish;
+  for (const each of intent.stopsOf(file)) each.isLifted = true;
   for (const rollback of intent.rollbacks)
     if (isSame(rollback.release, file) && rollback.rollout === rollout)
       Object.assign(rollback, { force: "allowed", liftedAt: rollback.liftedAt ?? now });
@@ -285,6 +294,7 @@ function revert(past: Past, wish: Wish, isByPerson: boolean): void {
   const { brings, plannedAt, file } = wish;
   const isRepeated = wish.end === "revert";
   Object.assign(wish, { end: "revert", pauses: new Set([...wish.pauses].filter((pause) => pause === "restore")) });
+  dropProvenSecret(past, wish.rollout, plannedAt);
   if (wish.beneath !== null) {
     for (const release of [...past.intent.files.values()].flat())
       past.intent.rollbacks.push(rollbackOf(past, wish, { release, isByPerson, isOfRecords: true, since: plannedAt }));
@@ -305,7 +315,11 @@ function revert(past: Past, wish: Wish, isByPerson: boolean): void {
   const force = brings === "version" ? "owed" : "allowed";
   const completion = past.intent.completionsOf(file).findLast(({ rollout }) => rollout === wish.rollout);
   if (isByPerson || completion === undefined) return takeBack(past, wish, { isByPerson, force });
-  takeBack(past, wish, { isByPerson, force, since: wish.unfinishedAt });
+  // A site that ran nothing gets the release because it is stable, and not from the failed run.
+  const isNew = (site: string) =>
+    completion.file.sites.includes(site) && past.history(site, file.bundle).every((held) => isSame(held, file));
+  const sites = new Set([...wish.listed].filter((site) => !isNew(site)));
+  takeBack(past, wish, { isByPerson, force, sites, since: wish.unfinishedAt });
   // The completed run may have served more sites since, and a restored hub may not know of that
   // run.
   takeBack(past, wish, {
@@ -337,14 +351,33 @@ function rollbackOf({ now }: Past, wish: Wish, details: Partial<Rollback>): Roll
 function takeBack(past: Past, wish: Wish, details: Partial<Rollback>, onlyIn: string | null = null): void {
   const { intent, now } = past;
   const rollback = rollbackOf(past, wish, details);
-  intent.rollbacks.push(rollback);
   const { release, force, isOfRecords, since } = rollback;
-  stop(past, wish, { release, onlyIn, by: "revert", at: now, isSure: force === "owed" && !isOfRecords });
+  // Taking a release back for the second time does not renew a stop that another rollout has lifted.
+  const isRepeated = intent.rollbacks.some(
+    (each) =>
+      each.rollout === wish.rollout && isSame(each.release, release) && each.force !== "allowed" && !each.isOfRecords,
+  );
+  intent.rollbacks.push(rollback);
+  stop(past, wish, {
+    release,
+    onlyIn: isRepeated ? wish.rollout : onlyIn,
+    by: "revert",
+    at: now,
+    isSure: force === "owed" && !isOfRecords,
+  });
   // A release stays stable if the sites with which it completed keep it.
   if (since > 0) return;
   const reverted = intent.stables.filter(({ rollout, file }) => rollout === wish.rollout && isSame(file, release));
+  for (const { plannedAt } of force === "owed" ? reverted : []) dropProvenSecret(past, wish.rollout, plannedAt);
   if (force === "owed") intent.stables = intent.stables.filter((each) => !reverted.includes(each));
   else for (const each of reverted) each.isSure = false;
+}
+
+/** Sites roll back with their older records, so the password of a reverted run is not proven. */
+function dropProvenSecret({ intent }: Past, rollout: string, plannedAt: number): void {
+  intent.provenSecrets = intent.provenSecrets.filter(
+    (each) => each.rollout !== rollout || each.plannedAt !== plannedAt,
+  );
 }
 
 function stop(past: Past, { rollout }: Wish, mark: Stop): void {
@@ -400,7 +433,7 @@ function complete(past: Past, wish: Wish): void {
   const { rollout, file, plannedAt, skipped } = wish;
   wish.completedAt = now;
   if (intent.stopsFor(wish).some(({ isSure }) => isSure)) return;
-  intent.provenSecrets.set(rollout, past.secretAt(now));
+  intent.provenSecrets.push({ rollout, plannedAt, secret: past.secretAt(now) });
   if (wish.beneath !== null) return;
   intent.completions.push({ rollout, file, at: now });
   intent.stables.push({ rollout, file, at: now, plannedAt, skipped, isSure: true });

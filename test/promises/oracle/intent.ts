@@ -55,6 +55,8 @@ export interface Stop {
   onlyIn: string | null;
   release: Release;
   by: "revert" | "abort";
+  /** A person has asked for the release again, in some rollout. */
+  isLifted?: true;
   at: number;
   /** False where the manual leaves open whether the release is stopped. */
   isSure: boolean;
@@ -114,15 +116,17 @@ export class Intent {
   readonly files = new Map<string, RolloutFile[]>();
   /** By rollout: those contents of its file that no step back has passed. */
   readonly unpassed = new Map<string, RolloutFile[]>();
-  /** By rollout: the newest password that has gone through all of its waves. */
-  readonly provenSecrets = new Map<string, number>();
   /** By site. People pin only the bundle `pos`. */
   readonly pins = new Map<string, Pin>();
+  /** By site: what a person has last sent it back from. Only `site retry` ends this. */
+  readonly sentBackFrom = new Map<string, Release | undefined>();
   readonly holds = new Set<string>();
   stops: Stop[] = [];
   rollbacks: Rollback[] = [];
   completions: Completion[] = [];
   stables: Stable[] = [];
+  /** The passwords that have gone through all waves of a run, oldest first. */
+  provenSecrets: (Pick<Wish, "rollout" | "plannedAt"> & { secret: number })[] = [];
   fleetPauses: FleetPause[] = [];
   /** The hub was restored or is new, and nobody has resumed anything yet. */
   isRestored = false;
@@ -147,6 +151,10 @@ export class Intent {
     const all = this.stables.filter((each) => each.rollout === rollout);
     const newestSure = all.findLastIndex(({ isSure }) => isSure);
     return all.slice(Math.max(0, newestSure));
+  }
+
+  provenSecret(rollout: string): number {
+    return this.provenSecrets.findLast((each) => each.rollout === rollout)?.secret ?? 0;
   }
 
   /** Whether a pin may keep this release from the site. */

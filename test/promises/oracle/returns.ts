@@ -30,8 +30,9 @@ export function rollbacksOf(past: Past, site: string, history: readonly Held[]):
     return !hadIt && tookAt >= since && (liftedAt === null || tookAt < liftedAt || cameBackAlone);
   });
   return covering.flatMap((rollback): Rollback[] => {
-    const { regions, at } = rollback;
+    const { regions, at, isOfRecords } = rollback;
     if (regions === undefined) return [rollback];
+    if (isOfRecords) return regions.includes(past.regionOf(site, last.at)) ? [rollback] : [];
     const [tookItHere, ...cameWithIt] = past.regionsWith(site, history, at).map((each) => regions.includes(each));
     if (tookItHere) return [rollback];
     // The manual leaves open whether a revert covers a site that brought the release with it.

@@ -26,6 +26,7 @@ function whyNoCatchUp(past: Past, wish: Wish, stable: Stable, site: string, hist
   if (!past.selects(file, site)) return "2: a site catches up to a version that has not completed for its labels";
   if (isTakenOver(past, wish, site)) return "2: a site catches up in a rollout that it does not belong to";
   if (past.isLeftOut(stable, site)) return "2: a site that was left out catches up";
+  if (isSame(past.intent.sentBackFrom.get(site), file)) return "2: a site catches up to what it was sent back from";
   const paused = judgeFleetPauses(past, wish);
   if (paused !== null || from === undefined || runsNothing(history)) return paused;
   // The values of two rollouts have no order.

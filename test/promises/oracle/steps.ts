@@ -30,7 +30,8 @@ export function judgeStep(past: Past, step: Step): Ruling {
   const rulings = [
     ...(isPinned(past, step) ? [] : judgeReturns(past, step)),
     ...runsOf(past, step).flatMap((wish) => [...judgeRedeploy(past, wish, step), judgeRun(past, wish, step)]),
-    ...judgeCatchUps(past, step),
+    // A wrong step away from a reverted version is named as a fault of the rollback.
+    ...judgeCatchUps(past, step).filter((ruling) => "lane" in ruling || rollbacksOf(past, site, earlier).length === 0),
     ...judgeRedeployWithoutRun(past, step),
   ];
   return rulings.find((ruling) => "lane" in ruling) ?? rulings[0] ?? { kind: whyUnwanted(past, step) };
@@ -110,15 +111,24 @@ function judgeRun(past: Past, wish: Wish, step: Step): Ruling {
 
 function judgeCatchUps(past: Past, step: Step): Ruling[] {
   const { site, held, earlier } = step;
-  if (isSame(earlier.at(-1), held) && earlier.at(-1)?.hasFailed === false) return [];
-  const wishes = [...past.intent.wishes.values()].filter(({ file }) => past.selects(file, site));
+  const from = earlier.at(-1);
+  // A site that has the stable version may still have missed the values of a completed run.
+  const hasMissedIt = (rollout: string) =>
+    from?.hasFailed !== false ||
+    !isSame(from, held) ||
+    (from.secret < held.secret && held.secret === past.intent.provenSecret(rollout));
+  const wishes = [...past.intent.wishes.values()].filter(
+    ({ rollout, file }) => past.selects(file, site) && hasMissedIt(rollout),
+  );
   return wishes.flatMap((wish) =>
     past.intent
       .stablesOf(wish.rollout)
       .filter(({ file }) => isSame(file, held))
       .map((stable): Ruling => {
         const kind = judgeCatchUp(past, wish, stable, step);
-        return kind === null ? { lane: laneOf({ ...wish, plannedAt: stable.plannedAt }) } : { kind };
+        return kind === null
+          ? { lane: { name: `catching up beside ${laneOf(wish).name}`, pace: wish.file.pace } }
+          : { kind };
       }),
   );
 }

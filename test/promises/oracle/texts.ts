@@ -7,7 +7,7 @@ import type { Shown } from "./facts.ts";
  */
 export function statusLine({ rollouts }: Shown, rollout: string): string {
   const [first = "", second = ""] = rollouts[rollout]?.split("\n") ?? [];
-  const [, run] = /^(\S+ \S+ \S+ \w+:) .* unhealthy, .* silent/.exec(first) ?? [];
+  const [, run] = /^(\S+ \S+ \S+ \w+:) .* unhealthy, .* (?:silent|offline)/.exec(first) ?? [];
   return run === undefined ? first : `${run} ${second}`;
 }
 

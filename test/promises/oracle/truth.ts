@@ -63,7 +63,7 @@ function falseState(past: Past, site: string): string | null {
   const newerThan = /newer version than (v\d+(?:\.[1-9]\d*\.\d+)?)\b(?!\.\d)/.exec(why)?.[1];
   if (newerThan !== undefined && !isOlder(newerThan, versions.get("pos") ?? "v0")) return "as ahead";
   const isOnItsWay =
-    (condition === "moving" && !isBarred && !why.includes("waits")) ||
+    (condition === "moving" && !isBarred && !/waits|because the (fleet is paused|hub was restored)/.test(why)) ||
     /^(installs|has installed|has not confirmed)/.test(why);
   return past.facts.isAtRest && isOnItsWay ? "as on its way" : null;
 }
