@@ -52,6 +52,7 @@ describe("with a hotfix that was published after the next release", () => {
       ...siteAt(),
       desired: assignmentOf("v3 back", onDisk("v3"), true),
       bundleState: moving,
+      versionMarks: hotfix,
       progress: attemptOf({}),
     };
     const passed = { ...release, phase: "migrate" };
