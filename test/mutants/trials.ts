@@ -18,8 +18,6 @@ const filters: string[] = JSON.parse(process.env["SKERRY_MUTANTS"] ?? "[]");
 const mutants = instrumentOnImport(globSync(FOLDERS.map((folder) => `${folder}/**/*.ts`)).toSorted()).filter(
   ({ file }) => filters.length === 0 || filters.some((filter) => file.includes(filter)),
 );
-/** A few files are quick enough to try each mutant alone, so that none can hide another. */
-const GROUP_SIZE = filters.length === 0 ? 16 : 1;
 if (mutants.length === 0) throw new Error(`no file with conditions in ${FOLDERS.join(" or ")} matches ${filters}`);
 
 let current = new MutantSwitch();
@@ -77,7 +75,7 @@ async function survivorsOf(all: readonly Mutant[]): Promise<readonly Mutant[]> {
   let survivors = all;
   for (const [task, original] of [...originals].toSorted(([, a], [, b]) => a.evaluations - b.evaluations)) {
     const reached = survivors.map(({ id }) => id).filter((id) => original.reached.has(id));
-    const noticed = await noticedBy(task, original, deal(reached, Math.ceil(reached.length / GROUP_SIZE)));
+    const noticed = await noticedBy(task, original, deal(reached, Math.ceil(reached.length / groupSize(original))));
     // Otherwise, a test that cannot be repeated would seem to notice every mutant.
     if (noticed.length > 0 && !(await passes(task, new MutantSwitch()))) {
       throw new Error(`"${task.fullName}" fails when it is repeated without a mutant`);
@@ -98,6 +96,11 @@ async function noticedBy(task: RunnerTestCase, original: MutantSwitch, groups: n
     noticed.push(...(group.length === 1 ? group : await noticedBy(task, original, deal(group, 2))));
   }
   return noticed;
+}
+
+/** A small test, or a run for a few files, is quick enough to try each mutant alone. */
+function groupSize({ evaluations }: MutantSwitch): number {
+  return filters.length > 0 || evaluations < 1_000 ? 1 : 16;
 }
 
 /** Puts neighbouring mutants into different groups, because one of them could hide the other. */

@@ -274,3 +274,24 @@
     - rule: A site that is ahead by now cannot be retried
       when: north names v2 tolerant, a commits, b fails, b installs v3 by USB, b is retried
       expect: { refusal: /no longer gives/ }
+    - rule: Promote may open the first wave of a paused run that waits for after
+      when: north names v2 after-south, pause north, promote north
+      expect: { a gets: v2 }
+    - rule: A redeploy needs no slot in the pace
+      when: north completes v2 one-by-one, c opens, b has a new secret, b is redeployed
+      expect: { b gets: v2#2 }
+    - rule: A site whose first installation failed can be retried after a newer record
+      when: c opens, c fails, c has a new record, c is retried
+      expect: { c is assigned: v1#2 retry }
+    - rule: A restore does not pause a run that has ended
+      when: north names v2, abort north, the hub is restored
+      expect: { north is blocked by: stopped }
+    - rule: A superseded run is blocked by nothing
+      when: north names v2, north names v3, the fleet is paused
+      expect: { north-2 is blocked by: nothing }
+    - rule: An aborted run has no open wave
+      when: north names v2 canary, abort north, revert north --wave lab
+      expect: { refusal: /no wave is open/ }
+    - rule: A site that disconnects during a pause is offline five minutes later
+      when: north names v2 one-by-one soaking, pause north, a leaves, resume north, 4m pass, 1m pass
+      expect: { a is: offline }

@@ -188,6 +188,38 @@
     - rule: A reverted run of new records does not complete their values
       when: c has a new secret, start north --records-only, 5m pass, sites follow, revert north, c returns
       expect: { c gets: v2 }
+    - rule: A site that has given up the stable version keeps that failure in its run
+      when: c returns, c fails, north names v3, c fails, revert north, c accepts, resume the catching up of north
+      expect: { c gets: nothing, c is in north-2: reverted }
+    - rule: A site that has given up the stable version is not asked to prepare it
+      when: north names v3 prepared, revert north, c returns, c is not ready, c installs v4 by USB
+      expect: { c prepares: nothing }
+    - rule: A site catches up to the new values that an edit of the file has brought
+      when: c returns, c commits, c leaves, c has a new secret, north completes v2 everywhere, north names v3,
+        revert north, c returns
+      expect: { c gets: v2#2 }
+    - rule: A retry of a stable version that is stopped names the stable run
+      when: c returns, c fails, north names v3, revert north, d opens in the south, south names v2, abort south,
+        c is retried
+      expect: { refusal: /north-2 is stopped/ }
+    - rule: A person can end the wait after an upgrade with resume
+      when: c waits after an upgrade for v2 of north-2
+      expect: { north allows: resume revert start, c is: deferred }
+    - rule: Resume is not offered for a site that is behind for another reason
+      when: c is held
+      expect: { north allows: revert start }
+    - rule: A stop is named before the wait after an upgrade
+      when: c waits after an upgrade for v2 of north-2, d opens in the south, south names v2, abort south
+      expect: { c is behind: stopped }
+    - rule: A new site waits after an upgrade even if the stable version is stopped
+      when: d opens in the south, south names v2, abort south, e waits after an upgrade for v2 of north-2, e opens
+      expect: { e gets: nothing, e is behind: upgrade }
+    - rule: The wait after an upgrade is named at a site that runs the stable version
+      when: a waits after an upgrade for v3 of north-3, north names v3
+      expect: { a gets: nothing, a is behind: upgrade }
+    - rule: A site that took a superseded stable version unreported and is still updating finishes it
+      when: c begins, north names v3 soaking, c returns
+      expect: { c gets: nothing, c is behind: 'no' }
 
 - given: a opens, b opens, c opens, d opens, north completes v1, c leaves, d leaves, north completes v2, c returns
   rules:
@@ -328,3 +360,15 @@
     - rule: A site that gave up the candidate is still assigned it, whatever it has missed
       when: b leaves, north completes v2, north names v3, b returns, b fails
       expect: { b is assigned: v3 ended }
+    - rule: A site catches up from the version of an earlier rollout that still selects it
+      when: kiosk completes v2 only-a, a is held, north completes v3, north names v4, revert north, a is released
+      expect: { a gets: v3 }
+    - rule: A site that had the version before a run that it missed gets that run's record
+      when: b has a new record, b is held, north completes v1 everywhere, b is released
+      expect: { b gets: v1#2 }
+    - rule: A late site with another version does not keep its old record
+      when: b is held, north completes v2, b has a new record, b is released
+      expect: { b gets: v2#2 }
+    - rule: A late site with a USB version keeps its record until a person redeploys
+      when: b is held, north completes v2, b installs v2 by USB, b has a new record, b is released
+      expect: { b gets: nothing }

@@ -175,6 +175,15 @@
     - rule: A site that is installing its first, unknown version is not ahead
       when: c begins an unknown v3
       expect: { c gets: v1 }
+    - rule: A site is assigned the version of another of its rollouts that it has from a USB drive
+      when: kiosk completes v2 only-a, north completes v3, the fleet is paused, a installs v2 by USB
+      expect: { a is assigned by: kiosk-1 repeat }
+    - rule: A site is ahead no longer when the hub learns the number of its version
+      when: b installs an unknown v2.1 by USB, north names v3, v2.1 has noReturn
+      expect: { b gets: v3 }
+    - rule: A revert covers a site that two rollouts with the same version select
+      when: north completes v2, kiosk completes v2 only-a, revert north
+      expect: { a gets: v1 }
 
 - given: a installs v1 by USB, north names v2 nightly, a installs v2 by USB
   rules:

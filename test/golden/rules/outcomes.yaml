@@ -178,3 +178,30 @@
     - rule: A site that is not ready and then drops the bundle no longer counts against the gate
       when: north names v2 half-prepared, a is not ready, a drops the bundle
       expect: { a prepares: nothing }
+    - rule: A run that repeats a version counts a site only when it has seen the new assignment
+      when: start north, pause north
+      expect: { a is: pending }
+    - rule: A pin takes a site that has failed out of the run
+      when: north completes v2, a falls ill, 30m pass, a is pinned
+      expect: { a is: ineligible }
+    - rule: A completed run keeps the result of a site that has newer values during a pause
+      when: a has a new secret, the fleet is paused
+      expect: { a is: succeeded }
+    - rule: A site that installs another version is not updating for the paused run
+      when: north names v2, a begins, pause north, a has a new secret, a begins an unknown v1+5
+      expect: { a is: pending }
+    - rule: A site that has lost its disk is not updating for the paused run
+      when: north names v2, a begins, pause north, a has a new secret, a loses its disk
+      expect: { a is: pending }
+    - rule: A replaced machine that gets its older version does not fail the paused run
+      when: north names v2, a fails, a loses its disk
+      expect: { a is: reverted, a gets: v1 }
+    - rule: A site that another rollout updates does not prepare for the completed run
+      when: b is held, north names v2 prepared, a is ready, a commits, kiosk names v3 everywhere, b is released
+      expect: { b is: pending }
+    - rule: A paused run does not ask a site that is ready to prepare again
+      when: north names v2 prepared, a installs v2 by USB, pause north, a has a new record
+      expect: { a prepares: v2 }
+    - rule: A site that refuses the version is asked to prepare with its newest record
+      when: north names v2 half-prepared, a refuses, a has a new record
+      expect: { a prepares: v2#2 }

@@ -270,6 +270,46 @@
     - rule: A rollback to a USB version continues when that version leaves the fleet repository
       when: b installs v3 by USB, north completes v4, revert north, the repository is emptied
       expect: { b is behind: rolling-back }
+    - rule: A site whose record has dropped the bundle needs no person
+      when: b drops the bundle, revert north
+      expect: { north previews: sites=1 }
+    - rule: A site that reports the reverted version joins the rollback, even if it was not in the plan
+      when: north names v3 only-a, a commits, b installs v3 by USB, revert north
+      expect: { b gets: v2, b is: notified }
+    - rule: A site that has only accepted the version is not listed as unable to roll back
+      when: b installs an unknown v3 by USB, north names v4, b accepts
+      expect: { north previews: sites=0 }
+    - rule: A person's revert after a finished automatic one is not announced again
+      when: north names v3 revertAll, a fails, a accepts, revert north
+      expect: { news: nothing, north is: reverted }
+    - rule: A pause of a person is not shown for a revert from before a restore
+      when: north names v3, a commits, pause north, revert north, the hub is restored
+      expect: { north says: /was restored/ }
+    - rule: A site that is offline keeps its rollback when a newer run comes
+      when: b leaves, revert north, 6m pass, north names v3 soaking
+      expect: { b is in north-2: offline }
+    - rule: A restore also halts the revert of a superseded run after an abort
+      when: revert north, north names v3 soaking, abort north, the hub is restored, b accepts
+      expect: { b gets: nothing }
+    - rule: A held site may not start a rollback again that it had begun unreported
+      when: revert north, a leaves, a begins, a is held, a returns
+      expect: { a is assigned: v1 back ended }
+    - rule: A site that finishes the reverted version during a hold may not start it again
+      when: north names v3, a begins, revert north, a is held
+      expect: { a is assigned: v3 ended }
+    - rule: RevertAll still leaves a site alone that had the version before an unfinished run
+      when: a installs v3 by USB, north names v3, north names v3+5 nightly, north names v3 revertAll, b fails
+      expect: { a gets: nothing }
+    - rule: RevertAll covers such a site once the version has been reverted
+      when: a installs v3 by USB, north names v3 revertAll, a accepts, a is held, revert north, start north,
+        a is released, b fails
+      expect: { a gets: v2 }
+    - rule: A second failure of a wider selector still covers only the new sites
+      when: c opens in the south, north names v2 everywhere revertAll, c fails, start north, c fails
+      expect: { a gets: nothing, north is: reverted }
+    - rule: A refusal of a newer run's record does not change the record of a rollback
+      when: a has a new record, north names v3, a is blocked by record, revert north
+      expect: { a is assigned: v2 back }
 
 - given: a opens, b opens, north completes v1, v2 has noReturn
   rules:

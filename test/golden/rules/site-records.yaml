@@ -125,6 +125,18 @@
     - rule: A revert takes the new record from a pinned site, too
       when: a is pinned, a commits, start north --records-only, sites follow, revert north
       expect: { a gets: v1 }
+    - rule: A pin takes back the version at a site whose record came before the run of new records
+      when: the fleet is paused, start north --records-only, a installs v2 by USB, a is pinned
+      expect: { a gets: v1 }
+    - rule: A site with another version is not listed in the revert of the records
+      when: start north, sites follow, a is held, a installs v3 by USB
+      expect: { north previews: sites=0 }
+    - rule: A redeploy does not take a site back to an older record
+      when: b moves west, b has a new secret, b is redeployed, b commits, b has a new secret, b installs v2 by USB
+      expect: { b gets: nothing }
+    - rule: A pinned site that has lost its disk waits for its pin
+      when: a is pinned, a loses its disk, start north --records-only
+      expect: { a gets: v1#2 }
 
 - given: a opens, b opens, north completes v1
   rules:

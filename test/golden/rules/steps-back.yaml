@@ -151,6 +151,26 @@
     - rule: A site rolls back to other values when a step back passes its destination
       when: north completes v2+5, north completes v3, revert north, a begins, the fleet is paused, north names v2
       expect: { a gets: v2, a rolls back to in north-4: v2 }
+    - rule: A return that waits for approvals admits no site, and only the revert moves sites
+      when: north names v1 emergency
+      expect: { a is assigned by: north-2 return }
+    - rule: A step back that is no return skips no soak
+      when: c opens in the south, south completes v3, north completes v4, a installs v3 by USB, b is held,
+        north names v3 soaking, a accepts
+      expect: { north is a return: 'no', north status: soaking }
+    - rule: An aborted return goes through its waves after start
+      when: north names v1 soaking, abort north, start north
+      expect: { north is a return: 'no' }
+    - rule: A refused step back to other values does not block other rollouts either
+      when: north completes v3, north completes v3+5, c opens in the south, south names v3, abort south, south names v2,
+        abort south, south names v3+5, north names v3
+      expect: { refusal: /starts no run/, south is blocked by: nothing }
+    - rule: A site with unchanged values does not bring the soak of a return back
+      when: a has a new secret, start north, sites follow, north completes v3, north names v2 soaking, sites follow
+      expect: { north is: completed }
+    - rule: A step back also reverts a candidate that was only superseded
+      when: north names v3, b commits, north names v4 soaking, the fleet is paused, north names v2
+      expect: { b gets: v2 }
 
 - given: a installs v1 by USB, b installs v1 by USB, north completes v2
   rules:

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { Outbox } from "../../../hub/assignments/outbox.ts";
 import type { SiteAssignment } from "../../../hub/store/store.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -15,6 +15,7 @@ let batchSizes: number[];
 let isDown: boolean;
 /** Until the site has the message. */
 let onTheWay: () => Promise<void>;
+let afterBatch: () => void;
 let outbox: Outbox;
 
 beforeEach(() => {
@@ -23,6 +24,7 @@ beforeEach(() => {
   attempts = 0;
   confirmed = [];
   batchSizes = [];
+  afterBatch = () => {};
   isDown = false;
   onTheWay = async () => {};
   outbox = new Outbox({
@@ -44,6 +46,7 @@ beforeEach(() => {
     onPublished: (sets) => {
       confirmed.push(...sets);
       batchSizes.push(sets.length);
+      afterBatch();
     },
   });
 });
@@ -154,4 +157,19 @@ test("a stop waits only for the sets that are on the way", async () => {
   await outbox.stop();
   await setImmediate();
   expect(published).toHaveLength(35);
+});
+
+test("a failure after a stop leaves no timer behind", async () => {
+  const after = vi.spyOn(clock, "after");
+  isDown = true;
+  outbox.enqueue(setsOf(1));
+  await outbox.stop();
+  expect(after).not.toHaveBeenCalled();
+});
+
+test("a set that arrives while the last batch is marked as published is not forgotten", async () => {
+  afterBatch = () => outbox.enqueue(confirmed.length === 1 ? [setOf("s-1", 1)] : []);
+  outbox.enqueue(setsOf(1));
+  await setImmediate();
+  expect(published).toHaveLength(2);
 });

@@ -27,6 +27,17 @@ it.each([
   ],
   ["a site that prepares is checked at its deadline", "north names v2 only-a prepared, 99s pass, a accepts", 1699],
   ["a site that downloads has a deadline from its last report", "north names v2 only-a prepared, a downloads", 1800],
+  [
+    "a disconnected site without a slot is checked when it would count as offline",
+    "a leaves, 1h pass, north names v2 only-a one-by-one",
+    300,
+  ],
+  ["the same holds in a rollback", "north completes v2 only-a one-by-one, a leaves, revert north, 199s pass", 100],
+  [
+    "a site that timed out before it accepted is checked for its silence",
+    "north names v2 tolerant, a commits, 29m pass, b says hello, 59s pass",
+    240,
+  ],
   ["a window is checked at the next whole minute", "north names v2 nightly", 55],
   ["a window that closes within a minute is checked each second", "north names v2 for-90s", 1],
   [
@@ -49,6 +60,7 @@ it.each([
   "north names v2 soaking",
   "north names v2 nightly",
   "north names v2 one-by-one canary",
+  "north names v2 one-by-one three-waves, promote north --wave lab",
   "north names v2 one-by-one, pause north",
   "north names v2 one-by-one, 5m pass, 5m pass",
   "north names v2 one-by-one prepared emergency",
@@ -71,4 +83,15 @@ it("a window of 90 seconds closes in the middle of a minute", () => {
 
 it("a site without a time zone has no window in the zone of the site", () => {
   expect(windowsAt([{ cron: "* * * * *", for: "1h", zone: "site" }], 0, null).closesAt({})).toBeNull();
+});
+
+it("the windows of a time zone are computed once in a minute", () => {
+  const windows = [{ cron: "0 0 * * *", for: "2h", zone: "UTC" }];
+  const before = windowsAt(windows, 0, null);
+  before.closesAt({});
+  expect(windowsAt(windows, 59_000, before).byZone).toEqual(before.byZone);
+});
+
+it("an invalid cron expression is an error", () => {
+  expect(() => windowsAt([{ cron: "often", for: "1h", zone: "UTC" }], 0, null)).toThrow(/often/);
 });

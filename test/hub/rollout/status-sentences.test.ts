@@ -26,6 +26,7 @@ describe("a person with a limited role", () => {
       /^Too few .* In your part of the fleet, 1 of 4 sites is ready\.$/,
     ],
     ["sees no numbers of a wave's gate", MOVING, /too few .* In your part of the fleet, 1 of 4 .* healthy\.$/],
+    ["sees no count for a wave without their sites", { ...MOVING, healthy: 0, of: 0 }, /^In wave [^.]*\.$/],
     ["sees no numbers of the quorum", QUORUM, /too few sites are available\.$/],
     ["does not see who is missing after a restart", { ...QUORUM, returning: true, offline: one({}) }, /before\.$/],
     ["sees the run that goes first, but not its sites", QUEUED, /kiosk-1, which updates some of the same sites/],

@@ -36,6 +36,7 @@ it.each([
   "north names v2 approved, a commits, approve north --wave lab",
   "north completes v2, revert north, a commits",
   "north completes v2, north names v1",
+  "north names v2 prepared one-by-one nightly, abort north",
   "a has a new record, a is redeployed",
 ])("after `%s`, storing the facts as JSON changes nothing", (events) => {
   const { hub } = fleetAfter(`a opens, b opens, north completes v1, ${events}`);
