@@ -111,7 +111,7 @@ function rollbackOf({ owner, rollbackPlan }: Desired, { member }: SiteState, fac
   const { run, target } = rollbackPlan;
   const returnTo = facts.runs.get(run.id)?.run.sites.get(member.id)?.returnTo;
   const wasPlanned = returnTo != null && isSameVersion(returnTo, target);
-  // Before 0.5.0, only the new run took sites back when a file went down, and a pause held that run.
+  // Before 0.5.0, only the new run took sites back when a file went down, and a pause held it.
   const wasReturning = owner?.blockers.length === 0 && owner.run.back && isSameVersion(owner.run.target, target);
   return { run: run.id, target, wasDue: wasPlanned || wasReturning };
 }

@@ -75,7 +75,7 @@ async function askBeforeResume(context: CliContext, hub: HubClient): Promise<str
   return (await confirm(context, "End the freeze, and let all rollouts continue?")) ? null : "the fleet stays frozen";
 }
 
-/** Lists who catches up if `resume` ends the pause after a restore. A pause without dates ends first. */
+/** Lists who catches up after a restore, unless `resume` first ends a pause without dates. */
 function changesAfterRestore({ paused, sites, rollouts }: FleetView): SiteChange[] {
   if (paused?.by.some(({ isFreeze }) => !isFreeze)) return [];
   return sites.flatMap(({ id, bundles, behind = [] }) =>

@@ -120,7 +120,7 @@ export const fleetVerbAnswer = z.object({
   left: z.array(z.object({ run: dnsLabel, why: z.string() })),
   /** Lists the freezes that `resume` ended. Hubs before 0.5.0 leave it out. */
   cancelled: z.optional(z.array(freezeDates)),
-  /** Lists the changes that had waited since an upgrade of the hub, and that `resume` has allowed. */
+  /** Lists the changes that had waited since an upgrade of the hub, and are now allowed. */
   allowed: z.optional(z.array(siteChange)),
   /** Lists the changes that still wait, because `resume` has ended a pause or a freeze instead. */
   waiting: z.optional(z.array(siteChange)),
