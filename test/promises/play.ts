@@ -132,6 +132,8 @@ const RECOVERY: readonly (readonly ActionName[])[] = [
   ["retry"],
   ["resume"],
   ["resume"],
+  // A run of new records must end before the version of the file can start.
+  ["approve"],
   ["start"],
   ["approve"],
   ["retry"],

@@ -50,6 +50,9 @@ export function judgeLateRecord(past: Past, { rollout }: Wish, { site, held, ear
   const expected = from === undefined || isForbidden ? past.secretAt(past.now) : proven;
   // A site that has moved may have no record with both its new labels and the proven values.
   const allowed = Math.max(expected, past.secretAt(past.selectedSince(site)));
+  // A replaced machine has only the newest record, and `site retry` asks for that record.
+  const getsNewest = Math.max(past.lastAt(site, "lose disk"), past.lastAt(site, "site retry")) > (from?.at ?? 0);
+  if (getsNewest && held.secret === past.secretAt(past.now)) return null;
   if (held.secret > allowed) return "8: a late site gets values that have not completed";
   // An agent has only its newest record and those that it has used, so it may lack the proven one.
   const keepsItsOwn = expected < past.secretAt(past.now) && held.secret === from?.secret;

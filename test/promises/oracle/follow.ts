@@ -103,7 +103,8 @@ function commit(past: Past, { rollout, file, refusal }: Commit): void {
   const files = intent.files.get(rollout) ?? [];
   const replaced = files.at(-1);
   intent.files.set(rollout, [...files, file]);
-  const isOther = !isSame(replaced, file);
+  // Taking back values that started no run asks for nothing new.
+  const isOther = replaced?.version !== file.version;
   const isDown = replaced !== undefined && stepsBack(past, rollout, replaced, file);
   if (before !== undefined && isDown) goDown(past, before, file);
   intent.unpassed.set(rollout, [...(intent.unpassed.get(rollout) ?? []), file]);
@@ -409,7 +410,8 @@ function watch(past: Past, rollout: string, line: string): void {
   const { intent, now } = past;
   const wish = intent.wishes.get(rollout);
   const { version, phase, isByFailures } = readLine(line);
-  if (wish === undefined || version !== wish.file.version) return;
+  // A run that only brings records does not show the version of the file.
+  if (wish === undefined || (wish.beneath === null && version !== wish.file.version)) return;
   wish.phase = phase;
   if (["preparing", "rolling", "completed"].includes(phase) && wish.beganAt === null) begin(past, wish);
   if (phase === "rolling") wish.openedAt ??= now;

@@ -55,6 +55,9 @@ export function* judgeBehind(past: Past, wish: Wish, site: string): Generator<Br
   const history = past.history(site, wish.file.bundle);
   const last = history.at(-1);
   if (isSame(last, stable.file) || isSame(last, wish.file)) return;
+  // A site that is ahead stays with the other rollout that selects it.
+  const otherStables = past.rivals(wish, site).flatMap(({ rollout }) => past.intent.stablesOf(rollout));
+  if (past.isAhead(wish, site) && otherStables.some(({ file }) => isSame(last, file))) return;
   const detail = `${site} runs ${name(last)}, and ${name(stable.file)} is stable in ${wish.rollout}`;
   if (whyNoCatchUp(past, wish, stable, site, history) === null && !mayWait(past, wish, stable, site))
     yield { kind: "2: a site does not catch up to the stable version", detail };
