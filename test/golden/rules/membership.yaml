@@ -74,6 +74,16 @@
     - rule: A revert in one rollout leaves the version completed in another
       when: south completes v2, north completes v2, revert north, e opens in the west, west names v2 after-south
       expect: { west is blocked by: stopped }
+    - rule: A site that takes a version again from its new rollout follows that rollout's revert
+      when: north completes v2, north completes v1, b moves south, b accepts, south completes v2, b moves west,
+        revert south
+      expect: { b gets: v1 }
+    - rule: A site that moved before it took a version follows the revert of its new rollout
+      when: north names v2, south completes v2, b moves south, b commits, abort north, b moves west, revert south
+      expect: { b gets: v1 }
+    - rule: A site that moves remembers which of its earlier versions was reverted
+      when: north completes v2, south completes v3, b moves south, b commits, revert north, revert south
+      expect: { b gets: v1 }
 
 - given: a opens, b opens, north completes v1
   rules:
