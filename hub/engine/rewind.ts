@@ -63,7 +63,9 @@ function moveAll({ meta, runs, sites, assignments }: TimedState, move: Move, now
 }
 
 function moveSite(before: Site, move: Move): Site {
-  const heard = update(moveKeys(before, ["heardAt"], move), "valuesChangedAt", (times) => updateEach(times, move));
+  const heard = update(moveKeys(before, ["heardAt", "offlineAt"], move), "valuesChangedAt", (times) =>
+    updateEach(times, move),
+  );
   const site = update(heard, "report", (report) => moveKeys(report, ["at"], move));
   return update(site, "asked", (asked) =>
     updateEach(asked, (one) => update(one, "pin", (pin) => moveKeys(pin, ["at"], move))),
