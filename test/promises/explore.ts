@@ -95,7 +95,10 @@ const OPENINGS_IN_REGIONS: readonly (readonly ActionName[])[] = [
   ["north releases", "south releases a hotfix", "wait"],
 ];
 
-/** Random sequences of the scene `regions`. A wait follows every second action, so that runs complete. */
+/**
+ * Random sequences of the scene `regions`. A wait follows every second action, so that runs
+ * complete.
+ */
 export async function* sequencesInMotion(first: number, count: number, length: number): AsyncGenerator<Result> {
   for (let seed = first; seed < first + count; seed += 1) {
     const random = new Random(seed);

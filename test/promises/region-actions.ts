@@ -4,7 +4,9 @@ import type { People } from "./people.ts";
 import { fileFor, OTHER, REGIONS, type Region, SHOPS, shopsReturn } from "./regions.ts";
 
 interface RegionAction {
-  /** How often random sequences choose the action. One with the weight 0 is only for written cases. */
+  /**
+   * How often random sequences choose the action. One with the weight 0 is only for written cases.
+   */
   weight: number;
   isPossible(people: People, shown: Shown): boolean;
   play(people: People): Promise<void>;

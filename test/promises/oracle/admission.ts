@@ -41,7 +41,9 @@ export function judgeRecordsOnly(past: Past, wish: Wish, step: Step): string | n
   );
 }
 
-/** A late site gets the newest record whose values have completed, and a new site its newest one. */
+/**
+ * A late site gets the newest record whose values have completed, and a new site its newest one.
+ */
 export function judgeLateRecord(past: Past, { rollout }: Wish, { site, held, earlier }: Step): string | null {
   const from = earlier.at(-1);
   if (held.bundle !== "pos" || isSame(from, held)) return null;

@@ -353,7 +353,7 @@ function takeBack(past: Past, wish: Wish, details: Partial<Rollback>, onlyIn: st
   const { intent, now } = past;
   const rollback = rollbackOf(past, wish, details);
   const { release, force, isOfRecords, since } = rollback;
-  // Taking a release back for the second time does not renew a stop that another rollout has lifted.
+  // Taking a release back again does not renew a stop that another rollout has lifted.
   const isRepeated = intent.rollbacks.some(
     (each) =>
       each.rollout === wish.rollout && isSame(each.release, release) && each.force !== "allowed" && !each.isOfRecords,

@@ -62,7 +62,9 @@ export class Past {
     return [this.regionOf(site, since), ...moves.map(({ region }) => region)];
   }
 
-  /** Whether the site took the last release of `history` in a region that the file does not select. */
+  /**
+   * Whether the site took the last release of `history` in a region that the file does not select.
+   */
   isFromElsewhere({ regions }: RolloutFile, site: string, history: readonly Held[]): boolean {
     return regions?.includes(this.regionsWith(site, history)[0] ?? "") === false;
   }
@@ -75,7 +77,9 @@ export class Past {
     return !wasNamed || this.isFromElsewhere(file, site, history);
   }
 
-  /** When the site joined or moved, or when a new record last ended the time in which it was closed. */
+  /**
+   * When the site joined or moved, or when a new record last ended the time in which it was closed.
+   */
   selectedSince(site: string): number {
     const records = this.deeds("new record").filter((deed) => deed.site === site);
     const opening = records.findLast(({ isClosed }, index) => !isClosed && records[index - 1]?.isClosed === true);

@@ -35,7 +35,9 @@ export function* judgeTwins(past: Past): Generator<Breach> {
   }
 }
 
-/** A site starts only a candidate, a stable version, or its last known good version with a cause. */
+/**
+ * A site starts only a candidate, a stable version, or its last known good version with a cause.
+ */
 export function isDetour(past: Past, { site, held, earlier }: Step): boolean {
   const { intent } = past;
   const from = earlier.at(-1);
@@ -55,7 +57,9 @@ export function isDetour(past: Past, { site, held, earlier }: Step): boolean {
   return ![...kept, ...offered, ...own].some((each) => each?.version === held.version);
 }
 
-/** Whether the two rollouts share no site, and the other has stopped no content that this one uses. */
+/**
+ * Whether the two rollouts share no site, and the other has stopped no content that this one uses.
+ */
 export function isMereNeighbour(facts: Facts, rollout: string, other: string): boolean {
   const past = replay(facts, facts.now);
   const commits = past.deeds("commit");

@@ -54,7 +54,9 @@ function isPinned({ intent }: Past, { site, held }: Step): boolean {
   return held.bundle === "pos" && intent.pins.get(site)?.mayHaveEnded === false;
 }
 
-/** A site that a person has sent back goes to one version, and stays until a run has another one. */
+/**
+ * A site that a person has sent back goes to one version, and stays until a run has another one.
+ */
 function judgePin(past: Past, step: Step): Ruling | null {
   const { site, held } = step;
   const pin = past.intent.pins.get(site);
@@ -145,7 +147,10 @@ function isAskedRedeploy(past: Past, { site, held, earlier }: Step): boolean {
   return from !== undefined && isSame(from, held) && past.lastAt(site, "site redeploy") >= from.at;
 }
 
-/** Without a run for its version, a site can get a new record on request, unless the fleet is paused. */
+/**
+ * Without a run for its version, a site can get a new record on request, unless the fleet is
+ * paused.
+ */
 function judgeRedeployWithoutRun(past: Past, step: Step): Ruling[] {
   const { intent, now } = past;
   if (!isAskedRedeploy(past, step) || runsOf(past, step).length > 0) return [];

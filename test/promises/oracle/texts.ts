@@ -58,7 +58,9 @@ export function isNamed(shown: Shown, site: string): boolean {
   return siteRow(shown, site).why !== "-" || needsYou(shown, site) || lines.some((line) => pattern.test(line));
 }
 
-/** Whether `skerry fleet status` names the site, or counts it and leaves its reason to `site ls`. */
+/**
+ * Whether `skerry fleet status` names the site, or counts it and leaves its reason to `site ls`.
+ */
 export function isInFleetStatus(shown: Shown, site: string): boolean {
   const isCounted = / and \d+ more/.test(shown.fleet) && siteRow(shown, site).why !== "-";
   return isCounted || new RegExp(`\\b${site}\\b`).test(shown.fleet);
