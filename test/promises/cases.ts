@@ -124,7 +124,7 @@ export const CASES: readonly Case[] = [
   {
     name: "the file names a version below the floor, and then one that it allows",
     sequence: "completed, pause: sites return, release with floor v2, wait, wait, name v1, name v2",
-    ends: { slow: "v4 > v3 (not healthy) > v2", others: "v4 > v3 > v2" },
+    ends: { canary: "v4 > v3 > v2", slow: "v2", others: "v4 > v2" },
   },
   {
     name: "a file that the floor of the canary forbids is refused for that reason",

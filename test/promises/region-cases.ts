@@ -314,6 +314,28 @@ export const REGION_CASES: readonly Case[] = [
     ends: { n1: "v1.2.0", n2: "v1.2.0", n3: "v1.2.0 > v1.1.0", others: "v1.1.0" },
   },
   {
+    name: "two steps back stop all values of the content that they leave",
+    sequence: "regions, pause: north releases, south follows, wait, both raise a value, south goes back two",
+    ends: { n1: "v1.2.0+1", n2: "v1.2.0", n3: "v1.2.0", others: "v1.1.0" },
+  },
+  {
+    name: "a replaced machine gets the higher version with which its shop has moved",
+    sequence: "regions, pause: north releases, wait, n3 moves, n3 loses its disk",
+    ends: { n1: "v1.2.0", n2: "v1.2.0", n3: "v1.2.0 > v1.2.0@2", others: "v1.1.0" },
+  },
+  {
+    name: "an old revert does not cover a shop that took the version again in another region",
+    sequence: "regions, pause: both raise a value, wait, north goes back, n3 moves, south releases, south pauses",
+    ends: { n1: "v1.1.0", n2: "v1.1.0", n3: "v1.1.0+1@2", s1: "v1.2.0+1", others: "v1.1.0+1" },
+  },
+  {
+    name: "a stop ends when its version completes again after an edit of the file",
+    sequence:
+      "regions, pause: s3 leaves, north releases, south follows, wait, north goes back, north follows, " +
+      "north soaks longer",
+    ends: { others: "v1.2.0" },
+  },
+  {
     name: "shops open, move and return while releases soak, fail and are reverted, and none is left behind",
     sequence:
       "regions, pause: s3 leaves, north releases, n4 opens, wait, south follows, wait, north releases bad, wait, " +

@@ -1,7 +1,7 @@
 /** Two properties compare a sequence with a variant of it that must end in the same way. */
 import type { ActionName } from "./actions.ts";
 import type { Breach, Facts } from "./oracle/facts.ts";
-import { endsWithTwoStepsBack, isMereNeighbour, judgeSameEnds } from "./oracle/properties.ts";
+import { endsWithTwoStepsBack, hasNoWayBack, isMereNeighbour, judgeSameEnds } from "./oracle/properties.ts";
 import { formatSequence, type Played, type PlayOptions, play, type Sequence } from "./play.ts";
 import { OTHER, REGIONS, SHOPS } from "./regions.ts";
 
@@ -42,7 +42,12 @@ async function judgeStepsBack(sequence: Sequence, atRest: Facts): Promise<Breach
     if (!endsWithTwoStepsBack(inTwo)) continue;
     const inOne = index === sequence.actions.length - 1 ? atRest : await endAfter(name);
     const kind = "steps back add up: one commit ends differently from two";
-    breaches.push(...judgeSameEnds(kind, Object.values(SHOPS).flat(), inOne, inTwo));
+    // A shop without a good version needs a person either way, but the first commit moves it.
+    const isStuck = (shop: string) => [inOne, inTwo].every((facts) => hasNoWayBack(facts, shop));
+    const shops = Object.values(SHOPS)
+      .flat()
+      .filter((shop) => !isStuck(shop));
+    breaches.push(...judgeSameEnds(kind, shops, inOne, inTwo));
   }
   return breaches;
 }

@@ -50,8 +50,9 @@ export function judgeLateRecord(past: Past, { rollout }: Wish, { site, held, ear
   const proven = Math.max(past.intent.provenSecret(rollout), from?.secret ?? 0);
   const isForbidden = past.deeds("secret set").some(({ secret, isNoReturn }) => isNoReturn && secret > proven);
   const expected = from === undefined || isForbidden ? past.secretAt(past.now) : proven;
-  // A site that has moved may have no record with both its new labels and the proven values.
-  const allowed = Math.max(expected, past.secretAt(past.selectedSince(site)));
+  // The older records of a site that is new to the rollout have the labels of another one.
+  const isNew = past.selectedSince(site) > (past.intent.stablesOf(rollout)[0]?.plannedAt ?? 0);
+  const allowed = isNew ? past.secretAt(past.now) : expected;
   // A replaced machine has only the newest record, and `site retry` asks for that record.
   const getsNewest = Math.max(past.lastAt(site, "lose disk"), past.lastAt(site, "site retry")) > (from?.at ?? 0);
   if (getsNewest && held.secret === past.secretAt(past.now)) return null;
@@ -115,7 +116,8 @@ function isWayBackToProven(past: Past, wish: Wish, { site, held, earlier }: Step
   const from = earlier.at(-1);
   if (intent.stopsOf(held, wish.rollout).some(({ isSure }) => isSure)) return false;
   // A newer record may come with a return, but newer values have not proved themselves.
-  if (isSame(from, held) && from?.secret !== held.secret) return false;
+  const knowsSecret = earlier.some((each) => isCommitted(each) && each.secret === held.secret);
+  if (isSame(from, held) && from?.secret !== held.secret && !knowsSecret) return false;
   const hasCompleted = intent.completionsOf(held).some(({ file }) => past.selects(file, site));
   const hasCommitted = earlier.some((each) => isCommitted(each) && isSame(each, held));
   return from !== undefined && isEarlier(held, from) ? hasCompleted || hasCommitted : wish.isDown && hasCompleted;

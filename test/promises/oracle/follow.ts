@@ -283,6 +283,7 @@ function startRecords(past: Past, rollout: string): void {
   past.intent.wishes.set(rollout, {
     ...before,
     ...newRun(past, before),
+    badFile: before.badFile,
     beneath: before.beneath ?? before,
     brings: "records",
     end: null,

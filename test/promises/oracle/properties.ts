@@ -83,6 +83,14 @@ export function endsWithTwoStepsBack(facts: Facts): boolean {
   return stepsBack(past, first.rollout, from, first.file) && stepsBack(past, first.rollout, first.file, second.file);
 }
 
+/** Whether the site runs a reverted release, and has committed none that it could go back to. */
+export function hasNoWayBack(facts: Facts, site: string): boolean {
+  const past = replay(facts, facts.now);
+  const history = past.history(site, "pos");
+  const { to } = wayBack(past, site, history, { isByPerson: true, from: history.at(-1) });
+  return rollbacksOf(past, site, history).length > 0 && to.length === 0;
+}
+
 /** Compares where the sites end in two plays that a property says are equal. */
 export function* judgeSameEnds(kind: string, sites: readonly string[], one: Facts, other: Facts): Generator<Breach> {
   for (const site of sites) {

@@ -20,9 +20,11 @@ export function rollbacksOf(past: Past, site: string, history: readonly Held[]):
   const isNewRecord = last.record > (history.at(-2)?.record ?? 0);
   const cameBackAlone = history.findLast(({ at }) => at < tookAt)?.hasFailed === true;
   const wasUnreported = history.some(({ at, isUnreported }) => at === tookAt && isUnreported);
+  const cameWithIt = past.regionOf(site, tookAt) !== past.regionOf(site, last.at);
   const covering = past.intent.rollbacks.filter(({ release, sites, since, at, liftedAt, isOfRecords, force }) => {
     if (!isSame(release, last) || !sites.has(site)) return false;
-    if (isOfRecords) return tookAt < since && since <= last.at && last.at <= at + IN_FLIGHT_MS && isNewRecord;
+    if (isOfRecords)
+      return (tookAt < since || cameWithIt) && since <= last.at && last.at <= at + IN_FLIGHT_MS && isNewRecord;
     // The hub cannot tell when a site has taken what it did not report.
     if (wasUnreported && force === "allowed" && liftedAt === null && tookAt < since) return true;
     const then = history.filter((held) => held.at <= at);
@@ -33,10 +35,10 @@ export function rollbacksOf(past: Past, site: string, history: readonly Held[]):
     const { regions, at, isOfRecords } = rollback;
     if (regions === undefined) return [rollback];
     if (isOfRecords) return regions.includes(past.regionOf(site, last.at)) ? [rollback] : [];
-    const [tookItHere, ...cameWithIt] = past.regionsWith(site, history, at).map((each) => regions.includes(each));
+    const [tookItHere, ...wasHere] = past.regionsWith(site, history, at).map((each) => regions.includes(each));
     if (tookItHere) return [rollback];
     // The manual leaves open whether a revert covers a site that brought the release with it.
-    return cameWithIt.includes(true) ? [{ ...rollback, force: "allowed" }] : [];
+    return wasHere.includes(true) ? [{ ...rollback, force: "allowed" }] : [];
   });
 }
 
