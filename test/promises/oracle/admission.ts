@@ -77,8 +77,8 @@ export function judgePauses(past: Past, wish: Wish): string | null {
   const found = judgeFleetPauses(past, wish);
   if (found !== null) return found;
   if (wish.pauses.size > 0) return "4: a version passes the pause of a run";
-  // New records can go through the waves while the file is refused for its stopped version.
-  const needsFile = wish.end === null && wish.completedAt === null && !(wish.beneath && wish.badFile?.refused);
+  // A run that only brings new records gives no site the version of the file.
+  const needsFile = wish.end === null && wish.completedAt === null && wish.beneath === null;
   return needsFile && wish.badFile !== null && !wish.badFile.isPassed ? "4: a run goes on without a valid file" : null;
 }
 
