@@ -88,7 +88,7 @@ function progressOfCatchUp(
     const served = { ...desired, owner: catchUp.stable, waits: catchUp.waits };
     return withVerdict(before, evaluate(before, site, served, context), site, context);
   }
-  if (before.outcome === "succeeded") return before;
+  if (before.outcome === "succeeded" || before.outcome === "ineligible") return before;
   const keepsAssignment = desired.reason === "finishing" || desired.reason === "staying";
   const own = keepsAssignment ? assignmentOfRun(context.run, site) : undefined;
   if (own !== undefined && hasBegun(site.item, own) && hasAcknowledged(site.member.site, own))
