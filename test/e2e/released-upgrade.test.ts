@@ -105,12 +105,11 @@ test.each(Object.keys(CHANGES) as Release[])("the upgrade from %s moves no site 
   }
   expect([...changes].toSorted()).toEqual(underWay);
 
-  changes.clear();
   const resumed = hub.actOnFleet({ verb: "resume", who: "ada", reason: "checked" });
   const listed = await resumed.then(
     ({ allowed = [] }) => allowed.map(({ site, bundle, to }) => `${site} ${bundle} ${to}`).toSorted(),
     (error: Error) => error.message,
   );
   expect(listed).toEqual(waiting.length === 0 ? "the fleet is not paused" : waiting);
-  expect([...changes].toSorted()).toEqual(waiting);
+  expect([...changes].toSorted()).toEqual([...underWay, ...waiting].toSorted());
 });
