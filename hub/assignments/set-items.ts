@@ -3,7 +3,7 @@ import { durationMs, formatTimestamp, type VersionOrder } from "../../shared/doc
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import type { Target } from "../common/waves/plan.ts";
-import { versionKey } from "../fleet/commits.ts";
+import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
 import { mayGoDown } from "../rollout/admission.ts";
 import type { BundleFacts } from "../rollout/bundle-facts.ts";
@@ -11,7 +11,8 @@ import { type Desired, preparingRun } from "../rollout/desired-version.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
 import type { Revision } from "../rollout/revision.ts";
 import { isUnderWay, openWave, type Run, rulesOf } from "../rollout/run.ts";
-import { failureOf, isSent, type SiteState, siteState } from "../rollout/sites/evidence.ts";
+import { rolloutOf } from "../rollout/run-id.ts";
+import { failureOf, isSent, originOf, type SiteState, siteState } from "../rollout/sites/evidence.ts";
 import { preparation, retryName } from "../rollout/sites/readiness.ts";
 
 /**
@@ -114,7 +115,7 @@ function isIntroduced(desired: Desired, revision: Revision, before: Assignment, 
 function introduce(
   desired: Desired,
   revision: Revision,
-  { member }: SiteState,
+  site: SiteState,
   facts: BundleFacts,
   introduced: VersionOrder,
 ): { item: Assignment; assigned: Assigned } {
@@ -123,7 +124,7 @@ function introduce(
   const isOfRun = facts.history.lastRuns.has(versionKey(target));
   return {
     item: {
-      ...itemFor(run, target, record, member, facts),
+      ...itemFor(run, target, record, site.member, facts),
       ...(revision.mayGoDown && { back: true }),
       ...(retry !== undefined && { retry: true, run: retryName(retry) }),
     },
@@ -137,8 +138,24 @@ function introduce(
       ...(kind && { kind }),
       ...(retry !== undefined && { retry }),
       ...(!isOfRun && { target }),
+      ...originsAfter(revision, kind, site),
     },
   };
+}
+
+/**
+ * A revert must find the sites that took its version, even if they have moved to another rollout.
+ */
+function originsAfter({ run, target }: Revision, kind: Assigned["kind"], site: SiteState): Pick<Assigned, "origins"> {
+  const { member, bundle, item, sent } = site;
+  if (sent === undefined) return {};
+  const taken = kind === undefined && !isSameVersion(item, target) ? versionKey(target) : null;
+  // The site may have taken the version that it was sent without reporting that.
+  const versions = [...commitsOf(member.site, bundle), item ?? sent, sent].map(versionKey);
+  const origins = versions
+    .map((version) => [version, originOf(version, sent)])
+    .filter(([version, rollout]) => version !== taken && rollout !== rolloutOf(run));
+  return origins.length === 0 ? {} : { origins: Object.fromEntries(origins) };
 }
 
 function toPrepare(

@@ -52,8 +52,8 @@ export interface Site {
 export interface Asked {
   pin?: Pin;
   /**
-   * The rules of a newer hub would give the site this version (a `versionKey`) in the name of `run`,
-   * which the previous hub would not have done. The site waits until a person resumes.
+   * The rules of a newer hub would give the site this version (a `versionKey`) in the name of
+   * `run`, which the previous hub would not have done. The site waits until a person resumes.
    */
   upgrade?: { run: string; version: string };
   /**
@@ -154,6 +154,11 @@ export interface Assigned {
    * repository.
    */
   target?: Target;
+  /**
+   * Names, by `versionKey`, the rollouts from which the site took versions before this run's
+   * rollout served it. All its other versions came from this run's rollout.
+   */
+  origins?: Readonly<Record<string, string>>;
   /** From this assignment set on, the site may not start the version. */
   ended?: readonly [term: number, number: number];
 }

@@ -21,6 +21,8 @@ export interface History {
   /** Maps each version to the newest run that had it. */
   lastRuns: ReadonlyMap<string, AnyRun>;
   rollouts: ReadonlyMap<string, RolloutHistory>;
+  /** If this is false, no site has to be checked for a rollback. */
+  hasReverts: boolean;
 }
 
 /** Records that a version was reverted or aborted, so that no further site gets it. */
@@ -101,7 +103,7 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>): History {
   }
   const byRollout = [...Map.groupBy(all, ({ rollout }) => rollout)];
   const rollouts = new Map(byRollout.map(([rollout, own]) => [rollout, historyOfRollout(own)]));
-  return { stops, completions, lastRuns, rollouts };
+  return { stops, completions, lastRuns, rollouts, hasReverts: runs.some(({ revert }) => revert) };
 }
 
 /** `runs` are sorted oldest first, and the first of them has a version of the file. */

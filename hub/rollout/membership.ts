@@ -8,7 +8,7 @@ import { versionKey } from "../fleet/commits.ts";
 import { type BundleFacts, contentOf, type RunFacts, runOfFile } from "./bundle-facts.ts";
 import { selectorOf } from "./history.ts";
 import { isStopped, isUnderWay, type Run } from "./run.ts";
-import { isSentBy, type SiteState } from "./sites/evidence.ts";
+import { isSentBy, originOf, type SiteState } from "./sites/evidence.ts";
 import type { Wait } from "./wait.ts";
 
 /**
@@ -55,8 +55,7 @@ function isAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts):
   if (compareRunning(site, target, facts) <= 0) return false;
   const { history } = facts;
   const [own, version] = [history.rollouts.get(rollout), versionKey(site.item as ReportItem)];
-  if (site.sent !== undefined && !isSentBy(rollout, site)) return true;
-  if (history.lastRuns.has(version)) return own?.versions.has(version) !== true;
+  if (site.sent !== undefined && originOf(version, site.sent) !== rollout) return true;
   return compareRunning(site, own?.highest ?? target, facts) > 0;
 }
 

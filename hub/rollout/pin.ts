@@ -38,7 +38,9 @@ export function pinnedRevision(pin: Pin, site: SiteState, facts: BundleFacts): R
   return { target, record, run, mayStart: true, mayGoDown: true, retry: request?.retry };
 }
 
-/** A pinned site keeps the newer site record that a run has brought, unless that run is reverted. */
+/**
+ * A pinned site keeps the newer site record that a run has brought, unless that run is reverted.
+ */
 function pinnedRecord(pin: Pin, site: SiteState, facts: BundleFacts): number {
   const { member, item } = site;
   if (item === undefined) return member.record;
@@ -47,7 +49,9 @@ function pinnedRecord(pin: Pin, site: SiteState, facts: BundleFacts): number {
   return usableRecord(hasReachedPin(pin, site) ? (older ?? item.record) : pin.record, pin.run, pin.target, site);
 }
 
-/** A pin that only takes back a site record is never reached, so that no newer record replaces it. */
+/**
+ * A pin that only takes back a site record is never reached, so that no newer record replaces it.
+ */
 export function hasReachedPin({ from, target }: Pin, { item }: SiteState): boolean {
   return item !== undefined && isSameVersion(item, target) && versionKey(target) !== from;
 }

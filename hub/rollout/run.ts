@@ -67,7 +67,9 @@ export interface Run {
    */
   confirmedIn?: number;
   superseded?: { by: string; at: number };
-  /** While a superseded run has the stable version, sites catch up under these rules of the file. */
+  /**
+   * While a superseded run has the stable version, sites catch up under these rules of the file.
+   */
   catchUp?: SiteRules;
   /** Names the failures after the run's completion that keep further sites from catching up. */
   catchUpPause?: PauseReason;

@@ -142,7 +142,9 @@ export class SiteCounts {
     return { failed, ended: failed.length + this.#lateSuccesses.size };
   }
 
-  /** A timeout is not counted, because it is also the outcome of a site that falls ill much later. */
+  /**
+   * A timeout is not counted, because it is also the outcome of a site that falls ill much later.
+   */
   #updateLate(index: number, outcome: SiteOutcome): void {
     this.#lateFailures[outcome === "failed" || outcome === "reverted" ? "add" : "delete"](index);
     this.#lateSuccesses[outcome === "succeeded" ? "add" : "delete"](index);

@@ -190,6 +190,11 @@ export function storeContract(
       await writer.commit("second", { archive: [archived("r9"), archived("r10")] });
       expect(await store.load()).toMatchObject({ runs: [run("r11")], archive: [archived("r9"), archived("r10")] });
       expect([await store.run("r9"), await store.run("r1")]).toEqual([run("r9", {}, sites), null]);
+      await writer.commit("third", { unarchived: ["r9"] });
+      expect(await store.load()).toMatchObject({
+        runs: [run("r9", {}, sites), run("r11")],
+        archive: [archived("r10")],
+      });
     });
 
     it("is not affected when the caller changes its values afterwards", async () => {

@@ -11,17 +11,20 @@ import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
 const by = { who: "ada", reason: "test" };
 let lab: HubLab;
 
-/** Both sites run pos-1, and have begun neither pos-2 nor pos-3. */
+/** s-1 runs pos-2, which has completed without s-2. No site has begun pos-3. */
 beforeEach(async () => {
   lab = await hubWithTwoSites();
   lab.deploy(rollout("1.0.0"));
   await lab.pass(20);
+  lab.publish(2);
+  lab.deploy(rollout("1.1.0"));
+  await lab.pass(6);
+  await lab.hub.act({ run: "pos-2", verb: "skip", site: "s-2", ...by });
+  await lab.pass(20);
   lab.site("s-1").dark = true;
-  for (const seq of [2, 3]) {
-    lab.publish(seq);
-    lab.deploy(rollout(`1.${seq - 1}.0`));
-    await lab.pass(7);
-  }
+  lab.publish(3);
+  lab.deploy(rollout("1.2.0"));
+  await lab.pass(7);
 });
 
 afterEach(() => lab.end());
@@ -31,7 +34,7 @@ const inMemory = () => {
   return [archive.map(({ id }) => id), runs.map(({ run }) => run.id)];
 };
 
-test("only the last two runs stay in memory, also after a restart, and the numbers go on", async () => {
+test("only the last two runs and the stable one stay in memory, also after a restart, and the numbers go on", async () => {
   expect(inMemory()).toEqual([["pos-1"], ["pos-2", "pos-3"]]);
   expect(JSON.stringify(lab.hub.read().archive)).not.toContain('"s-1"');
   await lab.kill();
@@ -39,11 +42,27 @@ test("only the last two runs stay in memory, also after a restart, and the numbe
   await expect(lab.hub.act({ run: "pos-1", verb: "pause", ...by })).rejects.toThrow("rollout pos has a newer run");
   await lab.hub.act({ run: "pos-3", verb: "abort", ...by });
   await lab.hub.act({ run: "pos-3", verb: "start", ...by });
+  await lab.hub.act({ run: "pos-4", verb: "abort", ...by });
+  await lab.hub.act({ run: "pos-4", verb: "start", ...by });
   await lab.pass(2);
   expect(inMemory()).toEqual([
-    ["pos-1", "pos-2"],
-    ["pos-3", "pos-4"],
+    ["pos-1", "pos-3"],
+    ["pos-2", "pos-4", "pos-5"],
   ]);
+});
+
+test("a new site gets the version of an archived run that a revert has made stable again", async () => {
+  lab.site("s-1").dark = false;
+  for (const run of ["pos-3", "pos-2"]) await lab.hub.act({ run, verb: "revert", ...by });
+  await lab.pass(2);
+  await lab.kill();
+  await lab.start();
+  expect(inMemory()).toEqual([[], ["pos-1", "pos-2", "pos-3"]]);
+  lab.addSite("s-3", { ring: "shop" });
+  await lab.pass(6);
+  await lab.site("s-3").report();
+  await lab.pass(90);
+  expect(lab.site("s-3").version("pos")).toBe("1.0.0");
 });
 
 test("the runs in a database of 0.2.0 are archived at the first start", async () => {
@@ -58,7 +77,7 @@ test("the runs in a database of 0.2.0 are archived at the first start", async ()
 test("a site gets the version of an archived run back after an abort, and again on request", async () => {
   await lab.hub.act({ run: "pos-3", verb: "abort", ...by });
   const { assignments } = await lab.store.load();
-  expect(assignments[0]?.set.items).toMatchObject([{ version: "1.0.0", run: "pos-1" }]);
+  expect(assignments[1]?.set.items).toMatchObject([{ version: "1.0.0", run: "pos-1" }]);
   lab.addSite("s-2", { ring: "shop" }, [], 2);
   await lab.pass(6);
   expect(await lab.hub.actOnSite({ site: "s-2", verb: "redeploy", ...by })).toContain("pos is assigned again");
@@ -84,7 +103,7 @@ test("the API reads an archived run from the store, but not for a command", asyn
   expect((await read(rolloutDetails, "/api/v1/rollouts/pos")).runs[2]?.counts).toEqual({ succeeded: 2 });
   expect((await read(returnView, "/api/v1/rollouts/pos/runs/pos-1/return")).sites).toBe(0);
   const { history, delivery } = await read(bundleDetails, "/api/v1/bundles/pos");
-  expect([history.versions[0]?.sites.at(-1), delivery.deployments]).toEqual([2, 1]);
+  expect([history.versions[0]?.sites.at(-1), delivery.deployments]).toEqual([1, 2]);
   expect(reads).toHaveBeenCalledOnce();
 });
 

@@ -1,6 +1,6 @@
 import type { Assigned } from "../../../hub/fleet/site.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { type Facts, hasAccepted, type ObservedRun } from "./facts.ts";
+import { type Facts, hasAccepted, mayHaveLeft, type ObservedRun } from "./facts.ts";
 import { checkPace } from "./pace.ts";
 import { checkReady } from "./readiness.ts";
 import { hasStarted } from "./run-start.ts";
@@ -61,7 +61,7 @@ export function runsAlready({ heard }: Facts, site: string, bundle: string, assi
 /** A rollout must not take a site from one that is updating it, nor from a newer one. */
 function checkTakenOver(checker: Facts, site: string, was: Assigned | null, run: ObservedRun): void {
   const holder = checker.runs.get(was?.run ?? "");
-  if (holder === undefined || holder.rollout === run.rollout) return;
+  if (holder === undefined || holder.rollout === run.rollout || mayHaveLeft(checker, site, holder)) return;
   const isSettled = holder.phase.kind === "completed" || holder.phase.kind === "reverted";
   const isNewer = (checker.begun.get(holder.id) ?? 0) > (checker.begun.get(run.id) ?? 0);
   if (!hasStarted(holder) && !(isSettled && isNewer)) return;

@@ -1,6 +1,7 @@
 import type { Run } from "../../../hub/rollout/run.ts";
 import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
 import type { SiteAssignment } from "../../../hub/store/store.ts";
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import type { Invariant } from "./invariants.ts";
@@ -88,6 +89,11 @@ export function mayBeAhead(report: Report | undefined, { target: { bundle, diges
   const isOther = item !== undefined && item.digest !== shortenDigest(digest);
   const isUpdating = item?.state !== "committed" && item?.state !== "reverted";
   return isOther && (isUpdating || compareVersionOrder(item.marks?.[0] ?? pair, pair) > 0);
+}
+
+/** A rollout has no claim to a site that it no longer selects, once the hub has read its record. */
+export function mayHaveLeft({ laterLabels }: Facts, site: string, { spec }: ObservedRun): boolean {
+  return laterLabels.get(site)?.some((labels) => !matchesLabels(spec.sites, labels)) === true;
 }
 
 /** The site waits for its signed delay, or for another bundle. */

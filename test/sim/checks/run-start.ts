@@ -1,6 +1,6 @@
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
+import { mayHaveLeft } from "./facts.ts";
 
 /** What a run and its waves wait for besides reports: commits, other runs and people. */
 export function checkStart(checker: Facts, before: ObservedRun | undefined, run: ObservedRun, now: number): void {
@@ -42,12 +42,9 @@ export function checkNotRestarted(checker: Facts, run: ObservedRun, asBefore: (r
 function checkApart(checker: Facts, run: ObservedRun): void {
   for (const other of checker.runs.values()) {
     if (other.rollout === run.rollout || other.target.bundle !== run.target.bundle || !hasStarted(other)) continue;
-    // A rollout has no claim to a site that it no longer selects.
-    const mayHaveLeft = (id: string) =>
-      checker.laterLabels
-        .get(id)
-        ?.some((labels) => [run, other].some(({ spec }) => !matchesLabels(spec.sites, labels)));
-    const site = [...run.sites.keys()].find((id) => other.sites.has(id) && !mayHaveLeft(id));
+    const site = [...run.sites.keys()].find(
+      (id) => other.sites.has(id) && ![run, other].some((each) => mayHaveLeft(checker, id, each)),
+    );
     if (site !== undefined)
       checker.fail("apart", `${run.id} starts while ${other.id} updates ${site}`, [run.id, other.id, site]);
   }

@@ -1,7 +1,15 @@
 import { exceeds, minCount } from "../../../hub/common/waves/percent.ts";
-import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
-import { type Facts, hasAccepted, isCurrent, isWaiting, mayBeAhead, type ObservedRun, verdictOf } from "./facts.ts";
+import {
+  type Facts,
+  hasAccepted,
+  isCurrent,
+  isWaiting,
+  mayBeAhead,
+  mayHaveLeft,
+  type ObservedRun,
+  verdictOf,
+} from "./facts.ts";
 import { mayBeAssigned } from "./readiness.ts";
 import { opened } from "./run-start.ts";
 
@@ -84,10 +92,13 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     const item = report?.body.items.find((reported) => reported.bundle === bundle);
     // A site that the file no longer selects does not count. The hub may not have read its record,
     // and then its health still counts.
-    const mayHaveLeft = checker.laterLabels.get(site)?.some((labels) => !matchesLabels(run.spec.sites, labels));
     const last = checker.given.get(run.id)?.get(site);
     const isHealthy = last !== undefined && report !== null && verdictOf(report.body, last) === "healthy";
-    if ((mayHaveLeft === true && !isHealthy) || mayBeAhead(report?.body, run) || isWaiting(checker, site, run)) {
+    if (
+      (mayHaveLeft(checker, site, run) && !isHealthy) ||
+      mayBeAhead(report?.body, run) ||
+      isWaiting(checker, site, run)
+    ) {
       found.countedAtMost += 1;
       continue;
     }
