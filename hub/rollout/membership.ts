@@ -53,9 +53,11 @@ export function exclusion(run: Run, site: SiteState, facts: BundleFacts): Wait |
 /** Returns true if the site keeps a higher version from another rollout or from a USB drive. */
 function isAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts): boolean {
   if (compareRunning(site, target, facts) <= 0) return false;
-  const { history } = facts;
-  const [own, version] = [history.rollouts.get(rollout), versionKey(site.item as ReportItem)];
-  if (site.sent !== undefined && originOf(version, site.sent) !== rollout) return true;
+  const [own, version] = [facts.history.rollouts.get(rollout), versionKey(site.item as ReportItem)];
+  if (site.sent !== undefined && originOf(version, site.sent) !== rollout) {
+    // The version has become this rollout's own if one of its runs has confirmed it at the site.
+    return !isSentBy(rollout, site) || own?.versions.has(version) !== true;
+  }
   return compareRunning(site, own?.highest ?? target, facts) > 0;
 }
 
