@@ -1,6 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { withLocation } from "../common/repository/open-rollout-file.ts";
 import { approvalWarnings } from "../common/waves/approvals.ts";
+import { isSameVersion } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { supersededBy } from "../rollout/apply-action.ts";
 import { factsOfBundle, type HubFacts } from "../rollout/bundle-facts.ts";
@@ -69,10 +70,12 @@ function start(
   const last = own.findLast(({ keepsVersions }) => !keepsVersions);
   const replaced = (run: Run) => (stepsBack(run, target, history) ? revertedByFile(run, target, facts, fleet) : run);
   const refused = (result: RolloutChange) => ({ runs: last === undefined ? [] : [replaced(last)], result });
+  // A file that started no run may have stepped back further than it goes up again now.
+  const wasPassed = last?.passed?.some((each) => isSameVersion(each.target, target)) === true;
   const liftsStops =
     order.reason !== undefined ||
     goesUp(last, target, history) ||
-    (change.wentUp && !(last && isEarlier(last, target, history)));
+    (change.wentUp && (wasPassed || !(last && isEarlier(last, target, history))));
   const reason = liftsStops || last === undefined ? null : whyNoRun(last, target, history);
   if (reason !== null)
     return refused({ kind: "stopped", seen: { ...seen, refused: reason }, message: reason, code: null });

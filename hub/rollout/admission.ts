@@ -8,10 +8,11 @@ import {
 import { ownValue } from "../../shared/own-value.ts";
 import { earliestStart } from "../../shared/verify/bundle.ts";
 import type { Target } from "../common/waves/plan.ts";
+import { compareVersions } from "../common/waves/version-order.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned } from "../fleet/site.ts";
 import { isStop } from "./blockers.ts";
-import { type BundleFacts, type RunFacts } from "./bundle-facts.ts";
+import { type BundleFacts, type RunFacts, targetOf } from "./bundle-facts.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
 import { compareRunning, exclusion } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
@@ -27,6 +28,7 @@ import {
   holdOfBundle,
   isDownloading,
   isSent,
+  originOf,
   requestFor,
   type SiteState,
   valuesSince,
@@ -43,6 +45,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   const progress = run.sites.get(member.id);
   const excluded = exclusion(run, site, facts);
   if (excluded !== null) return excluded;
+  if (item === undefined && wasAhead(run, site, facts)) return { reason: "ahead" };
   if (progress === undefined) return { reason: "late" };
   // Even a stopped version, and even outside the window, is better than no application at all.
   const isFirstInstall = runsNothing(site, facts) && facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
@@ -91,6 +94,14 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   };
   if (request !== undefined || hasBegunIt) return revision;
   return waitForPace(run, undefined, revision, site, facts, takeSlot) ?? revision;
+}
+
+/** A replaced machine gets back the higher version that its site had from another rollout. */
+function wasAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts): boolean {
+  const { member, bundle, sent } = site;
+  const good = commitsOf(member.site, bundle).findLast((commit) => !isRevertedAt(commit, site, facts));
+  if (good === undefined || sent === undefined || originOf(versionKey(good), sent) === rollout) return false;
+  return compareVersions(targetOf(good, sent, facts) ?? target, target) > 0;
 }
 
 /**
@@ -196,8 +207,10 @@ export function waitForPace(
   const { member, sent } = site;
   const found = run?.sites.get(member.id);
   const progress = (found?.returnTo != null) === (kind === "return") ? found : undefined;
-  const assignedAt = progress?.assignedAt ?? null;
   const hasIt = isSent(revision, kind, site);
+  // A site that once had the stable version needs a new slot to catch up to it again.
+  const isAgain = run?.catchUp !== undefined && progress?.outcome === "succeeded" && !hasIt;
+  const assignedAt = isAgain ? null : (progress?.assignedAt ?? null);
   if (run === undefined || rulesOf(run).pace === undefined)
     return hasIt || takeSlot !== null ? null : { reason: "pace" };
   const offlineAfter = durationMs(rulesOf(run).site.offlineAfter);

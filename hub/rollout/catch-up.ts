@@ -10,7 +10,7 @@ import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import { completedRecord, runsNothing } from "./admission.ts";
 import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "./bundle-facts.ts";
 import { compareRunning, selects } from "./membership.ts";
-import { isUnderWay, type Run, rulesOf, type SiteRules } from "./run.ts";
+import { isFinal, isUnderWay, type Run, rulesOf, type SiteRules } from "./run.ts";
 import { rolloutOf, runNumber } from "./run-id.ts";
 import { assignmentOfRun, isUpdating, requestFor, type SiteState, valuesSince } from "./sites/evidence.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
@@ -74,11 +74,11 @@ function hasLaterVersion(stable: Run, site: SiteState, facts: BundleFacts): bool
 }
 
 /**
- * Gives a superseded run the rules of today's file for as long as its version is the stable one.
+ * Gives a superseded or aborted run the rules of today's file while its version is the stable one.
  * Returns null if nothing changes.
  */
 export function followFile(run: Run, facts: BundleFacts): Run | null {
-  const isStable = run.superseded !== undefined && facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
+  const isStable = isFinal(run) && facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
   const newest = isStable ? runOfFile(facts, run.rollout) : undefined;
   const { catchUp: before, ...rest } = run;
   if (newest === undefined) return before === undefined ? null : rest;

@@ -73,7 +73,10 @@ function passedVersions(last: Run, target: Target, history: History): NonNullabl
   const { versions, reverted, completed } = history.rollouts.get(last.rollout) as RolloutHistory;
   const own = completed.has(versionKey(target)) ? versions.get(versionKey(target)) : undefined;
   return [...versions].flatMap(([version, { id, target: other }]) => {
-    if (id === last.id || reverted.has(version)) return [];
+    // Values that were stopped only in this rollout are stopped everywhere once their content is.
+    const stops = history.stops.get(version)?.filter(({ run }) => run.rollout === last.rollout);
+    const widens = other.digest !== target.digest && stops?.at(-1)?.isLocal === true;
+    if (id === last.id || (reverted.has(version) && !widens)) return [];
     if (other.digest !== target.digest)
       return compareVersions(other, target) > 0 && compareVersions(other, last.target) <= 0 ? [{ target: other }] : [];
     return own !== undefined && runNumber(id) > runNumber(own.id) ? [{ target: other, isLocal: true }] : [];

@@ -25,12 +25,15 @@ export function unmetRequirementAt(member: FleetMember, target: Target, hub: Hub
   });
   const isKnown = (name: string) => !commits.some(({ bundle, content }) => bundle === name && content === undefined);
   const committed = byBundle(commits.map(({ content }) => content));
-  const unmet = unmetRequirement({ requires: target.requires?.filter(({ bundle }) => isKnown(bundle)) }, committed);
+  const mayBegin = Object.entries(assigned).filter(([bundle, { ended }]) => bundle !== target.bundle && !ended);
+  // The site may be about to roll the required bundle back.
+  const next = new Map([...committed, ...byBundle(mayBegin.map(([, { digest }]) => contentOf(digest, hub)))]);
+  const needs = { requires: target.requires?.filter(({ bundle }) => isKnown(bundle)) };
+  const unmet = unmetRequirement(needs, committed) ?? unmetRequirement(needs, next);
   if (unmet !== null) {
     return { why: `it needs ${unmet.bundle} ${unmet.atLeast} or newer, and the site has ${unmet.has ?? "none"}` };
   }
   // The requirements of updates that are under way, or that may begin at any moment, count too.
-  const mayBegin = Object.entries(assigned).filter(([bundle, { ended }]) => bundle !== target.bundle && !ended);
   const coming = [...others.filter(isUpdating), ...mayBegin.map(([, each]) => each)];
   for (const versions of [committed, byBundle(coming.map(({ digest }) => contentOf(digest, hub)))]) {
     const broken = brokenRequirement(

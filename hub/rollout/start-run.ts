@@ -49,7 +49,9 @@ export function startRun(
   const had = continued === undefined ? sitesWith(order, facts, fleet) : continued.plan.had;
   const repeats = continued === undefined ? repeatedFor(order, history, had, members) : continued.repeats;
   const ran = back ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];
-  const lifts = liftsStops ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id) : [];
+  const lifts = liftsStops
+    ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
+    : (continued?.lifts ?? []);
   const pauses = last === undefined || order.reason !== undefined ? [] : inheritedPauses(last, target);
   return {
     ...order,
