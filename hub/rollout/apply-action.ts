@@ -24,7 +24,7 @@ export interface Applied {
  * with `refusalReason`.
  */
 export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fleet: Fleet): Applied {
-  const { id, phase } = run;
+  const { id } = run;
   const { who, reason, site = "" } = action;
   const { now } = facts;
   const because = { kind: "person", who, reason } as const;
@@ -35,7 +35,7 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
   switch (action.verb) {
     case "pause": {
       if (run.pauses?.some((pause) => equalJson(pause.because, because))) return { run, news: null };
-      const isShown = phase.kind !== "paused" || blockers[0]?.kind !== "person";
+      const isShown = blockers[0]?.kind !== "person";
       return { run: withPause(run, { kind: "person", because }), news: isShown ? null : `${id} paused` };
     }
     case "resume":

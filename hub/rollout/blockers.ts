@@ -21,8 +21,6 @@ export interface PausingBlocker {
   /** The id stays the same for as long as the blocker lasts. */
   id: string;
   because: PauseReason;
-  /** For `stopped` and `staging`, this names the rollout that has stopped the version. */
-  rollout?: string;
 }
 
 /** These blockers delay a run that has not begun. The run will begin without a person's help. */
@@ -158,7 +156,7 @@ function precedingRollouts({ spec, back, stage, target }: Run, { history, now }:
       who: `rollout ${rollout}`,
       reason: `it has taken ${target.version} back`,
     } as const;
-    return [{ kind: "staging", id: `staging ${stop.id}`, because, rollout }];
+    return [{ kind: "staging", id: `staging ${stop.id}`, because }];
   });
 }
 
@@ -173,15 +171,14 @@ function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
   if (stopped === undefined) return [];
   const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
   const because = { kind: "person", who: `rollout ${stopped.rollout}`, reason } as const;
-  return [{ kind: "stopped", id: `stopped ${stopped.id}`, because, rollout: stopped.rollout }];
+  return [{ kind: "stopped", id: `stopped ${stopped.id}`, because }];
 }
 
 /** Two rollouts never update the same bundle at a site at the same time, so one of them waits. */
 function otherRollout(run: Run, facts: BlockerFacts): Blocker[] {
   if (run.stage.kind !== "planned") return [];
   for (const other of facts.runs) {
-    const shared =
-      other.rollout !== run.rollout && goesFirst(other, run, facts) ? sharedSites(run, other, facts) : null;
+    const shared = goesFirst(other, run, facts) ? sharedSites(run, other, facts) : null;
     if (shared !== null) return [{ kind: "queued", id: `queued ${other.id}`, status: { kind: "queued", ...shared } }];
   }
   return [];

@@ -11,8 +11,8 @@ import { completedRecord, runsNothing } from "./admission.ts";
 import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "./bundle-facts.ts";
 import { compareRunning, selects } from "./membership.ts";
 import { isFinal, isUnderWay, type Run, rulesOf, type SiteRules } from "./run.ts";
-import { rolloutOf, runNumber } from "./run-id.ts";
-import { assignmentOfRun, isUpdating, requestFor, type SiteState, valuesSince } from "./sites/evidence.ts";
+import { runNumber } from "./run-id.ts";
+import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "./sites/evidence.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 import type { Wait } from "./wait.ts";
 
@@ -61,7 +61,7 @@ function hasLaterVersion(stable: Run, site: SiteState, facts: BundleFacts): bool
   const { sent } = site;
   const order = compareRunning(site, stable.target, facts);
   if (order > 0 || sent === undefined) return order > 0;
-  const rollout = rolloutOf(sent.run);
+  const rollout = originOf(versionKey(sent), sent);
   const history = facts.history.rollouts.get(rollout);
   if (rollout === stable.rollout) {
     const givenBy = history?.versions.get(versionKey(sent)) ?? stable;

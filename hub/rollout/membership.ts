@@ -54,10 +54,8 @@ export function exclusion(run: Run, site: SiteState, facts: BundleFacts): Wait |
 function isAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts): boolean {
   if (compareRunning(site, target, facts) <= 0) return false;
   const [own, version] = [facts.history.rollouts.get(rollout), versionKey(site.item as ReportItem)];
-  if (site.sent !== undefined && originOf(version, site.sent) !== rollout) {
-    // The version has become this rollout's own if one of its runs has confirmed it at the site.
-    return !isSentBy(rollout, site) || own?.versions.has(version) !== true;
-  }
+  if (site.sent !== undefined && !isSentBy(rollout, site) && originOf(version, site.sent) !== rollout) return true;
+  if (facts.history.lastRuns.has(version)) return own?.versions.has(version) !== true;
   return compareRunning(site, own?.highest ?? target, facts) > 0;
 }
 

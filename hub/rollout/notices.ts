@@ -73,6 +73,6 @@ function describeChange(before: Run, after: Run): string | null {
     case "aborted":
       return `${id} aborted by ${phase.who}: ${phase.reason}`;
     case "superseded":
-      return isNew ? `${id} superseded by ${phase.by}` : null;
+      return `${id} superseded by ${phase.by}`;
   }
 }

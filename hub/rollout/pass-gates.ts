@@ -41,7 +41,7 @@ export interface GateContext {
 
 /** Begins the run, or returns null if it may not begin yet. No report from a site is needed. */
 export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: GateContext): Run | null {
-  const mayBegin = run.stage.kind === "planned" && run.superseded === undefined && blockers.length === 0;
+  const mayBegin = run.stage.kind === "planned" && blockers.length === 0;
   if (!mayBegin || reconnecting !== null || missingApproval(run, 0) !== null) return null;
   const { now } = facts;
   return preparesFirst(run) ? { ...run, begunAt: now, stage: { kind: "preparing" } } : enterWave(run, 0, now);

@@ -17,15 +17,16 @@ export function activePin({ asked }: SiteState): Pin | undefined {
  * admitted it. Until then, the run may still withdraw that version.
  */
 export function withEndedPins(site: Site, assigned: FleetMember["assigned"], runs: ReadonlyMap<string, Run>): Site {
-  let { asked } = site;
-  for (const [bundle, { pin, ...rest }] of Object.entries(site.asked ?? {})) {
+  if (site.asked === undefined) return site;
+  const asked = { ...site.asked };
+  for (const [bundle, { pin, ...rest }] of Object.entries(site.asked)) {
     const sent = ownValue(assigned, bundle);
     if (pin === undefined || sent === undefined || sent.kind !== undefined) continue;
     if (versionKey(sent) === pin.from || runs.get(sent.run)?.keepsVersions) continue;
     if (hasAcknowledged(site, sent) && hasBegun(itemOf(site, bundle), sent))
-      asked = { ...asked, [bundle]: { ...rest, pin: { ...pin, ended: true } } };
+      asked[bundle] = { ...rest, pin: { ...pin, ended: true } };
   }
-  return asked === undefined ? site : { ...site, asked };
+  return { ...site, asked };
 }
 
 /** Returns null while a hold or a restore keeps the site on its current version. */
