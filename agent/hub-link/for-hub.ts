@@ -18,9 +18,15 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
+  if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
   if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutAwaitedNodes(known));
   if (!isAtLeast(hub ?? "", "0.3.0")) known = before030(known);
   return known;
+}
+
+function before060(report: UnnumberedReport): UnnumberedReport {
+  const { network, ...known } = report;
+  return network === undefined ? report : known;
 }
 
 /**

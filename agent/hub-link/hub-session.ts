@@ -77,7 +77,7 @@ export interface HubSessionDeps {
 export class HubSession {
   private readonly deps: HubSessionDeps;
   private link: Link | null = null;
-  /** `factsSince` is the number of the first report that had the same facts. */
+  /** `factsSince` is the number of the first report that had the same facts and network. */
   private lastReport: (SentMessage & { report: UnnumberedReport; factsSince: number }) | null = null;
   private lastEvents: SentMessage | null = null;
   /** The number of consecutive resends without an acknowledgement. */
@@ -181,6 +181,11 @@ export class HubSession {
     return this.sending;
   }
 
+  /** The next report tells the hub of the change. */
+  onNetworkChange(): void {
+    this.deps.onChange();
+  }
+
   /** Makes the session send the next report even if nothing in it has changed. */
   forgetReport(): void {
     this.lastReport = null;
@@ -190,7 +195,9 @@ export class HubSession {
     const { clock, log, onChange } = this.deps;
     try {
       const facts = this.deps.facts?.() ?? null;
-      await this.sendDue(reportForHub(facts === null ? report : { ...report, facts }, this.hubVersion), everyMs);
+      const network = this.link?.network;
+      const complete = { ...report, ...(facts && { facts }), ...(network && { network }) };
+      await this.sendDue(reportForHub(complete, this.hubVersion), everyMs);
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot send to the hub");
       clock.after(RETRY_MS, onChange);
@@ -218,9 +225,10 @@ export class HubSession {
     if (resendsReport && this.resends > 1 && reportForHub(report, null) !== report) return await this.onConnect();
     if (resendsReport || isReportDue(report, this.lastReport, now, everyMs)) {
       const number = store.nextReportNumber();
-      const { facts, ...withoutFacts } = report;
+      const { facts, network, ...withoutFacts } = report;
       const last = this.lastReport;
-      const factsSince = last !== null && equalJson(facts, last.report.facts) ? last.factsSince : number;
+      const isSame = last !== null && equalJson(facts, last.report.facts) && equalJson(network, last.report.network);
+      const factsSince = isSame ? last.factsSince : number;
       this.lastReport = { report, at: now, number, factsSince };
       const body = { number, ...(reportAcked >= factsSince ? withoutFacts : report) };
       await this.send("up/report", signFrame(sender, { kind: "up/report", body }));

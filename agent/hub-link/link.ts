@@ -1,5 +1,6 @@
 import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
 import type { TopicKind } from "../../shared/messages/protocol.ts";
+import type { SiteNetwork } from "../../shared/messages/site-network.ts";
 
 /**
  * A connection to the broker that reconnects until `close` is called. `test/contract/bus` tests its
@@ -17,6 +18,8 @@ export interface Link {
   readonly bytes: { up: number; down: number };
   /** If a proxy inspects TLS on the way to the hub, this is the issuer of its certificate. */
   readonly proxyIssuer?: string | undefined;
+  /** Says how the current connection reaches the hub. */
+  readonly network?: SiteNetwork | undefined;
   close(): Promise<void>;
 }
 

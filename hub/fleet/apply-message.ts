@@ -38,7 +38,8 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       return { ...site, boot: message.body.boot, agent: message.body.agent, heardAt: at, presence: "online" };
     case "report": {
       if (!isNewer(message.body, site)) return { ...site, heardAt: at };
-      const body = withTrueHealth(withBlockCodes(withKnownFacts(message.body, site), site.report?.body), site);
+      const complete = withKnownNetwork(withKnownFacts(message.body, site), site);
+      const body = withTrueHealth(withBlockCodes(complete, site.report?.body), site);
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
       const known = withoutOutdatedRequest(rememberCommits(site, body), body);
       return withRefusals(
@@ -67,6 +68,12 @@ function withKnownFacts(report: Report, { report: last, agent }: Site): Report {
   if (report.facts !== undefined || last?.body.facts === undefined) return report;
   const sendsFacts = report.boot === last.body.boot || isAtLeast(agent ?? "", "0.4.0");
   return sendsFacts ? { ...report, facts: last.body.facts } : report;
+}
+
+/** A site describes its network after each connect, and then only when something changes. */
+function withKnownNetwork(report: Report, { report: last }: Site): Report {
+  const network = report.boot === last?.body.boot ? last.body.network : undefined;
+  return report.network !== undefined || network === undefined ? report : { ...report, network };
 }
 
 /** After a new failure, the same request is a response to that failure, and not a repetition. */

@@ -15,11 +15,12 @@ import { uniqueBy } from "../documents/unique.ts";
 import { ERROR_CODES } from "../errors.ts";
 import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
 import { FACT_MAX_LENGTH, siteFacts } from "./facts.ts";
+import { siteNetwork } from "./site-network.ts";
 import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
 
 /**
  * `skerry-report@v1` says what a site runs and how healthy that is. The site signs it. Each report
- * contains the complete state, except for `facts`.
+ * contains the complete state, except for `facts` and `network`.
  */
 
 export const REPORTED_STATES = [
@@ -175,6 +176,8 @@ export const report = z.strictObject({
    * report that the hub acknowledged.
    */
   facts: z.optional(siteFacts),
+  /** Only hubs from 0.6.0 on get this field. Like `facts`, it is absent while it does not change. */
+  network: z.optional(siteNetwork),
   /** Prepared versions, at most one for each bundle. */
   prepared: z.optional(
     z.array(preparedRevision).check(uniqueBy<z.infer<typeof preparedRevision>>("entry for", ({ bundle }) => bundle)),

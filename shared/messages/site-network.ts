@@ -1,0 +1,23 @@
+import * as z from "zod/mini";
+import { positiveInteger } from "../documents/schema-types.ts";
+
+/** `https` is the last resort, in which plain HTTPS requests carry the MQTT packets. */
+export const TRANSPORTS = ["websocket", "https", "mqtts", "mqtt"] as const;
+export type TransportName = (typeof TRANSPORTS)[number];
+
+/** `learned` means that the network has cut connections that were idle for longer. */
+export const KEEPALIVE_REASONS = ["default", "configured", "learned"] as const;
+
+/** Says how a site is connected to its hub. */
+export const siteNetwork = z.strictObject({
+  transport: z.enum(TRANSPORTS),
+  /** The `host:port` of the proxy that the connection goes through. It never has a password. */
+  proxy: z.optional(z.string().check(z.maxLength(300))),
+  keepalive: z.strictObject({
+    seconds: positiveInteger,
+    reason: z.enum(KEEPALIVE_REASONS),
+    /** The default or configured interval, if the site has to use a shorter one. */
+    wantedSeconds: z.optional(positiveInteger),
+  }),
+});
+export type SiteNetwork = z.infer<typeof siteNetwork>;
