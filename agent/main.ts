@@ -18,7 +18,7 @@ import { VERSION } from "../shared/version.ts";
 import { commandsOf } from "./cli/commands.ts";
 import type { AgentConfig } from "./config.ts";
 import type { Failover, FailoverDeps } from "./failover/open-failover.ts";
-import { followOwnCa, hubAddress, hubWebAddresses } from "./hub-link/open-connection.ts";
+import { hubAddress, hubWebAddresses } from "./hub-link/open-connection.ts";
 import { BACKUP_SELECTION, kubeBackup } from "./identity/kube-backup.ts";
 import { BOX_KEY, openSiteKey, REPORT_KEY } from "./identity/site-keys.ts";
 import { Joining } from "./join/joining.ts";
@@ -27,6 +27,7 @@ import { isJoining, type JoiningConfig, readSiteConfig } from "./join/read-confi
 import { serveJoining } from "./join/serve-joining.ts";
 import { withCircuitBreaker } from "./kube/circuit-breaker.ts";
 import { connect } from "./kube/connect.ts";
+import { Way } from "./network/way.ts";
 import { newFingerprinter } from "./observe/fingerprint.ts";
 import { LiveState } from "./observe/live-state.ts";
 import { Agent } from "./process/agent.ts";
@@ -104,7 +105,7 @@ async function joinAndRun(
   const joining = new Joining(config, {
     ...deps,
     kube,
-    proxy: process.env,
+    way: new Way(process.env, config),
     machine: readMachine,
     openStore: openSiteStore,
   });
@@ -132,7 +133,7 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
   const { fleet, site, dataDir } = config;
   const { clock, journal, log } = deps;
   mkdirSync(dataDir, { recursive: true });
-  const ownCa = followOwnCa(config);
+  const way = new Way(process.env, config);
   const counters = newCounters();
   const client = countRequests(await connect(config.kube), counters);
   const kube = withCircuitBreaker(deps.failover?.guard(client) ?? client, deps);
@@ -150,16 +151,16 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
   const sources = openSources(config, deps.gitChild, {
     hubs: () => {
       const newest = store.roots().at(-1);
-      return newest === undefined ? [] : hubWebAddresses(hubAddress(config, parseRoot(newest).document.hubs), ownCa());
+      return newest === undefined ? [] : hubWebAddresses(hubAddress(config, parseRoot(newest).document.hubs));
     },
     onUntrusted: events.onUntrusted,
     askForFile: (url, request) => events.askForFile?.(url, request),
     login: (nonce, host) => siteAuthorization({ fleet, site, host, nonce }, reportKey.key),
-    proxy: process.env,
+    way,
   });
   const { trial = newTrialState(null) } = deps;
   const shared = { ...deps, counters, kube, backupLive, storage, reportKey, boxKey, store, sources, trial };
-  return { ...shared, ownCa, openSource: directorySource };
+  return { ...shared, way, openSource: directorySource };
 }
 
 function ownNode(): string {

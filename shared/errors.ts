@@ -95,6 +95,8 @@ export function allErrorsIn(error: unknown): unknown[] {
 
 /** Accepts any thrown value, not only an `Error`. */
 export function messageOf(error: unknown): string {
+  // Node gives no message to the error of a connection that has failed at several addresses.
+  if (error instanceof AggregateError && error.message === "") return error.errors.map(messageOf).join("; ");
   return error instanceof Error ? error.message : String(error);
 }
 

@@ -11,7 +11,7 @@ import { checkHub } from "../../shared/http/check-server.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { AgentConfig } from "../config.ts";
-import { followOwnCa, hubAddress, hubWebAddresses } from "../hub-link/open-connection.ts";
+import { hubAddress, hubWebAddresses } from "../hub-link/open-connection.ts";
 import { joinAccess } from "../join/join-access.ts";
 import { isJoining, type JoiningConfig, readSiteConfig } from "../join/read-config.ts";
 import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
@@ -42,7 +42,7 @@ export function doctorCommand(program: Command): Command {
 async function examine(config: AgentConfig | JoiningConfig): Promise<Finding[]> {
   const known = isJoining(config) ? null : readKnown(config);
   const address = known === null ? undefined : hubAddress(config, known.root.hubs);
-  const hubs = isJoining(config) ? [joinAccess(config)] : hubWebAddresses(address, followOwnCa(config)());
+  const hubs = isJoining(config) ? [joinAccess(config)] : hubWebAddresses(address);
   const since = Date.now();
   const status = await statusAfterPoll(config.dataDir, since);
   const fix = "start it with `skerry-agent run`; in a cluster, see `kubectl -n skerry-system get pods`";

@@ -35,6 +35,7 @@ import { K3S_HOSTS, K3S_REGISTRIES, remindOfNodes, setUpNode } from "../install/
 import { siteBundles } from "../install/site-bundles.ts";
 import { waitUntilUp } from "../install/wait-until-up.ts";
 import type { Kube } from "../kube/kube.ts";
+import { Way } from "../network/way.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { rbacFor, rbacToFollow } from "../rights/rbac-rules.ts";
 import { openCluster } from "./open-cluster.ts";
@@ -189,7 +190,7 @@ async function comesUp(kube: Kube, { within }: Options): Promise<boolean> {
 async function bundlesOfSite(kube: Kube, { root, bundles }: InstallSource): Promise<readonly string[]> {
   if (bundles.includes("*")) return bundles;
   try {
-    return [...bundles, ...(await siteBundles(kube, root, process.env))];
+    return [...bundles, ...(await siteBundles(kube, root, new Way(process.env)))];
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     warn(

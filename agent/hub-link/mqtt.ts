@@ -11,7 +11,7 @@ export interface MqttOptions extends ReconnectOptions, Omit<HubEndpoint, "url" |
    */
   url: string | readonly string[];
   /** Returns the certificates to trust for this address. */
-  beforeAttempt?(url: string): Pick<HubEndpoint, "ca" | "hubCa">;
+  beforeAttempt?(url: string): Pick<HubEndpoint, "ca">;
   /** Returns the password that proves the site's identity. `number` rises with each connection. */
   password?(number: number): string;
   /** The last number that an earlier link has used. */

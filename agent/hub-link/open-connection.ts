@@ -2,10 +2,9 @@ import { connectPassword } from "../../shared/crypto/connect-password.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { type RootDocument, webAddressOf } from "../../shared/documents/root.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
-import { followFiles } from "../../shared/files/follow-files.ts";
-import { readCredentials } from "../../shared/http/credential-files.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
 import type { AgentConfig } from "../config.ts";
+import type { Way } from "../network/way.ts";
 import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
 import type { HubSession } from "./hub-session.ts";
 import type { Link } from "./link.ts";
@@ -40,30 +39,11 @@ export function hubAddress(
   return first && { hubs: [first, ...others], name: listed[0]?.url ?? "-" };
 }
 
-/**
- * Returns a function that reads the current content of `hub.caFile`. Throws `config` if the file
- * cannot be read now.
- */
-export function followOwnCa({ hub }: Pick<AgentConfig, "hub">): () => string | undefined {
-  const files = { caFile: hub?.caFile };
-  const read = followFiles(files, () => readCredentials(files).ca);
-  let ca = read();
-  return () => {
-    // The file is empty while it is being written, which must not make the site trust the public
-    // authorities.
-    ca = read() || ca;
-    return ca;
-  };
-}
-
-/**
- * Returns the HTTPS addresses of the hubs that use TLS. `ownCa` replaces the certificates that the
- * root pins.
- */
-export function hubWebAddresses(address: HubAddress | undefined, ownCa: string | undefined): HubWebAddress[] {
+/** Returns the HTTPS addresses of the hubs that use TLS. */
+export function hubWebAddresses(address: HubAddress | undefined): HubWebAddress[] {
   return (address?.hubs ?? []).flatMap((hub) => {
     const url = webAddressOf(hub);
-    return url === null ? [] : [{ url, pins: ownCa ?? hub.ca }];
+    return url === null ? [] : [{ url, pins: hub.ca }];
   });
 }
 
@@ -81,7 +61,7 @@ interface HubConnectionDeps {
   random: Random;
   log: Log;
   reportKey: { key: PrivateKey };
-  ownCa(): string | undefined;
+  way: Way;
 }
 
 export interface HubConnectionEvents {
@@ -97,7 +77,7 @@ export interface HubConnectionEvents {
 
 export function openHubConnection(
   config: AgentConfig,
-  { clock, random, log, reportKey, ownCa }: HubConnectionDeps,
+  { clock, random, log, reportKey, way }: HubConnectionDeps,
   { hubs, name }: HubAddress,
   session: HubSession,
   counter: PasswordCounter,
@@ -111,10 +91,9 @@ export function openHubConnection(
       url: hubs.map((hub) => hub.url),
       beforeAttempt: (next) => {
         url = next;
-        const [own, pinned] = [ownCa(), hubs.find((hub) => hub.url === next)?.ca ?? ""];
-        return own === undefined ? { ca: pinned } : { ca: own, hubCa: pinned };
+        return { ca: hubs.find((hub) => hub.url === next)?.ca ?? "" };
       },
-      proxy: process.env,
+      way,
       lastNumber: counter.number,
       password: (number) => {
         counter.number = number;
@@ -130,7 +109,7 @@ export function openHubConnection(
       clock,
       random,
       will: session.presenceFrame(false),
-      keepaliveSeconds: Math.max(1, Math.round(durationMs(config.keepalive) / 1000)),
+      keepaliveSeconds: Math.max(1, Math.round(durationMs(way.keepalive ?? "60s") / 1000)),
       backoff: {
         firstSpreadMs: durationMs(config.reconnect.within),
         baseMs: 1_000,

@@ -1,7 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
-import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import type { Clock } from "../../shared/ports.ts";
+import type { Way } from "../network/way.ts";
 
 /** A result is kept for as long as the kubelet's longest pause between two pulls. */
 const VALID_MS = 300_000;
@@ -13,13 +13,13 @@ const VALID_MS = 300_000;
  */
 export class RegistryProbe {
   private readonly clock: Pick<Clock, "monotonic">;
-  private readonly proxy: ProxyEnv;
+  private readonly way: Way;
   /** The key is the host of the registry. */
   private readonly results = new Map<string, { isReachable: boolean | null; until: number }>();
 
-  constructor(clock: Pick<Clock, "monotonic">, proxy: ProxyEnv) {
+  constructor(clock: Pick<Clock, "monotonic">, way: Way) {
     this.clock = clock;
-    this.proxy = proxy;
+    this.way = way;
   }
 
   /**
@@ -32,17 +32,18 @@ export class RegistryProbe {
     const result = this.results.get(host) ?? { isReachable: null, until: now };
     if (result.until <= now) {
       this.results.set(host, Object.assign(result, { until: now + VALID_MS }));
-      void answers(host, this.proxy).then((isReachable) => Object.assign(result, { isReachable }));
+      void answers(host, this.way).then((isReachable) => Object.assign(result, { isReachable }));
     }
     return result.isReachable;
   }
 }
 
-async function answers(host: string, proxy: ProxyEnv): Promise<boolean> {
+async function answers(host: string, way: Way): Promise<boolean> {
   const url = `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/`;
   let client: HttpClient | undefined;
   try {
-    client = new HttpClient({ url, proxy, idleTimeoutMs: 20_000 });
+    // The node does not leave out a proxy that fails, so neither does the probe.
+    client = new HttpClient({ url, way: way.exactly(way.settings), idleTimeoutMs: 20_000 });
     await client.request({ method: "HEAD", url, maxBytes: 0, expects: [401, 403] });
     return true;
   } catch (error) {

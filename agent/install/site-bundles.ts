@@ -3,7 +3,7 @@ import { siteAuthorization } from "../../shared/crypto/site-login.ts";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { webAddressOf } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { ProxyEnv } from "../../shared/http/proxy.ts";
+import type { Connector } from "../../shared/http/connect.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { verifySiteRecord } from "../../shared/verify/site-record.ts";
@@ -15,7 +15,7 @@ import { openHubMirror } from "../sources/open-hub-mirror.ts";
  * Returns the bundles in the signed record of this cluster's site, which may be more than its join
  * file names. The request to the hub is signed with the site's report key. Throws `AppError`.
  */
-export async function siteBundles(kube: Pick<Kube, "get">, root: TrustedRoot, proxy: ProxyEnv): Promise<string[]> {
+export async function siteBundles(kube: Pick<Kube, "get">, root: TrustedRoot, way: Connector): Promise<string[]> {
   const secret = await kube.get(SECRET);
   const owner = ownerOf(secret);
   const backup = owner && parseSecret(secret, owner);
@@ -30,7 +30,7 @@ export async function siteBundles(kube: Pick<Kube, "get">, root: TrustedRoot, pr
       }),
     onUntrusted: () => {},
     login: (nonce, host) => siteAuthorization({ fleet, site, host, nonce }, parsePrivateKey(key)),
-    proxy,
+    way,
   });
   try {
     const branch = recordBranch(sha256Hex(site));

@@ -3,9 +3,9 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
+import type { Connector } from "../../shared/http/connect.ts";
 import { type ExplainedFailure, explainFailure } from "../../shared/http/explain-failure.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
-import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import type { JoinStatement } from "../../shared/messages/join.ts";
 import { fromRelay } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
@@ -41,7 +41,7 @@ export interface JoiningDeps {
   journal: Journal;
   log: Log;
   kube: Pick<Kube, "get">;
-  proxy: ProxyEnv;
+  way: Connector;
   machine(): Machine;
   openStore(): AgentStore;
 }
@@ -113,7 +113,7 @@ export class Joining {
     try {
       const { statement, key } = await this.statement(backup);
       const request = joinRequestFor(statement, key, secret);
-      client = new HttpClient({ url: access.url, pins, proxy: deps.proxy, idleTimeoutMs: SILENCE_MS });
+      client = new HttpClient({ url: access.url, pins, way: deps.way, idleTimeoutMs: SILENCE_MS });
       const answer = await askToJoin(client, access.url, request, secret && joinToken(secret));
       if (answer.state === "waiting") {
         this.report({ message: "the hub knows this machine; an operator must accept it", fix: null });

@@ -63,7 +63,7 @@ export class HubAccess {
     this.rootFetcher = new RootFetcher({
       newestRoot: () => deps.trust().root?.document.number ?? null,
       onRoots: deps.onRoots,
-      proxy: process.env,
+      way: deps.site.way,
       log: deps.site.log,
     });
   }

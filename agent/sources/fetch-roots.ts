@@ -1,6 +1,6 @@
 import { formatError } from "../../shared/errors.ts";
+import type { Connector } from "../../shared/http/connect.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
-import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { Log } from "../../shared/ports.ts";
 import { requestRoots } from "./request-roots.ts";
@@ -9,7 +9,7 @@ export interface RootFetcherOptions {
   /** Returns the number of the site's newest root, or null if it has none. */
   newestRoot(): number | null;
   onRoots(message: TrustMessage): void;
-  proxy: ProxyEnv;
+  way: Connector;
   log: Log;
 }
 
@@ -32,8 +32,8 @@ export class RootFetcher {
   /** `url` is the `https://host:port` of the hub. */
   fetch(url: string): void {
     if (this.clients.has(url) || this.isStopped) return;
-    const { proxy, log, onRoots } = this.options;
-    const client = new HttpClient({ url, proxy, pins: null, idleTimeoutMs: 30_000 });
+    const { way, log, onRoots } = this.options;
+    const client = new HttpClient({ url, way, pins: null, idleTimeoutMs: 30_000 });
     this.clients.set(url, client);
     void requestRoots(client, url, (this.options.newestRoot() ?? 0) + 1)
       .then(

@@ -1,6 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { ProxyEnv } from "../../shared/http/proxy.ts";
+import type { Connector } from "../../shared/http/connect.ts";
 import { type FileAnswer, type FileRequest, USE_HTTPS } from "../../shared/messages/mirror-file.ts";
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";
 import type { Source } from "../../shared/source/source.ts";
@@ -24,11 +24,11 @@ export interface HubMirrorOptions {
    * no such connection.
    */
   askForFile?(url: string, request: FileRequest): Promise<FileAnswer> | undefined;
-  proxy: ProxyEnv;
+  way: Connector;
 }
 
 /** Opens the hub's own mirror as a source. A poll tries each hub until one answers. */
-export function openHubMirror({ hubs, onUntrusted, login, askForFile, proxy }: HubMirrorOptions): Source {
+export function openHubMirror({ hubs, onUntrusted, login, askForFile, way }: HubMirrorOptions): Source {
   let current: { address: HubWebAddress; source: Source } | null = null;
   const source = (): Source => {
     if (current !== null) return current.source;
@@ -41,7 +41,7 @@ export function openHubMirror({ hubs, onUntrusted, login, askForFile, proxy }: H
     await current?.source.close();
     const { url, pins } = address;
     const ask = async (request: FileRequest) => askForFile?.(url, request) ?? USE_HTTPS;
-    current = { address, source: httpMirrorSource({ url: `${url}/mirror`, pins, login, proxy, askForFile: ask }) };
+    current = { address, source: httpMirrorSource({ url: `${url}/mirror`, pins, login, way, askForFile: ask }) };
   };
   return {
     get address() {

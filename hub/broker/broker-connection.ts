@@ -1,4 +1,4 @@
-import { connect, isIP, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type IPublishPacket, MqttClient } from "mqtt";
 import { AppError, messageOf } from "../../shared/errors.ts";
@@ -75,11 +75,10 @@ export class BrokerConnection {
     this.socket.on("close", () => this.end("the broker closed the connection"));
     this.socket.once("connect", () => {
       if (protocol === "mqtt:") return this.start(this.socket);
-      const servername = isIP(host) === 0 ? { servername: host } : {};
-      connectVerified({ socket: this.socket, host, ...servername }, options.ca ?? "", (error, stream) => {
-        if (error === null) this.start(stream);
-        else this.end(error.message);
-      });
+      connectVerified(this.socket, host, { pins: options.ca ?? "", silenceMs: CONNECT_TIMEOUT_MS }).then(
+        ({ socket }) => this.start(socket),
+        (error: Error) => this.end(error.message),
+      );
     });
   }
 

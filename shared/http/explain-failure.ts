@@ -6,6 +6,8 @@ export interface ExplainedFailure {
   fix: string;
 }
 
+export const NO_ROUTE = /^E(?:NETUNREACH|HOSTUNREACH|NETDOWN|ADDRNOTAVAIL|AFNOSUPPORT)$/;
+
 /**
  * Explains the error for a server that answers a TLS handshake without TLS. Returns null for other
  * errors.
@@ -27,7 +29,7 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
   if (code === "EAI_AGAIN") {
     return { message: `no DNS server answers for ${host}`, fix: "check the network cable and the DNS server" };
   }
-  if (/^E(?:NETUNREACH|HOSTUNREACH|NETDOWN)$/.test(code)) {
+  if (NO_ROUTE.test(code)) {
     return { message: `there is no route to ${host}`, fix: "check the network cable, the address and the gateway" };
   }
   if (/^E(?:CONNREFUSED|TIMEDOUT|CONNRESET|PIPE)$/.test(code)) {
@@ -52,7 +54,7 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
  * Returns the code of the underlying system error, such as ENOTFOUND. If Node tried several
  * addresses, the first error counts.
  */
-function systemCode(error: unknown): string {
+export function systemCode(error: unknown): string {
   if (error instanceof AggregateError) return systemCode(error.errors[0]);
   if (!(error instanceof Error)) return "";
   if ("code" in error && !(error instanceof AppError)) return String(error.code);

@@ -1,16 +1,16 @@
 /** An HTTP client for a single host, built for untrusted servers and unreliable connections. */
 
+import { setMaxListeners } from "node:events";
 import * as http from "node:http";
 import * as https from "node:https";
 import { pipeline, type Readable } from "node:stream";
 import { TLSSocket } from "node:tls";
 import { createGunzip } from "node:zlib";
-import { AppError } from "../errors.ts";
-import { plainAnswerError } from "./explain-failure.ts";
+import { AppError, messageOf } from "../errors.ts";
+import { type Connector, connectorOf, type OpenConnection } from "./connect.ts";
 import { peerChain } from "./pinned-certificate.ts";
-import { type ProxyEnv, proxyFor, proxyRequestOptions, TunnelAgent } from "./proxy.ts";
+import { type ProxyEnv, proxyAuthorization } from "./proxy.ts";
 import { USER_AGENT } from "./user-agent.ts";
-import { VerifyingAgent } from "./verified-connection.ts";
 
 /** A response must deliver at least `bytes` in every period, starting with its first byte. */
 export interface TransferRate {
@@ -31,10 +31,14 @@ export interface HttpClientOptions {
   authorization?: string;
   /** Certificate authorities, as PEM. They replace the authorities that Node trusts. */
   ca?: string;
-  /** Pinned certificates, which take the place of `ca`. See `connectVerified`. */
+  /** Pinned certificates, which take the place of `ca`. See `ExpectedServer`. */
   pins?: string | null;
   /** The environment variables that `proxyFor` reads. */
   proxy?: ProxyEnv;
+  /** Opens the connections, in place of `proxy`. */
+  way?: Connector | undefined;
+  /** This is called for each new connection. */
+  onConnection?(connection: OpenConnection): void;
   /** A connection counts as lost after this many milliseconds without data. */
   idleTimeoutMs: number;
   /** The default is `DEFAULT_MINIMUM_RATE`. */
@@ -76,22 +80,33 @@ export interface HttpResponse {
 export class HttpClient {
   readonly #options: HttpClientOptions;
   readonly #origin: string;
-  readonly #proxy: URL | null;
+  readonly #way: Connector;
   readonly #agent: http.Agent;
+  #opening = new AbortController();
 
   /** Throws `config` where a proxy variable is not an address. */
   constructor(options: HttpClientOptions) {
     const url = new URL(options.url);
-    const { ca, pins, idleTimeoutMs } = options;
-    const agentOptions = { keepAlive: true, ...(ca !== undefined && { ca }) };
+    const { ca, pins, idleTimeoutMs: silenceMs, way = connectorOf(options.proxy ?? {}) } = options;
     this.#options = options;
     this.#origin = url.origin;
-    this.#proxy = proxyFor(url, options.proxy ?? {});
-    if (url.protocol !== "https:") this.#agent = new http.Agent({ keepAlive: true });
-    else if (this.#proxy !== null)
-      this.#agent = new TunnelAgent({ ...agentOptions, pins, proxy: this.#proxy, silenceMs: idleTimeoutMs });
-    else if (pins !== undefined) this.#agent = new VerifyingAgent({ ...agentOptions, pins });
-    else this.#agent = new https.Agent(agentOptions);
+    this.#way = way;
+    // A wrong variable is reported when the program starts. The settings of a way can still change.
+    if (options.way === undefined) way.proxyFor(url);
+    const resumption = {};
+    this.#agent = new (url.protocol === "https:" ? https : http).Agent({ keepAlive: true });
+    this.#agent.createConnection = (_request, done) => {
+      // Any number of requests may wait for their connections.
+      setMaxListeners(0, this.#opening.signal);
+      way.connect(url, { ca, pins, silenceMs, resumption, signal: this.#opening.signal }).then(
+        (connection) => {
+          options.onConnection?.(connection);
+          done?.(null, connection.socket);
+        },
+        done as (error: Error) => void,
+      );
+      return undefined;
+    };
   }
 
   /**
@@ -117,6 +132,8 @@ export class HttpClient {
   }
 
   close(): void {
+    this.#opening.abort(new AppError("unreachable", "the request was cancelled"));
+    this.#opening = new AbortController();
     this.#agent.destroy();
   }
 
@@ -130,9 +147,11 @@ export class HttpClient {
       ...(body !== undefined && { "content-length": String(body.length) }),
     };
     if (url.protocol === "https:") return https.request(url, { ...common, headers: sent });
-    if (this.#proxy === null) return http.request(url, { ...common, headers: sent });
-    const { headers: proxied, ...place } = proxyRequestOptions(url, this.#proxy);
-    return http.request({ ...common, ...place, headers: { ...sent, ...proxied } });
+    const proxy = this.#way.proxyFor(url);
+    if (proxy === null) return http.request(url, { ...common, headers: sent });
+    // Naming the proxy keeps the request, with its password, off connections that lead elsewhere.
+    const place = { host: proxy.hostname, port: proxy.port, path: url.href };
+    return http.request({ ...common, ...place, headers: { ...sent, host: url.host, ...proxyAuthorization(proxy) } });
   }
 
   #answer(outgoing: http.ClientRequest, request: HttpRequest): Promise<HttpResponse> {
@@ -143,6 +162,8 @@ export class HttpClient {
     let bytesBefore = 0;
     outgoing.once("socket", (socket) => {
       bytesBefore = socket.bytesRead;
+      // Node probes a reused connection every second, and ends it after ten seconds of silence.
+      socket.setKeepAlive(false);
     });
     const stopWatch = watchRate(() => (outgoing.socket?.bytesRead ?? 0) - bytesBefore, minimumRate, fail);
     outgoing.on("timeout", () => fail(`the server sends nothing for ${idleTimeoutMs / 1000} s`));
@@ -276,16 +297,11 @@ function errorCodeOf(error: unknown): string {
   return error instanceof Error && "code" in error ? String(error.code) : "";
 }
 
-const CERTIFICATE_ERROR = /CERT|VERIFY|ISSUER/;
-
 function connectionError(error: unknown): AppError {
   if (error instanceof AppError) return error;
   const code = errorCodeOf(error);
-  const reason = error instanceof Error ? error.message || code : String(error);
+  const reason = messageOf(error);
   if (code.startsWith("Z_"))
     return new AppError("malformed", `the response cannot be unpacked: ${reason}`, { cause: error });
-  if (!CERTIFICATE_ERROR.test(code))
-    return plainAnswerError(error) ?? new AppError("unreachable", `no connection: ${reason}`, { cause: error });
-  const fix = "configure the certificate of its authority, and check the clock of this machine";
-  return new AppError("unreachable", `the server's certificate is not trusted: ${reason}`, { cause: error, fix });
+  return new AppError("unreachable", `no connection: ${reason}`, { cause: error });
 }

@@ -1,23 +1,23 @@
-/** Chooses the proxy for a request, and connects through it. */
-import * as http from "node:http";
-import * as https from "node:https";
+/** Chooses the proxy for a request, and explains its refusals. */
 import { BlockList, isIP } from "node:net";
-import * as tls from "node:tls";
 import { AppError } from "../errors.ts";
-import { USER_AGENT } from "./user-agent.ts";
-import { type Connected, connectVerified } from "./verified-connection.ts";
+import { hostOf, portOf } from "./tcp-connection.ts";
 
 export type ProxyEnv = Readonly<Record<string, string | undefined>>;
 
 /**
- * Returns the proxy for a URL according to `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, or null if
- * there is none. As in curl, the lower-case variables take precedence. `NO_PROXY` accepts hosts
- * (including their subdomains), `host:port`, IP addresses, ranges such as `10.0.0.0/8`, and `*`.
- * Throws `config` if the variable's value is not an address.
+ * Returns the proxy for a URL according to `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`,
+ * or null if there is none. As in curl, the lower-case variables take precedence. `NO_PROXY`
+ * accepts hosts (including their subdomains), `host:port`, IP addresses, ranges such as
+ * `10.0.0.0/8`, and `*`. Only HTTP and HTTPS use a proxy. Throws `config` if the variable's value
+ * is not an address.
  */
 export function proxyFor(url: URL, env: ProxyEnv): URL | null {
+  if (!/^https?:$/.test(url.protocol)) return null;
   const read = (name: string) => env[name] || env[name.toUpperCase()] || "";
-  const name = url.protocol === "https:" ? "https_proxy" : "http_proxy";
+  const ofProtocol = url.protocol === "https:" ? "https_proxy" : "http_proxy";
+  // `ALL_PROXY` often names a SOCKS proxy that is meant for other programs.
+  const name = read(ofProtocol) !== "" || /^socks\w*:\/\//i.test(read("all_proxy")) ? ofProtocol : "all_proxy";
   const value = read(name);
   const exceptions = read("no_proxy").split(/[\s,]+/);
   if (value === "" || exceptions.some((entry) => bypassesProxy(entry, url))) return null;
@@ -27,18 +27,18 @@ export function proxyFor(url: URL, env: ProxyEnv): URL | null {
   // The value is not shown: it may contain a password.
   throw new AppError("config", "this variable is not the address of an HTTP proxy", {
     where: name.toUpperCase(),
-    fix: "write it as http://host:port",
+    fix: "write it as http://host:port; in a password, encode # as %23, / as %2F and ? as %3F",
   });
 }
 
 function bypassesProxy(entry: string, url: URL): boolean {
   if (entry === "*") return true;
-  const host = withoutBrackets(url.hostname);
+  const host = hostOf(url);
   const [, range, bits] = /^([\da-f.:]+)\/(\d{1,3})$/i.exec(entry) ?? [];
   if (range !== undefined) return inRange(host, range, Number(bits));
   const [, named = "", port] = /^\*?\.?(.*?)(?::(\d+))?$/.exec(isIP(entry) === 6 ? `[${entry}]` : entry) ?? [];
-  if (named === "" || (port !== undefined && port !== effectivePort(url))) return false;
-  const suffix = withoutBrackets(named).toLowerCase();
+  if (named === "" || (port !== undefined && Number(port) !== portOf(url))) return false;
+  const suffix = hostOf({ hostname: named }).toLowerCase();
   return host === suffix || (isIP(host) === 0 && host.endsWith(`.${suffix}`));
 }
 
@@ -50,79 +50,45 @@ function inRange(host: string, range: string, bits: number): boolean {
   return list.check(host, family);
 }
 
-/** Returns the options for sending a plain `http:` request through a proxy. */
-export function proxyRequestOptions(
-  url: URL,
-  proxy: URL,
-): { host: string; port: string; path: string; headers: Headers } {
-  const headers = { host: url.host, ...proxyAuthorization(proxy) };
-  return { host: withoutBrackets(proxy.hostname), port: effectivePort(proxy), path: url.href, headers };
-}
-
-type Headers = Readonly<Record<string, string>>;
-
-/**
- * Connects to HTTPS servers through the CONNECT method of a proxy (RFC 9110, 9.3.6), which then
- * sees only the name of the host.
- */
-export class TunnelAgent extends https.Agent {
-  readonly #proxy: URL;
-  readonly #silenceMs: number;
-  readonly #pins: string | null | undefined;
-
-  /** See `connectVerified` for the meaning of `pins`. */
-  constructor(options: https.AgentOptions & { proxy: URL; silenceMs: number; pins?: string | null | undefined }) {
-    const { proxy, silenceMs, pins, ...rest } = options;
-    super(rest);
-    this.#pins = pins;
-    this.#proxy = proxy;
-    this.#silenceMs = silenceMs;
-  }
-
-  override createConnection(options: https.RequestOptions & tls.ConnectionOptions, callback?: Connected): undefined {
-    const { hostname, protocol } = this.#proxy;
-    const host = String(options.host);
-    const path = `${isIP(host) === 6 ? `[${host}]` : host}:${options.port}`;
-    const failed = callback as ((error: Error) => void) | undefined;
-    const connect = (protocol === "https:" ? https : http).request({
-      host: withoutBrackets(hostname),
-      port: effectivePort(this.#proxy),
-      method: "CONNECT",
-      path,
-      headers: { host: path, ...USER_AGENT, ...proxyAuthorization(this.#proxy) },
-      agent: false,
-      timeout: this.#silenceMs,
-    });
-    const timeout = new Error(`the proxy sends nothing for ${this.#silenceMs / 1000} s`);
-    connect.on("timeout", () => connect.destroy(timeout));
-    connect.on("error", (cause) => failed?.(cause));
-    connect.on("connect", ({ statusCode }, socket) => {
-      if (statusCode === 200) {
-        socket.setTimeout(0);
-        if (this.#pins === undefined) callback?.(null, tls.connect({ ...options, socket }));
-        else connectVerified({ ...options, socket }, this.#pins, callback);
-        return;
-      }
-      socket.destroy();
-      const fix =
-        statusCode === 407 ? "put user and password into its address: http://user:password@host:port" : undefined;
-      failed?.(new AppError("unreachable", `the proxy ${this.#proxy.host} answers ${statusCode}`, { fix }));
-    });
-    connect.end();
-  }
-}
-
-function proxyAuthorization({ username, password }: URL): Headers {
+/** As in curl, a `%` stands for itself unless two hexadecimal digits follow it. */
+export function proxyAuthorization({ username, password }: URL): Readonly<Record<string, string>> {
   if (username === "") return {};
-  const pair = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
-  return { "proxy-authorization": `Basic ${Buffer.from(pair).toString("base64")}` };
+  const pair = `${username}:${password}`.replaceAll(/%([\da-f]{2})/gi, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  return { "proxy-authorization": `Basic ${Buffer.from(pair, "latin1").toString("base64")}` };
 }
 
-function effectivePort({ port, protocol }: URL): string {
-  return port || (protocol === "https:" ? "443" : "80");
+/** A proxy has answered, but has not opened a tunnel. */
+export class ProxyRefusal extends AppError {
+  readonly status: number;
+
+  /** `challenge` is the header `Proxy-Authenticate`. */
+  constructor(proxy: URL, url: URL, status: number, challenge = "Basic") {
+    const [meaning, fix] = status === 407 ? explainLogin(proxy, challenge) : explainStatus(url, status);
+    super("unreachable", `the proxy ${proxy.host} answers ${status}: ${meaning}`, { fix });
+    this.status = status;
+  }
 }
 
-/** URLs contain `[::1]`, but Node's functions need `::1`. */
-function withoutBrackets(hostname: string): string {
-  return hostname.replace(/^\[|\]$/g, "");
+function explainLogin({ username }: URL, challenge: string): [meaning: string, fix: string] {
+  if (!/\bbasic\b/i.test(challenge)) {
+    const fix = "ask the network team to allow Basic authentication, or to let this machine pass without a login";
+    return ["it asks for a kind of login that Skerry does not have, such as NTLM or Kerberos", fix];
+  }
+  return username === ""
+    ? ["it needs a password", "ask the network team for a login, and write it as http://user:password@host:port"]
+    : ["it refuses the user or the password", "ask the network team for a valid login; in an address, encode % as %25"];
+}
+
+function explainStatus(url: URL, status: number): [meaning: string, fix: string] {
+  const target = `${url.hostname}:${portOf(url)}`;
+  if (status >= 500)
+    return [
+      `it cannot reach ${target}`,
+      "check that the server runs, and ask the network team to let the proxy reach it",
+    ];
+  const otherPort =
+    portOf(url) === 443 ? "" : ", or move the server to port 443, the only port that many proxies allow";
+  return [`it does not allow ${target}`, `ask the network team to allow CONNECT to ${target}${otherPort}`];
 }

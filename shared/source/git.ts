@@ -1,4 +1,5 @@
 import { AppError } from "../errors.ts";
+import type { Connector } from "../http/connect.ts";
 import type { TransferRate } from "../http/http-client.ts";
 import type { ProxyEnv } from "../http/proxy.ts";
 import { authorizationHeader, type HttpAuth, splitCredentials } from "../http/source-address.ts";
@@ -30,6 +31,8 @@ export interface GitSourceOptions {
   ca?: string;
   /** Environment variables such as `HTTPS_PROXY` and `NO_PROXY`. By default, no proxy is used. */
   proxy?: ProxyEnv;
+  /** Opens the connections, in place of `proxy`. */
+  way?: Connector;
   /** The cache folder for fetched objects. It may be deleted at any time. */
   dir: string;
   /** The path of the child process's script. */
@@ -66,6 +69,7 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
       ...(options.ca !== undefined && { ca: options.ca }),
       ...(options.proxy !== undefined && { proxy: options.proxy }),
       ...(options.minimumRate !== undefined && { minimumRate: options.minimumRate }),
+      way: options.way,
       dir: options.dir,
       idleTimeoutMs: options.idleTimeoutMs ?? 30_000,
       // Several copies of a response are in memory while it is unpacked.

@@ -1,5 +1,6 @@
 import { challengeNonce } from "../crypto/site-login.ts";
 import { AppError } from "../errors.ts";
+import type { Connector } from "../http/connect.ts";
 import {
   DEFAULT_MINIMUM_RATE,
   HttpClient,
@@ -8,7 +9,6 @@ import {
   statusError,
   type TransferRate,
 } from "../http/http-client.ts";
-import type { ProxyEnv } from "../http/proxy.ts";
 import { retryAfterOf } from "../http/retry-after.ts";
 import { authorizationHeader, type HttpAuth, splitCredentials } from "../http/source-address.ts";
 import { VERSION } from "../version.ts";
@@ -37,7 +37,7 @@ export interface HttpMirrorOptions {
   login?(nonce: string, host: string): string;
   /** Requests a file over the MQTT connection to the hub. This is tried before HTTP. */
   askForFile?: AskForFile;
-  proxy?: ProxyEnv;
+  way?: Connector;
   /** A connection counts as lost after this many ms without data. The default is 30 s. */
   idleTimeoutMs?: number;
   minimumRate?: TransferRate;
@@ -62,14 +62,14 @@ const DRAIN_MAX_BYTES = 64 * 1024;
  */
 export function httpMirrorSource(options: HttpMirrorOptions): Source {
   const { url, auth = options.auth } = splitCredentials(options.url);
-  const { ca, pins, login, askForFile, proxy, minimumRate, idleTimeoutMs = 30_000 } = options;
+  const { ca, pins, login, askForFile, way, minimumRate, idleTimeoutMs = 30_000 } = options;
   const client = new HttpClient({
     url,
     idleTimeoutMs,
     ...(auth !== undefined && { authorization: authorizationHeader(auth) }),
     ...(ca !== undefined && { ca }),
     ...(pins !== undefined && { pins }),
-    ...(proxy !== undefined && { proxy }),
+    way,
     ...(minimumRate !== undefined && { minimumRate }),
   });
   const files = new HttpFiles(client, url, login);

@@ -110,11 +110,13 @@ test("a running agent follows `hub.caFile`", async () => {
   const own = selfSigned(["localhost"], Date.now());
   const root = fleet.publishRoot(1, { url: `mqtts://localhost:${fleet.hubPort}`, ca: own.cert });
   await fleet.startHub(own, root);
+  const authority = createAuthority("Proxy Inc");
+  const hub = `mqtts://localhost:${await openingProxy(authority.issue(["localhost"]), fleet.hubPort)}`;
   writeFileSync(join(fleet.dir, "ca.pem"), createAuthority().ca);
   const sources = `[{ git: "${fleet.gitUrl}" }]`;
-  const agent = await fleet.startAgent(root, { sources, more: "hub: { caFile: ca.pem }" });
+  const agent = await fleet.startAgent(root, { sources, more: `hub: { url: "${hub}", caFile: ca.pem }` });
   await waitFor(() => expect(agent.status().hub?.problem).toContain("not trusted"));
-  writeFileSync(join(fleet.dir, "ca.pem"), own.cert);
+  writeFileSync(join(fleet.dir, "ca.pem"), authority.ca);
   await waitFor(() => expect(agent.status().hub?.connected).toBe(true));
 });
 

@@ -8,6 +8,7 @@ import { connectAsync } from "mqtt";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import type { Link } from "../../agent/hub-link/link.ts";
 import { type MqttOptions, mqttLink } from "../../agent/hub-link/mqtt.ts";
+import { Way } from "../../agent/network/way.ts";
 import { runSkerry } from "../../cli/program.ts";
 import { isRunning } from "../../hub/admin/doctor-command.ts";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
@@ -115,7 +116,7 @@ async function view(): Promise<FleetView> {
   return (await response.json()) as FleetView;
 }
 
-function connect(url: string, security: Pick<MqttOptions, "ca" | "hubCa" | "password"> = {}): FakeSite {
+function connect(url: string, security: Pick<MqttOptions, "ca" | "way" | "password"> = {}): FakeSite {
   const site = new FakeSite({
     id: "s-1",
     key: keys.report,
@@ -399,13 +400,12 @@ test("the page names the proxy that opens TLS between a site and the hub", async
   config = { ...config, tls: { names: ["localhost"], https: { host: "127.0.0.1", port: 0 } } };
   hub = await start();
   await waitUntil(async () => (await view()).sites.length === 1);
-  const ca = readFileSync(join(dir, "hub", "tls.pem"), "utf8");
   const [{ url } = { url: "-" }] = trustedRoot().document.hubs;
   const proof = { fleet: FLEET, site: "s-1", hub: url, boot: "0123456789abcdef" };
   connect(`mqtts://127.0.0.1:${new URL(hub.httpsUrl ?? "").port}`, {
     // The site trusts this certificate, and its root names another one.
-    ca,
-    hubCa: createAuthority().ca,
+    way: new Way({}, { hub: { caFile: join(dir, "hub", "tls.pem") } }),
+    ca: createAuthority().ca,
     password: (number) => connectPassword({ ...proof, number }, keys.report),
   });
   await waitUntil(async () => (await view()).sites[0]?.proxy === "CN=localhost");

@@ -32,7 +32,7 @@ test("a login page without TLS is named on each way to the hub", async () => {
 
 test("a login page with TLS is named with the issuer of its certificate", async () => {
   const host = await listening(createSecureServer(createAuthority("Guest Wifi").issue(["127.0.0.1"]), page));
-  await expect(open(`wss://${host}/mqtt`)).rejects.toThrow(/status 200, perhaps a login page.*Guest Wifi/);
+  await expect(open(`wss://${host}/mqtt`)).rejects.toThrow(/not trusted.*Guest Wifi/);
 });
 
 test("a proxy whose hub is down gets no MQTT without a WebSocket, and its status stays the reason", async () => {

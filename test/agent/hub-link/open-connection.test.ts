@@ -1,7 +1,5 @@
-import { rmSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { followOwnCa, hubAddress } from "../../../agent/hub-link/open-connection.ts";
-import { temporaryFile } from "../../support/temporary-file.ts";
+import { hubAddress } from "../../../agent/hub-link/open-connection.ts";
 
 const secure = { url: "mqtts://hub.example.com:443", ca: "the pinned certificate" };
 const plain = { url: "mqtt://10.0.0.1:1883", ca: "" };
@@ -18,16 +16,4 @@ test("the configuration replaces the address, and the site still names the hub o
   const url = "mqtt://127.0.0.1:1883";
   expect(hubAddress({ hub: { url } }, [secure])).toEqual({ hubs: [{ url, ca: secure.ca }], name: secure.url });
   expect(hubAddress({ hub: { url } }, [])).toEqual({ hubs: [{ url, ca: "" }], name: "-" });
-});
-
-test("the last content of `hub.caFile` counts while the file is missing or empty", () => {
-  const caFile = temporaryFile("proxy.pem");
-  writeFileSync(caFile, "first");
-  const ownCa = followOwnCa({ hub: { caFile } });
-  rmSync(caFile);
-  expect(ownCa()).toBe("first");
-  writeFileSync(caFile, "");
-  expect(ownCa()).toBe("first");
-  writeFileSync(caFile, "second");
-  expect(ownCa()).toBe("second");
 });

@@ -15,6 +15,7 @@ import type { BundleFile } from "../../../shared/documents/bundle-manifest.ts";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { compressZstd } from "../../../shared/files/zstd.ts";
+import { connectorOf } from "../../../shared/http/connect.ts";
 import { type HttpMirrorOptions, httpMirrorSource } from "../../../shared/source/http-mirror.ts";
 import { mirrorPath, packSignedDocument } from "../../../shared/source/mirror-layout.ts";
 import type { Source, VersionRef } from "../../../shared/source/source.ts";
@@ -363,7 +364,7 @@ describe("a hostile server", () => {
 test("uses the proxy of the environment", async () => {
   const proxy = await startProxy();
   try {
-    const heads = await open({ proxy: { http_proxy: proxy.url } }).heads();
+    const heads = await open({ way: connectorOf({ http_proxy: proxy.url }) }).heads();
     expect(heads).toEqual(await open().heads());
     expect(proxy.asked.map(({ what }) => what)).toEqual([`GET ${server.url}/index.zst`]);
   } finally {
