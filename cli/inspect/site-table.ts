@@ -1,6 +1,7 @@
 import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import type { SiteRow } from "../../hub/common/contract/site.ts";
 import { CONDITION, CONNECTION } from "../../hub/common/texts/labels.ts";
+import { reconnectText } from "../../hub/common/texts/network-text.ts";
 import { causesOf } from "../../hub/common/texts/site-health.ts";
 import { isOwnCause } from "../../hub/common/texts/site-reason.ts";
 import { shownCondition } from "../../hub/common/texts/site-warnings.ts";
@@ -128,7 +129,8 @@ export function bundleText({ bundle, version, digest, wanted }: SiteRow["bundles
 function problemsOf(site: SiteRow): string {
   const reasons = reasonsOf(site);
   const warnings = (site.facts?.warnings ?? []).map(({ message }) => message).filter((text) => !reasons.includes(text));
-  return [...warnings, reasons].filter(Boolean).join("; ") || "-";
+  const reconnects = site.reconnectSeconds !== undefined && reconnectText(site.reconnectSeconds);
+  return [...warnings, reconnects, reasons].filter(Boolean).join("; ") || "-";
 }
 
 /** Each reason starts with its bundle's name if the site has several bundles. */

@@ -78,6 +78,8 @@ export class Engine implements HubPort, BusEvents {
    */
   private lastTime = Number.POSITIVE_INFINITY;
   private stopped = false;
+  /** This is a time of the monotonic clock. */
+  private startedAt = Number.POSITIVE_INFINITY;
 
   constructor(options: EngineOptions) {
     this.options = options;
@@ -99,6 +101,7 @@ export class Engine implements HubPort, BusEvents {
   }
 
   start(bus: Bus): void {
+    this.startedAt = this.options.clock.monotonic();
     // The stored sets are held back at first, because a freeze may have begun while the hub was
     // down.
     const resume = this.publisher.start(bus);
@@ -276,7 +279,8 @@ export class Engine implements HubPort, BusEvents {
     try {
       if (this.stopped) throw new AppError("unreachable", "the hub is stopping");
       await this.followClock();
-      const received = processMessages(messages, this.state, this.options.clock.now());
+      const { clock } = this.options;
+      const received = processMessages(messages, this.state, clock.now(), clock.monotonic() - this.startedAt);
       await this.storeReceived(received);
       await this.commit("preview", this.diffCollector.verifyAnswers(received.answers));
       accept();

@@ -5,6 +5,7 @@ import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { applyMessage } from "../fleet/apply-message.ts";
 import { cloneProblem, recordBoot } from "../fleet/clones.ts";
 import { countRows, DAILY_LIMIT } from "../fleet/daily-limit.ts";
+import { recordConnect } from "../fleet/reconnects.ts";
 import type { Site } from "../fleet/site.ts";
 import { openAckProof, requireAssignmentProof } from "../messages/hello-proof.ts";
 import type { ReceivedMessage, VerifiedMessage } from "../messages/open-message.ts";
@@ -65,8 +66,9 @@ export function processMessages(
   messages: readonly ReceivedMessage[],
   state: EngineState,
   now: number,
+  hubUptimeMs: number,
 ): ProcessedMessages {
-  const processor = new MessageProcessor(state, now);
+  const processor = new MessageProcessor(state, now, hubUptimeMs);
   for (const received of messages) {
     try {
       if ("error" in received) throw received.error;
@@ -82,6 +84,7 @@ class MessageProcessor {
   readonly refused: RefusedMessage[] = [];
   private readonly state: EngineState;
   private readonly now: number;
+  private readonly hubUptimeMs: number;
   private readonly sites = new Map<string, Site>();
   private readonly presences = new Map<string, Site>();
   private readonly events: ProcessedMessages["events"][number][] = [];
@@ -93,9 +96,10 @@ class MessageProcessor {
   private readonly clones: string[] = [];
   private restored: ProcessedMessages["restored"] = null;
 
-  constructor(state: EngineState, now: number) {
+  constructor(state: EngineState, now: number, hubUptimeMs: number) {
     this.state = state;
     this.now = now;
+    this.hubUptimeMs = hubUptimeMs;
   }
 
   process(message: VerifiedMessage): void {
@@ -116,6 +120,7 @@ class MessageProcessor {
         return;
       case "hello": {
         after = this.detectClone(this.state.passwords.recordIn(after), message.body);
+        after = recordConnect(after, this.now, this.hubUptimeMs);
         this.detectRestore(message.body, before);
         this.withoutHello.delete(site);
         this.acks.set(site, { boot: message.body.boot, full: message.body.report > (before.report?.body.number ?? 0) });

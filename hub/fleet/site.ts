@@ -36,6 +36,8 @@ export interface Site {
   passwords?: readonly UsedPassword[];
   /** Lists the boot nonces of recent hellos, newest last. A nonce is added each time it changes. */
   boots?: readonly string[];
+  /** Says when the site has connected recently, newest last. */
+  connects?: readonly number[];
   /** Is set if two machines connect as this site. The site is held until a person releases it. */
   cloned?: { since: number; connectedAt: number };
   /** Is set if people hold the site from the hub. It gets no new version until they release it. */

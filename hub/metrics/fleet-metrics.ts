@@ -1,10 +1,12 @@
 import { SITE_OUTCOMES, type SiteOutcome } from "../../shared/documents/rollout.ts";
+import { TRANSPORTS } from "../../shared/messages/site-network.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
 import { MACHINE_WARNINGS } from "../common/contract/facts.ts";
 import { CONDITIONS, SITE_CAUSES, type Verdict } from "../common/contract/fleet.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
 import { ROLLOUT_WARNINGS } from "../common/contract/standing.ts";
 import { judgeRun } from "../common/texts/verdict.ts";
+import { reconnectSeconds } from "../fleet/reconnects.ts";
 import { phaseSince } from "../rollout/phase.ts";
 import { holdReason } from "../rollout/sites/evidence.ts";
 import type { ProgressMap } from "../rollout/sites/progress-map.ts";
@@ -34,9 +36,26 @@ export function fleetMetrics(snapshot: Snapshot): string {
     metric("sites_suspended", "gauge", "Sites with a suspended bundle.", [[{}, counts.suspended]]),
     metric("sites_withheld", "gauge", "Sites whose sources may withhold updates.", [[{}, counts.withheld]]),
     metric("bundle_sites", "gauge", "Sites by the version that they run.", counts.versions),
+    ...networkMetrics(snapshot),
     ...rolloutMetrics(last),
     ...standingMetrics(snapshot),
   ].join("");
+}
+
+function networkMetrics({ members, now }: Snapshot): string[] {
+  const counts = new Map<string, number>(TRANSPORTS.map((transport) => [transport, 0]));
+  let reconnecting = 0;
+  for (const { site, retired } of members) {
+    if (retired) continue;
+    const network = site.report?.body.network;
+    if (network !== undefined) increment(counts, network.transport);
+    if (reconnectSeconds(site, now) !== null) reconnecting += 1;
+  }
+  const transports = [...counts].map(([transport, count]): Sample => [{ transport }, count]);
+  return [
+    metric("sites_by_transport", "gauge", "Sites by the transport that they reported last.", transports),
+    metric("sites_reconnecting", "gauge", "Sites that reconnect all the time.", [[{}, reconnecting]]),
+  ];
 }
 
 function standingMetrics(snapshot: Snapshot): string[] {

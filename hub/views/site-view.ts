@@ -3,6 +3,7 @@ import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../share
 import { ownValue } from "../../shared/own-value.ts";
 import type { SiteConnection } from "../broker/bus.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
+import { reconnectSeconds } from "../fleet/reconnects.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import { behindViews } from "./behind.ts";
@@ -39,6 +40,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
   const heldAt = site.cloned?.since ?? site.hold?.at;
   const { displayName, address } = member.description ?? {};
   const facts = factsView(member, context.now);
+  const reconnects = reconnectSeconds(site, context.now);
   return {
     id: member.id,
     ...(displayName && { displayName }),
@@ -64,6 +66,8 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     event: site.event,
     unproven: context.connections.get(member.id) === null,
     proxy: context.connections.get(member.id)?.proxy ?? null,
+    ...(body?.network && { network: body.network }),
+    ...(reconnects !== null && { reconnectSeconds: reconnects }),
     ...(facts && { facts }),
     bundles: bundlesOf(member, context),
     behind: behindViews(member, context.lagging),

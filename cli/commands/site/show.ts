@@ -9,6 +9,7 @@ import {
 } from "../../../hub/common/contract/site.ts";
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
 import { CONDITION, CONNECTION, flagText, headText, podText } from "../../../hub/common/texts/labels.ts";
+import { networkRows, reconnectText } from "../../../hub/common/texts/network-text.ts";
 import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -141,6 +142,8 @@ function siteRows(site: Site): Cell[][] {
       ...(next === null ? [] : [["", next]]),
     ]),
     ["connection", `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${lastHeard}`}`],
+    ...(site.reconnectSeconds === undefined ? [] : [["warning", toned(reconnectText(site.reconnectSeconds), "warn")]]),
+    ...networkRows(site),
     ["agent", agent ?? "unknown"],
     ...(record === undefined
       ? []

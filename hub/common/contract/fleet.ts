@@ -19,6 +19,7 @@ import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../../shared/mes
 import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { factsView } from "./facts.ts";
+import { networkView } from "./network.ts";
 import { note, outcome, ranJob, runStatus } from "./run-status.ts";
 import { behindView, standingView } from "./standing.ts";
 
@@ -196,6 +197,10 @@ export const siteView = z.object({
    * If a proxy inspects TLS between the site and the hub, this is the issuer of its certificate.
    */
   proxy: z.optional(z.nullable(z.string())),
+  /** Says how the site was connected at its last report. It needs an agent and a hub of 0.6.0. */
+  network: z.optional(networkView),
+  /** If the site reconnects all the time, this is the mean time between its last connects. */
+  reconnectSeconds: z.optional(count),
   /**
    * Is true if the site's clock is synchronized. Otherwise the site cannot tell that a head is old.
    */

@@ -16,6 +16,7 @@ import {
   type SiteState,
 } from "./labels.ts";
 import { rolloutHref, runHref, siteHref, sitesHref } from "./links.ts";
+import { RECONNECT_ADVICE } from "./network-text.ts";
 import { causesOf, isBroken } from "./site-health.ts";
 import { reasonsOf } from "./site-reason.ts";
 import { shownCondition, sitesByState } from "./site-warnings.ts";
@@ -43,6 +44,7 @@ const SITE_STATES = [
   ["disk", "with a nearly full disk"],
   ["kubeCertificate", "with a certificate of Kubernetes that ends soon"],
   ["clock", "with a wrong clock"],
+  ["reconnecting", "reconnecting all the time"],
   ["unknown", "without a recent report"],
   ["barred", "blocked, because the root does not accept the site record"],
   ["withheld", "may not see the newest versions"],
@@ -262,6 +264,7 @@ function sitesItem(state: SiteState, text: string, sites: readonly SiteView[]): 
     sign: SITE_STATE[state],
     title,
     reason: common === "" ? names : `${names}: ${common}${count < sites.length ? ` (${count} of them)` : ""}`,
+    ...(state === "reconnecting" && { next: RECONNECT_ADVICE }),
     since: null,
     href: first !== undefined && second === undefined ? `/sites/${first.id}` : sitesHref({ is: state }),
   };

@@ -5,6 +5,7 @@ import { describeSuspension, describeSuspensions, suspensionsOf } from "../../..
 import type { BundleView, SiteCause, SiteView } from "../contract/fleet.ts";
 import { CODE_TEXT } from "./code-text.ts";
 import { flagText, hasWantedFailed, headText, isStillFailed, type SiteWarning } from "./labels.ts";
+import { reconnectText } from "./network-text.ts";
 import { causesOf, isBroken } from "./site-health.ts";
 import { SITE_WARNINGS } from "./site-warnings.ts";
 
@@ -93,6 +94,7 @@ export function reasonsOf(site: SiteView): Reason[] {
       add(`${bundle} is newer than ${ahead.version} of run ${ahead.run}: not changed`, { warning: "ahead" });
   }
   if (site.unproven === true) add("connects without proof of its identity", { warning: "unproven" });
+  if (site.reconnectSeconds !== undefined) add(reconnectText(site.reconnectSeconds), { warning: "reconnecting" });
   if (site.proxy) add(`a proxy can read the connection: ${site.proxy}`);
   // A dead node comes first unless something else is broken, or the site's report is old.
   if (!causes.some(({ code }) => code === "node") || causes.some(isOwnCause) || site.bundles.some(isBroken))

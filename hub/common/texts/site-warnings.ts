@@ -27,6 +27,7 @@ export function warningsOf({
   bundles,
   behind = [],
   unproven,
+  reconnectSeconds,
   facts,
 }: SiteView): SiteWarning[] {
   if (condition === "retired") return [];
@@ -40,6 +41,7 @@ export function warningsOf({
     ahead: bundles.some(({ ahead }) => ahead !== null),
     behind: behind.length > 0,
     unproven: unproven === true,
+    reconnecting: reconnectSeconds !== undefined,
     node: warns("node"),
     disk: warns("disk"),
     clock: warns("clock"),

@@ -19,6 +19,7 @@ import { isLimitedFor } from "../state/person.ts";
 import { ConnectionStrip } from "./connection-strip.tsx";
 import { SiteBundle } from "./site-bundle.tsx";
 import { SiteMachines } from "./site-machines.tsx";
+import { SiteNetwork } from "./site-network.tsx";
 
 const EVENTS = 30;
 const PROBLEMS: ReadonlySet<SiteView["condition"]> = new Set<SiteView["condition"]>(["failed", "unhealthy", "unknown"]);
@@ -63,6 +64,7 @@ export function SitePage({ id }: { id: string }) {
         ))}
       </section>
       {site.facts !== undefined && <SiteMachines facts={site.facts} />}
+      <SiteNetwork site={site} />
       {details !== null && <ConnectionStrip connections={details.connections} now={details.now} />}
       <section aria-labelledby="events">
         <div class="section-head">

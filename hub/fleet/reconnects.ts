@@ -1,0 +1,26 @@
+import type { Site } from "./site.ts";
+
+/** A site reconnects all the time if it has connected this often within `PERIOD_MS`. */
+const CONNECTS = 10;
+const PERIOD_MS = 3_600_000;
+/** The warning ends when the site has made no new connection for this long. */
+const CALM_MS = 900_000;
+/**
+ * Hellos do not count for this long after the hub's start. All sites return then, some need several
+ * attempts, and an external broker delivers the hellos that it has kept.
+ */
+const HUB_START_MS = 300_000;
+
+/** Returns the site's state after a hello, which agents of all releases send at each connect. */
+export function recordConnect(site: Site, now: number, hubUptimeMs: number): Site {
+  if (hubUptimeMs < HUB_START_MS) return site;
+  const recent = (site.connects ?? []).filter((at) => at <= now && now - at < PERIOD_MS);
+  return { ...site, connects: [...recent, now].slice(-CONNECTS) };
+}
+
+/** Returns the mean time between the connects of a site that reconnects all the time, or null. */
+export function reconnectSeconds({ connects = [] }: Site, now: number): number | null {
+  const [first = 0, last = 0] = [connects[0], connects.at(-1)];
+  if (connects.length < CONNECTS || Math.abs(now - last) >= CALM_MS) return null;
+  return Math.ceil((last - first) / (CONNECTS - 1) / 1000);
+}
