@@ -53,6 +53,10 @@ install_packages() {
   need bin/gpg-agent gnupg
   need bin/zsh zsh
   need bin/fish fish
+  # They play the proxy and the slow line of a shop.
+  need lib/squid/security_file_certgen squid-openssl
+  need bin/vde_switch vde-switch
+  need bin/wirefilter vde-wirefilter
   # They build the images, start those for arm64, and receive them.
   need bin/buildah buildah
   need sbin/debootstrap debootstrap
@@ -72,7 +76,7 @@ install_packages() {
     $sudo apt-get update -qq
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
     # Debian starts the servers that it has just installed. The tests start their own.
-    for service in mosquitto docker-registry nginx postgresql prometheus containerd; do
+    for service in mosquitto docker-registry nginx postgresql prometheus containerd squid; do
       [[ " ${missing[*]}" != *" $service"* ]] || $sudo service $service stop >/dev/null 2>&1 || true
     done
     if [[ " ${missing[*]}" = *" openssh-server"* ]]; then

@@ -151,9 +151,9 @@ const keys = z.strictObject({
         certFile: z.optional(path),
         keyFile: z.optional(path),
         /** This port serves the web UI, the API, and MQTT over WebSocket. */
-        https: z.strictObject({ host: z._default(z.string(), "0.0.0.0"), port }),
+        https: z.strictObject({ host: z._default(z.string(), "::"), port }),
         /** This port serves only MQTT. */
-        mqtts: z.optional(z.strictObject({ host: z._default(z.string(), "0.0.0.0"), port })),
+        mqtts: z.optional(z.strictObject({ host: z._default(z.string(), "::"), port })),
       })
       .check(
         z.refine(

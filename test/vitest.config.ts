@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { configDefaults, defineConfig, type TestProjectConfiguration } from "vitest/config";
 import { longestFirst } from "./support/longest-first.ts";
 
-const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet}.test.ts"];
+const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet,network}.test.ts"];
 /** These tests try every route, bit, key type or moment of a kill, or thousands of random inputs. */
 const EXHAUSTIVE = [
   "test/hub/{http/routes-and-roles,http/any-report,rollout/step.property}.test.ts",

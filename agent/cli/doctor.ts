@@ -7,14 +7,13 @@ import { ROOT_MAX_BYTES, type RootDocument, rootDocument } from "../../shared/do
 import { SITE_MAX_BYTES, siteRecord } from "../../shared/documents/site-record.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { type Finding, findingLines } from "../../shared/finding.ts";
-import { checkHub } from "../../shared/http/check-server.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { AgentConfig } from "../config.ts";
 import { hubAddress, hubWebAddresses } from "../hub-link/open-connection.ts";
 import { joinAccess } from "../join/join-access.ts";
 import { isJoining, type JoiningConfig, readSiteConfig } from "../join/read-config.ts";
-import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
+import { openWay } from "../network/open-way.ts";
 import { fetchStatus, requestPull } from "../status/client.ts";
 import type { Status } from "../status/status.ts";
 import { readOnlySqliteStore } from "../store/sqlite.ts";
@@ -43,6 +42,8 @@ async function examine(config: AgentConfig | JoiningConfig): Promise<Finding[]> 
   const known = isJoining(config) ? null : readKnown(config);
   const address = known === null ? undefined : hubAddress(config, known.root.hubs);
   const hubs = isJoining(config) ? [joinAccess(config)] : hubWebAddresses(address);
+  // A running agent loads this file too, but does not need these checks in its memory.
+  const { checkWayToHubs } = await import("./doctor-network.ts");
   const since = Date.now();
   const status = await statusAfterPoll(config.dataDir, since);
   const fix = "start it with `skerry-agent run`; in a cluster, see `kubectl -n skerry-system get pods`";
@@ -54,7 +55,7 @@ async function examine(config: AgentConfig | JoiningConfig): Promise<Finding[]> 
     ...(known === null ? [] : [await checkRights(config, known.root, known.bundles)]),
     ...(isJoining(config) ? [] : await checkImages(config, status)),
     ...(await checkFailover(config.kube, process.env)),
-    ...(await checkHubs(hubs)),
+    ...(await checkWayToHubs(hubs, await openWay(config, process.env))),
     ...(status === null ? [{ check: "agent", isOk: false, message: "does not run", fix }] : checkStatus(status, since)),
   ];
 }
@@ -68,13 +69,6 @@ async function statusAfterPoll(dataDir: string, since: number): Promise<Status |
     if (status === null || hasPolled(status, since) || performance.now() > end) return status;
     await sleep(200);
   }
-}
-
-/** It is enough that one hub answers, because standby hubs open no port. */
-async function checkHubs(hubs: readonly HubWebAddress[]): Promise<Finding[]> {
-  const checks = hubs.map((hub) => checkHub({ ...hub, path: "/roots", answer: '{"roots":' }, process.env));
-  const results = await Promise.all(checks);
-  return results.find((findings) => findings.every(({ isOk }) => isOk)) ?? results.flat();
 }
 
 /**

@@ -1,6 +1,7 @@
 import * as z from "zod/mini";
 import { AppError } from "../../shared/errors.ts";
 import { type HttpClient, readBody } from "../../shared/http/http-client.ts";
+import { askToAllow } from "../../shared/http/proxy.ts";
 import { type JoinRequest, joinAnswer } from "../../shared/messages/join.ts";
 
 /** The answer contains the roots, the site record and the head, with their signatures. */
@@ -37,6 +38,10 @@ export async function askToJoin(
   if (response.status === 200 && answer.success) return answer.data;
   const refusal = problem.safeParse(body);
   if (refusal.success) throw new AppError("sender", refusal.data.detail, { fix: refusal.data.fix });
+  if (response.status === 403)
+    throw new AppError("malformed", "a proxy or web filter forbids the request to the hub with status 403", {
+      fix: askToAllow(new URL(hub)),
+    });
   throw foreignAnswer(response.status, response.headers.location, new URL(hub).host);
 }
 
@@ -51,7 +56,9 @@ function parseJson(bytes: Uint8Array): unknown {
 function foreignAnswer(status: number, location: string | undefined, host: string): AppError {
   if (status >= 500) {
     return new AppError("unreachable", `the server in front of the hub answers ${status}`, {
-      fix: `start the hub, or correct the address of the hub in the proxy on ${host}`,
+      fix:
+        `start the hub, or correct the address of the hub in the proxy on ${host}; ` +
+        "a proxy that inspects TLS must also trust the hub's certificate",
     });
   }
   const target = location !== undefined && URL.canParse(location) ? ` and leads to ${new URL(location).host}` : "";

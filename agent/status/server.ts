@@ -89,10 +89,14 @@ function listenAt({ clock, log }: StatusServerDeps, where: string, listener: Req
   };
 }
 
-/** Parses `host:port` or `[address]:port`. */
-export function hostAndPort(address: string): { host: string; port: number } {
+/**
+ * Parses `host:port` or `[address]:port`. For `0.0.0.0` it returns no host, so that Node also
+ * listens on IPv6 where the machine has it. A Pod may have no other address for its probes.
+ */
+export function hostAndPort(address: string): { host?: string; port: number } {
   const colon = address.lastIndexOf(":");
-  return { host: address.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(address.slice(colon + 1)) };
+  const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
+  return { ...(host !== "0.0.0.0" && { host }), port: Number(address.slice(colon + 1)) };
 }
 
 interface Answer {

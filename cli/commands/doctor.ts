@@ -5,6 +5,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, findingLines, ok } from "../../shared/finding.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
+import { connectorOf } from "../../shared/http/connect.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { CliContext } from "../context.ts";
@@ -96,7 +97,7 @@ async function checkHubAccess(context: CliContext, options: PersonOptions): Prom
   const client = new HubClient(context, options);
   try {
     const address = await client.address();
-    const findings = await checkHub({ ...address, path: "/livez", answer: "ok" }, context.env);
+    const findings = await checkHub({ ...address, path: "/livez", answer: "ok" }, connectorOf(context.env));
     if (findings.some(({ isOk }) => !isOk)) return findings;
     const token = await checkToken(client);
     const until = client.certificateEndsAt;

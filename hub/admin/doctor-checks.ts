@@ -14,6 +14,7 @@ import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { allParts, findDamage, isLayer } from "../common/mirror/find-damage.ts";
 import { databaseFile, type HubConfig, plainPorts, readAssignKey, readToken } from "../config.ts";
+import { addressText, listenHost } from "../tls/listen.ts";
 import { OWN_CERTIFICATE } from "../tls/server-certificate.ts";
 import { checkDatabase } from "./check-database.ts";
 import { type ServerStore } from "./server-store.ts";
@@ -183,9 +184,9 @@ export async function checkPorts(config: HubConfig, isRunning: boolean): Promise
   const findings = await Promise.all(
     Object.entries(ports).map(async ([key, { host, port }]) => {
       const problem = await listenOnce(host, port);
-      if (problem === null) return ok("port", `${key}: ${host}:${port} is free`);
+      if (problem === null) return ok("port", `${key}: ${addressText(host, port)} is free`);
       const fix = `stop the other program, or choose another \`${key}.port\``;
-      return bad("port", `${key}: cannot listen on ${host}:${port} (${problem})`, fix);
+      return bad("port", `${key}: cannot listen on ${addressText(host, port)} (${problem})`, fix);
     }),
   );
   return findings;
@@ -195,7 +196,7 @@ function listenOnce(host: string, port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
-    server.listen({ host, port }, () => server.close(() => resolve(null)));
+    server.listen({ ...listenHost(host), port }, () => server.close(() => resolve(null)));
   });
 }
 

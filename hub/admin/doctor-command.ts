@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { type Finding, findingLines } from "../../shared/finding.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
+import { connectorOf } from "../../shared/http/connect.ts";
 import { OUTPUT_FORMATS } from "../../shared/output/formats.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
@@ -77,6 +78,6 @@ export async function isRunning(config: HubConfig): Promise<boolean> {
   const local = host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
   const url = `${plain ? "http" : "https"}://${local.includes(":") ? `[${local}]` : local}:${port}`;
   const pins = plain ? "" : await readFile(certificateFile(config), "utf8").catch(() => "");
-  const findings = await checkHub({ url, pins, path: "/livez", answer: "ok" }, {});
+  const findings = await checkHub({ url, pins, path: "/livez", answer: "ok" }, connectorOf({}));
   return findings.every(({ isOk }) => isOk);
 }

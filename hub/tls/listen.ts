@@ -11,6 +11,15 @@ export interface ListenAddress {
   key: string;
 }
 
+/** Without a host, Node listens on IPv6 and IPv4, or only on IPv4 if the machine has no IPv6. */
+export function listenHost(host: string): { host?: string } {
+  return host === "::" ? {} : { host };
+}
+
+export function addressText(host: string, port: number): string {
+  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
 /** Returns the port. Throws `config`, or the code in `inUse` if another process has the port. */
 export async function listen(
   server: Server,
@@ -18,10 +27,10 @@ export async function listen(
   log: Log,
   inUse: "busy" | "config" = "config",
 ): Promise<number> {
-  await once(server.listen({ host, port, backlog: LISTEN_BACKLOG }), "listening").catch(
+  await once(server.listen({ ...listenHost(host), port, backlog: LISTEN_BACKLOG }), "listening").catch(
     (cause: NodeJS.ErrnoException) => {
       const details = {
-        where: `${host}:${port}`,
+        where: addressText(host, port),
         cause,
         fix: `choose another \`${key}\` host or port in the hub's configuration`,
       };

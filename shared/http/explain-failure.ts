@@ -23,17 +23,24 @@ export function plainAnswerError(error: unknown): AppError | null {
 export function explainFailure(error: unknown, host: string, now: string): ExplainedFailure {
   const code = systemCode(error);
   if (code === "ENOTFOUND") {
-    const fix = "check the name, and the DNS server of this network";
+    const fix = "check the name; ask the network team for a DNS server that knows it, or for their proxy";
     return { message: `DNS knows no host ${host}`, fix };
   }
   if (code === "EAI_AGAIN") {
-    return { message: `no DNS server answers for ${host}`, fix: "check the network cable and the DNS server" };
+    return {
+      message: `no DNS server answers for ${host}`,
+      fix: "check the network cable; ask the network team for a DNS server, or for their proxy",
+    };
   }
   if (NO_ROUTE.test(code)) {
-    return { message: `there is no route to ${host}`, fix: "check the network cable, the address and the gateway" };
+    return {
+      message: `there is no route to ${host}`,
+      fix: "check the network cable; ask the network team for a gateway, or for their proxy",
+    };
   }
   if (/^E(?:CONNREFUSED|TIMEDOUT|CONNRESET|PIPE)$/.test(code)) {
-    const fix = "allow connections to it in the firewall, or set HTTPS_PROXY";
+    const fix =
+      "check that the hub runs; ask the network team to allow it in the firewall, or for their proxy (HTTPS_PROXY)";
     return { message: `${host} does not accept the connection (${code})`, fix };
   }
   if (/^E(?:NOSPC|DQUOT|ROFS|ACCES|IO)$/.test(code)) {
@@ -44,10 +51,10 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
     const isClock = /CERT_(?:NOT_YET_VALID|HAS_EXPIRED)/.test(error.message);
     const fix = isClock
       ? `set the clock of this machine: it says ${now}`
-      : "this network opens TLS: let it pass connections to the hub unopened, or trust its certificate";
+      : "if this network inspects TLS, ask the network team for an exception for the hub, or for their CA";
     return { message: error.message, fix };
   }
-  return { message: error.message, fix: error.fix ?? `check that this network can reach ${host}` };
+  return { message: error.message, fix: error.fix ?? `ask the network team to let this machine reach ${host}` };
 }
 
 /**

@@ -88,7 +88,12 @@ function explainStatus(url: URL, status: number): [meaning: string, fix: string]
       `it cannot reach ${target}`,
       "check that the server runs, and ask the network team to let the proxy reach it",
     ];
+  return [`it does not allow ${target}`, askToAllow(url)];
+}
+
+/** Says what to do if a proxy forbids a server. */
+export function askToAllow(url: URL): string {
   const otherPort =
     portOf(url) === 443 ? "" : ", or move the server to port 443, the only port that many proxies allow";
-  return [`it does not allow ${target}`, `ask the network team to allow CONNECT to ${target}${otherPort}`];
+  return `ask the network team to allow HTTPS to ${url.hostname}:${portOf(url)}${otherPort}`;
 }

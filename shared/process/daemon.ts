@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { exitWithError } from "./exit-with-error.ts";
 import { maskPassword } from "./mask-password.ts";
+import { allowSlowLines } from "./slow-lines.ts";
 
 /** A program that runs until it is stopped: `NAME run --config FILE [--print-config]`. */
 export interface Daemon<Config> {
@@ -26,6 +27,7 @@ export async function runDaemon<Config>({
   start,
   commands = [],
 }: Daemon<Config>): Promise<void> {
+  allowSlowLines();
   const fail = (error: unknown): never => exitWithError(name, error);
   const program = new Command(name).description(description).version(version);
   const run = program

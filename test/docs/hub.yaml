@@ -29,8 +29,8 @@ examples:
         names: [hub.example.com]
         certFile: hub.crt
         keyFile: hub.key
-        https: { host: 0.0.0.0, port: 443 }
-        mqtts: { host: 0.0.0.0, port: 8883 }
+        https: { host: "::", port: 443 }
+        mqtts: { host: "::", port: 8883 }
       alerts: { alertmanager: { url: "https://alerts.example.com", tokenFile: alerts-token } }
       lease: 15s
       assignmentsExpire: 30d
@@ -160,7 +160,7 @@ keys:
   tls.names: Host names by which sites and people reach the hub.
   tls.certFile: The file of the hub's certificate (PEM). Goes with `keyFile`.
   tls.keyFile: The file of the certificate's private key (PEM).
-  tls.https.host: The address that the web UI, the API and MQTT over WebSocket listen on.
+  tls.https.host: The address that the web UI, the API and MQTT over WebSocket listen on. `::` means all addresses, also on a machine without IPv6. `0.0.0.0` means only IPv4.
   tls.https.port: Their port. `0` takes a free one.
   tls.mqtts.host: The address that MQTT with TLS listens on.
   tls.mqtts.port: Its port. `0` takes a free one.

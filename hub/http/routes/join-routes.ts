@@ -1,4 +1,3 @@
-import { getConnInfo } from "@hono/node-server/conninfo";
 import type { Context, Hono } from "hono";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -9,7 +8,7 @@ import { statedNameSchema } from "../../common/contract/verb.ts";
 import { json } from "../api-route.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
-import { originOf } from "../origin.ts";
+import { callerAddress, originOf } from "../origin.ts";
 import { joinRefusalResponse, problemResponse } from "../problem-response.ts";
 import { limitBody, parseJsonBody } from "../request-body.ts";
 import { bearerToken } from "../request-guard.ts";
@@ -29,7 +28,7 @@ export function addJoinRoutes(app: Hono, options: ApiOptions): void {
   app.post("/join", limitBody(JOIN_MAX_BYTES), async (context) => {
     const request = validate(joinRequest, parseJsonBody(await context.req.text(), SEND_REQUEST), "join request");
     const token = bearerToken(context.req.header("authorization")) ?? null;
-    const result = await joins.ask({ token, request, address: getConnInfo(context).remote.address ?? "" });
+    const result = await joins.ask({ token, request, address: callerAddress(context) });
     return result.state === "refused" ? joinRefusalResponse(result) : json(context, result);
   });
   app.get("/roots", (context) => rootsResponse(context, options));

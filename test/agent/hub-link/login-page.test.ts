@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
 import { openTransport } from "../../../agent/hub-link/transport.ts";
 import { checkHub } from "../../../shared/http/check-server.ts";
+import { connectorOf } from "../../../shared/http/connect.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { recordLinkEvents } from "../../contract/bus/link-events.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
@@ -26,7 +27,7 @@ test("a login page without TLS is named on each way to the hub", async () => {
   const message = "something answers without TLS, perhaps a login page of this network";
   await expect(open(`mqtts://${host}`)).rejects.toThrow(message);
   await expect(open(`wss://${host}/mqtt`)).rejects.toThrow(message);
-  const findings = await checkHub({ url: `https://${host}`, pins: ca, path: "/roots", answer: "{" }, {});
+  const findings = await checkHub({ url: `https://${host}`, pins: ca, path: "/roots", answer: "{" }, connectorOf({}));
   expect(findings.at(-1)).toMatchObject({ isOk: false, message });
 });
 

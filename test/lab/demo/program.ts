@@ -17,16 +17,17 @@ export interface Program {
   stop(): Promise<void>;
 }
 
-/** `env` is added to the environment of this process. */
+/** `env` is added to the environment of this process. `node` is the command that runs the script. */
 export function startProgram(
   name: string,
   script: string,
   args: readonly string[],
   logFile: string,
   env: Record<string, string> = {},
+  [node = process.execPath, ...nodeArgs]: readonly string[] = [],
 ): Program {
   const options = { env: { ...process.env, ...env } };
-  const child = spawn(process.execPath, [script, ...args], { ...options, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(node, [...nodeArgs, script, ...args], { ...options, stdio: ["ignore", "pipe", "pipe"] });
   const log = createWriteStream(logFile, { flags: "a" });
   const entries: Record<string, unknown>[] = [];
   const waiting = new Set<() => void>();

@@ -1,0 +1,50 @@
+import { messageOf } from "../../shared/errors.ts";
+import { bad, type Finding, ok } from "../../shared/finding.ts";
+import { checkHub } from "../../shared/http/check-server.ts";
+import type { Connector } from "../../shared/http/connect.ts";
+import { openTransport } from "../hub-link/transport.ts";
+import type { Way } from "../network/way.ts";
+import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
+
+const OPEN_TIMEOUT_MS = 60_000;
+
+/** It is enough that one hub answers, because standby hubs open no port. */
+export async function checkWayToHubs(hubs: readonly HubWebAddress[], way: Way): Promise<Finding[]> {
+  // A direct connection would hide a proxy that fails.
+  const configured = way.exactly(way.settings);
+  const results = await Promise.all(hubs.map((hub) => checkWay(hub, configured)));
+  return (
+    results.find((steps) => steps.every(({ isOk }) => isOk)) ??
+    results.find((steps) => steps.some(isAnswer)) ??
+    results.flat()
+  );
+}
+
+function isAnswer({ check, isOk }: Finding): boolean {
+  return check === "hub" && isOk;
+}
+
+/** The WebSocket is tried only if the hub answers, so that the network is not blamed for the hub. */
+async function checkWay(hub: HubWebAddress, way: Connector): Promise<Finding[]> {
+  const steps = await checkHub({ ...hub, path: "/roots", answer: '{"roots":' }, way);
+  const answer = steps.findIndex(isAnswer);
+  if (answer === -1 || !hub.url.startsWith("https:")) return steps;
+  return steps.toSpliced(answer, 0, await checkWebSocket(hub, way));
+}
+
+async function checkWebSocket({ url, pins }: HubWebAddress, way: Connector): Promise<Finding> {
+  const problemAt = (address: string): Promise<string | null> =>
+    openTransport({ url: address, ca: pins, way }, AbortSignal.timeout(OPEN_TIMEOUT_MS)).then(({ stream }) => {
+      stream.destroy();
+      return null;
+    }, messageOf);
+  const { host } = new URL(url);
+  const webSocket = `wss://${host}/mqtt`;
+  const problem = await problemAt(webSocket);
+  if (problem === null) return ok("WebSocket", `${webSocket} opens`);
+  const message =
+    (await problemAt(`https://${host}/mqtt`)) === null
+      ? "does not pass; the site uses HTTPS requests instead, which need more traffic"
+      : `does not pass (${problem}), and HTTPS requests cannot replace it with this hub`;
+  return bad("WebSocket", message, `ask the network team to allow WebSockets to ${webSocket}`);
+}

@@ -1,0 +1,130 @@
+import { once } from "node:events";
+import { rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer, type Server } from "node:net";
+import * as tls from "node:tls";
+import { expect, onTestFinished, test } from "vitest";
+import { Way } from "../../../agent/network/way.ts";
+import { type KeyAndCertificate, selfSigned } from "../../../hub/common/tls/certificate.ts";
+import type { Connector, OpenConnection } from "../../../shared/http/connect.ts";
+import type { ExpectedServer } from "../../../shared/http/verified-connection.ts";
+import { createAuthority } from "../../lab/git/certificates.ts";
+import { startProxy } from "../../lab/git/proxy.ts";
+import { freePort } from "../../support/free-port.ts";
+import { temporaryFile } from "../../support/temporary-file.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
+
+const HERE = ["127.0.0.1"];
+const LONG_AGO = { from: new Date("2001-01-01"), until: new Date("2002-01-01") };
+const hub = selfSigned(HERE, Date.now());
+const company = createAuthority("Company");
+const withCompany = new Way({}, {}, { ca: company.ca });
+
+async function listening(server: Server): Promise<string> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Connects to a new server that shows this certificate. */
+async function reach(
+  way: Connector,
+  shown: KeyAndCertificate,
+  expected: ExpectedServer = { pins: hub.cert },
+): Promise<OpenConnection> {
+  const host = await listening(tls.createServer(shown, (socket) => socket.on("error", () => {}).resume()));
+  const connection = await way.connect(new URL(`https://${host}`), { ...expected, silenceMs: PATIENCE_MS });
+  connection.socket.destroy();
+  return connection;
+}
+
+async function proxyThatAnswers(head: string): Promise<Way> {
+  const server = createServer((socket) =>
+    socket.on("error", () => {}).once("data", () => socket.end(`HTTP/1.1 ${head}\r\n\r\n`)),
+  );
+  return new Way({ HTTPS_PROXY: await listening(server) });
+}
+
+test("a company's CA is trusted in addition to the pin, and to the CA of a source", async () => {
+  expect((await reach(withCompany, hub)).inspectedBy).toBeUndefined();
+  expect((await reach(withCompany, company.issue(HERE))).inspectedBy).toBe("CN=Company");
+  const ofSource = createAuthority("Git");
+  for (const issuer of [company, ofSource]) await reach(withCompany, issuer.issue(HERE), { ca: ofSource.ca });
+});
+
+test("it is added to the public authorities, which still cannot vouch for a pinned hub", async () => {
+  const [before, everybody, own] = [tls.getCACertificates(), createAuthority("Public"), createAuthority("Own")];
+  tls.setDefaultCACertificates([everybody.ca]);
+  onTestFinished(() => tls.setDefaultCACertificates(before));
+  const way = new Way({}, {}, { ca: own.ca });
+  expect((await reach(way, everybody.issue(HERE), { pins: "" })).inspectedBy).toBeUndefined();
+  expect((await reach(way, own.issue(HERE), { pins: "" })).inspectedBy).toBe("CN=Own");
+  for (const ca of [own.ca, undefined, "", "no certificate"])
+    await expect(reach(new Way({}, {}, { ca }), everybody.issue(HERE))).rejects.toMatchObject({ code: "signature" });
+});
+
+test.each([
+  ["is for another host", company.issue(["other.test"])],
+  ["has expired", company.issue(HERE, LONG_AGO)],
+  ["only claims the company as its issuer", createAuthority("Company").issue(HERE)],
+])("it does not admit a certificate that %s", async (_what, shown) => {
+  for (const pins of [hub.cert, ""])
+    await expect(reach(withCompany, shown, { pins })).rejects.toMatchObject({ code: "signature" });
+});
+
+test("`hub.caFile` adds pins for the hub only, and its last content counts while it is missing or empty", async () => {
+  const caFile = temporaryFile("proxy.pem");
+  writeFileSync(caFile, company.ca);
+  const way = new Way({}, { hub: { caFile } });
+  await reach(way, hub);
+  await expect(reach(way, company.issue(HERE), {})).rejects.toThrow("not trusted");
+  rmSync(caFile);
+  await reach(way, company.issue(HERE, LONG_AGO));
+  writeFileSync(caFile, "");
+  await reach(way, company.issue(HERE));
+  writeFileSync(caFile, createAuthority("Next").ca);
+  await expect(reach(way, company.issue(HERE))).rejects.toThrow("not trusted");
+});
+
+test.each([
+  ["50%off", "50%off"],
+  ["50%25off%231", "50%off#1"],
+  ["a@b:ü%", "a@b:ü%"],
+])("the password %s in a proxy's address means %s", async (written, meant) => {
+  const { url, stop } = await startProxy(`till:${meant}`);
+  onTestFinished(stop);
+  const { host } = new URL(url);
+  expect((await reach(new Way({ HTTPS_PROXY: `http://till:${written}@${host}` }), hub)).proxy).toBe(host);
+});
+
+test("each new connection follows the settings, and the environment where they say nothing", async () => {
+  const [first, second] = [await startProxy(), await startProxy()];
+  for (const { stop } of [first, second]) onTestFinished(stop);
+  const way = new Way({ HTTPS_PROXY: first.url });
+  for (const [settings, used] of [
+    [{ proxy: second.url }, second],
+    [{ proxy: null }],
+    [{ noProxy: "127.0.0.0/8" }],
+    [{}, first],
+  ] as const) {
+    way.use(settings);
+    expect((await reach(way, hub)).proxy).toBe(used && new URL(used.url).host);
+  }
+});
+
+test("a proxy that is gone or has lost its line is left out, unless the settings are to be proved", async () => {
+  for (const way of [new Way({ HTTPS_PROXY: `127.0.0.1:${await freePort()}` }), await proxyThatAnswers("503 No")]) {
+    expect((await reach(way, hub)).proxy).toBeUndefined();
+    await expect(reach(way.exactly({}), hub)).rejects.toThrow("the proxy 127.0.0.1");
+    await expect(reach(way, company.issue(HERE))).rejects.toMatchObject({ code: "signature" });
+  }
+});
+
+test.each([
+  ["403 No", "port 443"],
+  ["407 No", "for a login"],
+  ["407 No\r\nproxy-authenticate: NTLM", "Basic authentication"],
+])("a proxy that answers %j is obeyed", async (head, advice) => {
+  await expect(reach(await proxyThatAnswers(head), hub)).rejects.toMatchObject({
+    fix: expect.stringContaining(advice),
+  });
+});

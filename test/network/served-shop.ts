@@ -1,0 +1,78 @@
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, expect } from "vitest";
+import { MIRROR_ANNOTATION } from "../../agent/images/nodes.ts";
+import { hexOf } from "../../shared/images/image-layout.ts";
+import { startFakeRegistry } from "../cli/build/fake-registry.ts";
+import { Undo } from "../lab/demo/undo.ts";
+import { HUB_HOST } from "../lab/network/internet.ts";
+import { type LabShop, type NetworkLab, ON_ANY_LINE, startNetworkLab } from "../lab/network/lab.ts";
+import { webApp } from "../node/web-app.ts";
+import { digestOf, imageOf, noise } from "../support/oci-image.ts";
+import { waitFor } from "../support/wait.ts";
+
+const IMAGE = imageOf([noise("till", 60_000)]);
+
+/** Starts a lab for the tests of this file. Its hub has a bundle with an image for every site. */
+export function useLab(): () => NetworkLab {
+  const undo = new Undo();
+  let lab: NetworkLab;
+  beforeAll(async () => {
+    lab = await startNetworkLab(undo);
+    const registry = await startFakeRegistry();
+    undo.add(registry.stop);
+    registry.instead = ({ url = "" }, response) => {
+      response.end(IMAGE.blobs.get(url.slice(url.lastIndexOf("/") + 1)));
+      return true;
+    };
+    lab.put("bundles/pos/app.yaml", webApp("till", `${registry.host}/till:1@${IMAGE.digest}`));
+    await lab.skerry("bundle", "init", "pos");
+    const settings = readFileSync(join(lab.internet.folder, "shops/bundles/pos/bundle.yaml"), "utf8");
+    lab.put(
+      "bundles/pos/bundle.yaml",
+      `${settings.replace(/holdFor: \w+/, "holdFor: 1s")}imageMirror: { platforms: [linux/amd64] }\n`,
+    );
+    await lab.release("hello");
+  });
+  beforeEach(({ onTestFailed }) => onTestFailed(() => void process.stderr.write(lab.logs())));
+  afterAll(() => undo.all());
+  return () => lab;
+}
+
+/** The promise is that Skerry works wherever curl does, so each network is first tried with curl. */
+export async function expectCurlToWork(shop: LabShop, env: Record<string, string> = {}): Promise<void> {
+  const curl = ["curl", "-sS", "--insecure", "--max-time", "60", `https://${HUB_HOST}/livez`];
+  await waitFor(
+    async () => expect(await shop.run(curl, env)).toMatchObject({ out: expect.stringMatching(/^ok/), err: "" }),
+    ON_ANY_LINE,
+  );
+}
+
+/** The machine joins, gets its assignment, the bundle and the image, and reports that to the hub. */
+export async function expectToBeServed(
+  lab: NetworkLab,
+  shop: LabShop,
+  env: Record<string, string> = {},
+): Promise<void> {
+  await expectCurlToWork(shop, env);
+  await shop.kube("POST", "/api/v1/nodes", {
+    apiVersion: "v1",
+    kind: "Node",
+    metadata: { name: "box", annotations: { [MIRROR_ANNOTATION]: "true" } },
+    status: {
+      conditions: [{ type: "Ready", status: "True" }],
+      nodeInfo: { operatingSystem: "linux", architecture: "amd64" },
+    },
+  });
+  await shop.start(env);
+  await shop.accept();
+  await waitFor(async () => expect((await shop.status()).bundles).toMatchObject([{ state: "committed" }]), ON_ANY_LINE);
+  expect(await shop.greeting()).toBe("hello");
+  for (const { digest } of IMAGE.layers) {
+    const stored = globSync(join(shop.dataDir, "**", hexOf(digest)));
+    expect(stored.map((file) => digestOf(readFileSync(file)))).toContain(digest);
+  }
+  const { site } = await shop.status();
+  const atHub = () => lab.skerry("site", "show", site, "-o", "json");
+  await waitFor(async () => expect(await atHub()).toMatch(/"state": ?"committed"/), { ...ON_ANY_LINE, everyMs: 5_000 });
+}
