@@ -179,9 +179,18 @@ function headRows({ fleet, now, root, sites, versions, paused, freezes }: FleetS
     ["sites", sites === 0 ? "none" : `${sites}: ${counts.join(", ")}`],
     ...[...byBundle].map(([bundle, of]): Cell[] => [
       bundle,
-      of.map(({ version, sites: count }) => `${version ?? "unknown version"} on ${count}`).join(", "),
+      of.map(({ version, sites: count }) => `${version ?? "unknown version"} on ${count}`).join(", ") + stuckNote(bundle, view),
     ]),
   ];
+}
+
+/** A stuck site reports a version, although some of its objects may be those of another version. */
+function stuckNote(name: string, { sites }: FleetView): string {
+  const stuck = sites
+    .filter(({ condition }) => condition !== "retired")
+    .filter(({ bundles }) => bundles.some(({ bundle, state }) => bundle === name && state === "stuck"))
+    .map(({ id }) => id);
+  return stuck.length === 0 ? "" : `; stuck at ${listFirst(stuck, 5)}`;
 }
 
 function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView): Cell[][] {

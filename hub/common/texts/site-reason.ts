@@ -65,7 +65,8 @@ export function reasonsOf(site: SiteView): Reason[] {
   for (const bundle of site.bundles.toSorted((a, b) => Number(isBroken(b)) - Number(isBroken(a)))) {
     const { bundle: name, objects, since, waitingOn, failed: last } = bundle;
     const isSuspended = bundle.blocked?.reason === "held" && suspensionsOf(site, name).length > 0;
-    if (last !== null && isStillFailed(bundle)) add(`${name} ${failedWith(nameOf(last), causeOf(last))}`, { since });
+    const subject = bundle.state === "stuck" ? `${name} is stuck after it` : name;
+    if (last !== null && isStillFailed(bundle)) add(`${subject} ${failedWith(nameOf(last), causeOf(last))}`, { since });
     for (const text of bundleProblems(bundle, isSuspended)) add(`${name}: ${text}`, { since });
     if (objects !== null && objects.healthy < objects.total && waitingOn === null)
       add(`${name}: ${notHealthy(bundle)}`, { since });

@@ -139,3 +139,9 @@ test.each([
 ] as const)("a site is offline since %s", (_title, site, offlineSince) => {
   expect(fleetView(snapshotOf({ members: [siteOf("s-1", {}, { site })] })).sites).toMatchObject([{ offlineSince }]);
 });
+
+test("the first reason of a site says that its rollback is stuck", () => {
+  const members = [siteOf("s-1", { state: "stuck", failed: { digest: NEW, code: "kube" } })];
+  const [first] = fleetView(snapshotOf({ members })).sites.flatMap(reasonsOf);
+  expect(first?.text).toMatch(/^pos is stuck after it failed with /);
+});
