@@ -1,6 +1,7 @@
 import { dirname, resolve } from "node:path";
 import * as z from "zod/mini";
 import { hubWebAddress } from "../shared/documents/join-file.ts";
+import type { NetworkSettings } from "../shared/documents/network-settings.ts";
 import { dnsLabel, duration, siteId, textPattern, userSha256 } from "../shared/documents/schema-types.ts";
 import {
   credentialConflict,
@@ -124,7 +125,7 @@ const keys = z.strictObject({
     }),
     { within: "10s", atMost: "1m" },
   ),
-  keepalive: z._default(duration, "60s"),
+  keepalive: z.optional(duration),
   clock: z._default(
     z.strictObject({
       /**
@@ -166,7 +167,10 @@ export const config = keys.check(
  */
 export const configWithJoinFile = z.partial(keys);
 
-export type AgentConfig = z.infer<typeof config>;
+export type AgentConfig = z.infer<typeof config> & {
+  /** The network settings of the join file. */
+  network?: NetworkSettings;
+};
 
 /**
  * Throws `config` if the file cannot be read. For invalid content, it throws `schema` or

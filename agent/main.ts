@@ -27,7 +27,7 @@ import { isJoining, type JoiningConfig, readSiteConfig } from "./join/read-confi
 import { serveJoining } from "./join/serve-joining.ts";
 import { withCircuitBreaker } from "./kube/circuit-breaker.ts";
 import { connect } from "./kube/connect.ts";
-import { Way } from "./network/way.ts";
+import { openWay } from "./network/open-way.ts";
 import { newFingerprinter } from "./observe/fingerprint.ts";
 import { LiveState } from "./observe/live-state.ts";
 import { Agent } from "./process/agent.ts";
@@ -105,7 +105,7 @@ async function joinAndRun(
   const joining = new Joining(config, {
     ...deps,
     kube,
-    way: new Way(process.env, config),
+    way: await openWay(config, process.env),
     machine: readMachine,
     openStore: openSiteStore,
   });
@@ -133,7 +133,7 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
   const { fleet, site, dataDir } = config;
   const { clock, journal, log } = deps;
   mkdirSync(dataDir, { recursive: true });
-  const way = new Way(process.env, config);
+  const way = await openWay(config, process.env);
   const counters = newCounters();
   const client = countRequests(await connect(config.kube), counters);
   const kube = withCircuitBreaker(deps.failover?.guard(client) ?? client, deps);

@@ -158,6 +158,15 @@ const JOIN: Sections = {
   ],
 };
 
+const network: Loader = async () => (await import("./commands/network.ts")).networkCommand;
+const NETWORK: Sections = {
+  "Commands:": [
+    ["set", "change the proxy, CA or keep-alive of sites", network],
+    ["reset", "return to the settings of the installation", network],
+    ["status", "show which sites use their settings", network],
+  ],
+};
+
 const roots: Loader = async () => (await import("./commands/root/root.ts")).rootCommand;
 const ROOT: Sections = {
   "Commands:": [
@@ -214,6 +223,7 @@ export const COMMANDS: Sections = {
       async () => (await import("./commands/import.ts")).importCommand,
     ],
     ["agent", "upgrade the agents", AGENT],
+    ["network", "change how sites reach the hub", NETWORK],
   ],
   "People and access:": [
     ["login", "sign in to the hub", async () => (await import("./commands/login.ts")).loginCommand],

@@ -17,13 +17,6 @@ async function readLine(question: string): Promise<string> {
   }).finally(() => lines.close());
 }
 
-async function readHidden(question: string): Promise<Buffer> {
-  if (!process.stdin.isTTY) return Buffer.concat(await process.stdin.toArray());
-  const { readHiddenLine } = await import("./secrets/hidden-prompt.ts");
-  const line = readHiddenLine(process.stdin, () => process.stderr.write(question));
-  return Buffer.from(await line.finally(() => process.stderr.write("\n")));
-}
-
 const { stdout, env } = process;
 const hasColour = stdout.isTTY && !env["NO_COLOR"] && env["TERM"] !== "dumb";
 
@@ -34,7 +27,7 @@ process.exitCode = await runSkerry(process.argv.slice(2), {
   ...(process.stderr.isTTY && { writeStatus: (text: string) => void process.stderr.write(text) }),
   readLine,
   isInteractive: process.stderr.isTTY && process.stdin.isTTY,
-  readHidden,
+  readHidden: async (question) => (await import("../shared/process/hidden-prompt.ts")).readHidden(question),
   isOutputClosed: () => stdout.destroyed,
   ...(stdout.isTTY && { terminal: { columns: stdout.columns || 80, hasColour } }),
   print: (line) => stdout.write(`${line}\n`),

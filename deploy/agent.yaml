@@ -84,6 +84,7 @@ spec:
             - { name: SKERRY_NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
           envFrom:
             - configMapRef: { name: skerry-proxy, optional: true } # HTTPS_PROXY and the like
+            - secretRef: { name: skerry-proxy, optional: true } # the same with a password
             - configMapRef: { name: skerry-dns, optional: true } # SKERRY_CLUSTER_DNS (docs/sites/agent.md)
             - configMapRef: { name: skerry-failover, optional: true } # with several nodes (docs/sites/nodes.md)
           ports: [{ name: page, containerPort: 9464 }]

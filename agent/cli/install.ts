@@ -4,9 +4,10 @@ import { type Command, Option } from "commander";
 import { dump } from "js-yaml";
 import { AGENT_RIGHTS, type AgentRights } from "../../shared/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import { readTextFile } from "../../shared/files/read-text-file.ts";
+import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
 import { inAgentPod } from "../../shared/kubernetes/agent-deployment.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { readHidden } from "../../shared/process/hidden-prompt.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { VERSION } from "../../shared/version.ts";
 import { checkImage, DEFAULT_IMAGE } from "../install/agent-image.ts";
@@ -16,11 +17,13 @@ import { followRights, removeFollowRights } from "../install/follow-rights.ts";
 import { hubAddressObjects } from "../install/hub-address.ts";
 import {
   type InstallSource,
+  type KnownNetwork,
   openInstallSource,
-  proxyVariables,
   type SourceOptions,
+  splitJoinFile,
 } from "../install/install-source.ts";
 import { JOB_VARIABLE, k3sManifest } from "../install/k3s-manifest.ts";
+import { describeNetwork, nextNetwork } from "../install/network-objects.ts";
 import {
   EMPTY_CLUSTER,
   type InstallPlan,
@@ -35,13 +38,12 @@ import { K3S_HOSTS, K3S_REGISTRIES, remindOfNodes, setUpNode } from "../install/
 import { siteBundles } from "../install/site-bundles.ts";
 import { waitUntilUp } from "../install/wait-until-up.ts";
 import type { Kube } from "../kube/kube.ts";
-import { Way } from "../network/way.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { rbacFor, rbacToFollow } from "../rights/rbac-rules.ts";
 import { openCluster } from "./open-cluster.ts";
 import { parseDuration } from "./options.ts";
 
-interface Options extends SourceOptions {
+interface Options extends SourceOptions, NetworkOptions {
   image?: string;
   kubeconfig?: string;
   rights?: AgentRights;
@@ -72,7 +74,7 @@ export function installCommand(program: Command): Command {
     "--images [folder]",
     "let containerd of this machine get images from the agent; the folder is its `config_path`",
   );
-  return program
+  const command = program
     .command("install")
     .description("install the agent in the cluster of this machine, or upgrade it")
     .option("--join <file>", "join file of `skerry join create`")
@@ -87,21 +89,23 @@ export function installCommand(program: Command): Command {
     .option("--if-missing", "keep an agent that is installed, and only set up nodes for it; needs no hub")
     .addOption(within.default(300_000, "5m"))
     .option("--print", "write the objects as YAML, and change nothing")
-    .option("--k3s <file>", "write one file for /var/lib/rancher/k3s/server/manifests, and change nothing")
-    .action(async (options: Options) => {
-      if (options.k3s !== undefined) return writeK3sFile(options.k3s, imageOf(options), options);
-      if (options.print === true) return printObjects(imageOf(options), options);
-      // This call fails early without an image. Setting up one more node needs no image.
-      if (options.ifMissing !== true) imageOf(options);
-      const kube = await openCluster(options.kubeconfig);
-      try {
-        process.exitCode = await install(kube, options);
-        if (options.images !== undefined) for (const line of await remindOfNodes(kube)) say(line);
-        if (process.exitCode === 0 && process.env[JOB_VARIABLE] !== undefined) await removeInstaller(kube);
-      } finally {
-        kube.close();
-      }
-    });
+    .option("--k3s <file>", "write one file for /var/lib/rancher/k3s/server/manifests, and change nothing");
+  return withNetworkOptions(command).action(async (options: Options) => {
+    const settings = await readNetworkOptions(options, { path: resolve, readHidden });
+    const network: KnownNetwork = { options: settings, env: process.env, stored: {} };
+    if (options.k3s !== undefined) return writeK3sFile(options.k3s, imageOf(options), options, network);
+    if (options.print === true) return printObjects(imageOf(options), options, network);
+    // This call fails early without an image. Setting up one more node needs no image.
+    if (options.ifMissing !== true) imageOf(options);
+    const kube = await openCluster(options.kubeconfig);
+    try {
+      process.exitCode = await install(kube, options, network);
+      if (options.images !== undefined) for (const line of await remindOfNodes(kube)) say(line);
+      if (process.exitCode === 0 && process.env[JOB_VARIABLE] !== undefined) await removeInstaller(kube);
+    } finally {
+      kube.close();
+    }
+  });
 }
 
 function imageOf({ image }: Options): string {
@@ -111,13 +115,15 @@ function imageOf({ image }: Options): string {
   });
 }
 
-async function install(kube: Kube, options: Options): Promise<number> {
+async function install(kube: Kube, options: Options, network: KnownNetwork): Promise<number> {
   const { repairFailover, setUpFailover } = await import("../install/set-up-failover.ts");
   const repairs = await repairFailover(kube, systemClock);
   for (const line of repairs) say(line);
   const enableFailover = (): Promise<string[]> => setUpFailover(kube, systemClock, options.within);
   const present = await readPresent(kube, systemClock);
   if (options.ifMissing === true && isInstalled(present)) {
+    if (Object.keys(network.options).length > 0)
+      warn("The agent keeps its network settings. To change them, leave out --if-missing.");
     const changes = [...(await setUpImages(kube, options)), ...(await enableFailover())];
     for (const line of changes) say(line);
     if (changes.length + repairs.length === 0) say("An agent is installed here. Nothing was changed.");
@@ -128,7 +134,7 @@ async function install(kube: Kube, options: Options): Promise<number> {
   // A site that never joined has no join file. Its configuration has everything except the address
   // of the hub.
   const known = options.join === undefined ? present.configured : null;
-  const source = await openInstallSource({ ...known, ...options }, process.env);
+  const source = await openInstallSource({ ...known, ...options }, { ...network, stored: present.network.variables });
   const bundles = present.site === null ? source.bundles : await bundlesOfSite(kube, source);
   const chosen = options.rights ?? present.chosenRights;
   const plan = planInstall(present, wantedBy({ ...source, bundles }, image, chosen));
@@ -140,7 +146,11 @@ async function install(kube: Kube, options: Options): Promise<number> {
   for (const line of await setUpImages(kube, options)) say(line);
   if (!(await isImageUsable(kube, plan, image, options))) return 3;
   for (const line of await applyInstall(kube, plan, systemClock)) say(line);
+  const hasSettings = Object.keys(source.variables).length > 0;
+  if (hasSettings)
+    say(`The agent has these network settings: ${describeNetwork(nextNetwork(present.network, source.variables))}.`);
   if (plan.acting !== AGENT_NAME) {
+    if (hasSettings && !(await comesUp(kube, options))) return 3;
     for (const line of await enableFailover()) say(line);
     say(`Bundles upgrade this agent (${plan.acting}), so it keeps its image.`);
     return 0;
@@ -187,10 +197,10 @@ async function comesUp(kube: Kube, { within }: Options): Promise<boolean> {
 }
 
 /** A repair must continue even if the site record cannot be read. */
-async function bundlesOfSite(kube: Kube, { root, bundles }: InstallSource): Promise<readonly string[]> {
+async function bundlesOfSite(kube: Kube, { root, bundles, way }: InstallSource): Promise<readonly string[]> {
   if (bundles.includes("*")) return bundles;
   try {
-    return [...bundles, ...(await siteBundles(kube, root, new Way(process.env)))];
+    return [...bundles, ...(await siteBundles(kube, root, way))];
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     warn(
@@ -209,11 +219,11 @@ function wantedBy(source: InstallSource, image: string, chosenRights: AgentRight
   const rights = follows(source, chosenRights)
     ? [...rbacToFollow(delegations).objects, ...followRights()]
     : rbacFor(delegations, []).objects;
-  return { files: source.files, image, rights, chosenRights };
+  return { files: source.files, variables: source.variables, image, rights, chosenRights };
 }
 
-async function printObjects(image: string, options: Options): Promise<void> {
-  const source = await openInstallSource(options, process.env);
+async function printObjects(image: string, options: Options, network: KnownNetwork): Promise<void> {
+  const source = await openInstallSource(options, network);
   const { notes } = rbacFor(delegationsFor(source.root.document, source.bundles), []);
   const { prepare, apply } = planInstall(EMPTY_CLUSTER, wantedBy(source, image, options.rights));
   say(yamlOf([...prepare, ...apply], follows(source, options.rights) ? [FOLLOWS, ...notes] : notes).trimEnd());
@@ -229,13 +239,13 @@ What the agent waits for${batch === null ? ", and its eight words" : ""}:
   ${inAgentPod("status")}`;
 }
 
-function writeK3sFile(file: string, image: string, { join, rights, images }: Options): void {
+function writeK3sFile(file: string, image: string, { join, rights, images }: Options, network: KnownNetwork): void {
   if (join === undefined) throw new AppError("usage", "--k3s needs a join file: give --join");
-  const joinFile = readTextFile(join, "the join file cannot be read");
+  const { text: joinFile, variables } = splitJoinFile(join, network);
   const objects = k3sManifest({
     joinFile,
     image,
-    proxy: proxyVariables(process.env),
+    proxy: variables,
     args: [
       ...(rights === undefined ? [] : ["--rights", rights]),
       ...(images === undefined ? [] : ["--images", images]),

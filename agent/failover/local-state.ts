@@ -6,11 +6,12 @@ import { hexOf } from "../../shared/images/image-layout.ts";
 import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
 import { holdFiles, movedHoldRequest } from "../hold/hold-files.ts";
 import { blobsOf, type ImageStore, imageStoreIn, nameOf } from "../images/image-store.ts";
+import { HISTORY_FILE } from "../network/open-way.ts";
 import type { Snapshots } from "../store/store.ts";
 import type { SiteState } from "./state-secret.ts";
 
-/** These files contain the restarts, the suspensions, and the holds that people have requested. */
-const FILES = ["repairs.json", "hold.json", "hold-moved.json"];
+/** These files contain the restarts, suspensions, holds and network settings that people chose. */
+const FILES = ["repairs.json", "hold.json", "hold-moved.json", HISTORY_FILE];
 /** People write the file `hold`, and only its first line counts. */
 const MAX_HOLD_LENGTH = 500;
 

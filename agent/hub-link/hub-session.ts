@@ -9,6 +9,7 @@ import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Ack, Ask, TopicKind } from "../../shared/messages/protocol.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
+import type { SettingsReport } from "../../shared/messages/site-network.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
@@ -66,6 +67,9 @@ export interface HubSessionDeps {
   onTrustMessage(message: TrustMessage): void;
   /** Returns null until the facts have been read. */
   facts?(): SiteFacts | null;
+  networkSettings?(): SettingsReport | undefined;
+  /** This is called for each signed acknowledgement of the hub. */
+  onAck?(): void;
   siteObjects(): Promise<SiteObjects>;
   siteLogs(query: LogQuery): Promise<SiteLogs>;
   repairs?: Repairs;
@@ -195,7 +199,8 @@ export class HubSession {
     const { clock, log, onChange } = this.deps;
     try {
       const facts = this.deps.facts?.() ?? null;
-      const network = this.link?.network;
+      const settings = this.deps.networkSettings?.();
+      const network = this.link?.network && { ...this.link.network, ...(settings && { settings }) };
       const complete = { ...report, ...(facts && { facts }), ...(network && { network }) };
       await this.sendDue(reportForHub(complete, this.hubVersion), everyMs);
     } catch (error) {
@@ -300,6 +305,7 @@ export class HubSession {
     const { store, boot, clock } = this.deps;
     // This ack confirms messages of an earlier start of this agent.
     if (ack.boot !== boot) return;
+    this.deps.onAck?.();
     if (Math.max(ack.report, ack.event) > HIGHEST_NUMBER)
       return this.reportRefusal(frame, { code: "malformed", words: "the ack has a number that no message can have" });
     // After the loss of a disk, the hub ignores a report whose number has been used before.

@@ -21,6 +21,7 @@ const KEY = "report.key";
 const BOX = "box.key";
 const MARKS = "marks.json";
 const ROOTS = "roots.json.gz";
+const NETWORK = "network.json";
 /** The size limit of a Secret. */
 const MAX_BYTES = 1024 * 1024;
 const MAX_UNPACKED_BYTES = 32 * MAX_BYTES;
@@ -38,7 +39,7 @@ export interface Owner {
 }
 
 export function toSecret(
-  { reportKey, boxKey, versionMarks, roots }: SiteBackup,
+  { reportKey, boxKey, versionMarks, roots, network }: SiteBackup,
   { fleet, site }: Owner,
   version: string | null,
 ): KubeObject {
@@ -59,6 +60,7 @@ export function toSecret(
       [MARKS]: base64(document),
       ...(reportKey === null ? {} : { [KEY]: base64(reportKey) }),
       ...(boxKey === null ? {} : { [BOX]: base64(boxKey) }),
+      ...(network && { [NETWORK]: base64(network) }),
       // The roots are left out if they are too large, because keys and marks must always fit.
       ...(packed && packed.length < MAX_BYTES / 2 && { [ROOTS]: packed.toString("base64") }),
     },
@@ -106,11 +108,13 @@ export function parseSecret(object: KubeObject | null, owner: Owner): BackupRead
   // Older agents store no box key, and no roots.
   const roots = data[ROOTS] === undefined ? null : parse(ROOTS, parseRoots);
   const boxKey = data[BOX] === undefined ? null : parse(BOX, checkedText(parseAgeIdentity));
+  const network = data[NETWORK] === undefined ? null : parse(NETWORK, checkedText(JSON.parse));
   const kept: SiteBackup = {
     reportKey,
     boxKey,
     versionMarks: new Map(Object.entries(marks?.marks ?? {})),
     ...(roots && { roots }),
+    ...(network && { network }),
   };
   if (problems.length === 0) return { found: "kept", kept, version };
   return { found: "damaged", kept, version, message: `${where} is damaged: ${problems.join("; ")}` };
@@ -121,7 +125,7 @@ function parseRoots(packed: Buffer): SiteBackup["roots"] {
   return validate(trustMessage, JSON.parse(text), ROOTS).roots;
 }
 
-/** The returned function decodes the bytes, and throws if the text is not a valid key. */
+/** The returned function decodes the bytes, and throws if the text is not valid. */
 function checkedText(parse: (text: string) => unknown): (bytes: Buffer) => string {
   return (bytes) => {
     const text = bytes.toString("utf8");

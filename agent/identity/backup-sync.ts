@@ -37,6 +37,8 @@ export interface BackupSyncDeps {
    * yet.
    */
   onRoots(message: TrustMessage): void;
+  /** Reads the sealed network settings of the site, and receives those of the backup. */
+  network?: { read(): string | undefined; restore(text: string): void };
 }
 
 /**
@@ -105,7 +107,14 @@ export class BackupSync {
     const { reportKey, boxKey, store } = this.deps;
     const stored = store.roots().map(toRelay);
     const roots = stored.length > 0 ? stored : this.keptRoots;
-    return { reportKey, boxKey, versionMarks: store.versionMarks(), ...(roots && { roots }) };
+    const network = this.deps.network?.read();
+    return {
+      reportKey,
+      boxKey,
+      versionMarks: store.versionMarks(),
+      ...(roots && { roots }),
+      ...(network && { network }),
+    };
   }
 
   private async syncUntilDone(): Promise<void> {
@@ -165,13 +174,14 @@ export class BackupSync {
     const cluster = { kept: reading.found === "kept" ? reading.kept : EMPTY_BACKUP, version };
     this.cluster = cluster;
     this.lastWatchedVersion = storage.watchedVersion();
-    const { versionMarks, roots } =
+    const { versionMarks, roots, network } =
       reading.found === "kept" || reading.found === "damaged" ? reading.kept : EMPTY_BACKUP;
     if (isOutdated({ ...EMPTY_BACKUP, versionMarks: store.versionMarks() }, { ...EMPTY_BACKUP, versionMarks })) {
       store.transaction("keep.take", () => {
         for (const [bundle, marks] of versionMarks) store.raiseVersionMarks(bundle, marks);
       });
     }
+    if (network !== undefined) this.deps.network?.restore(network);
     this.keptRoots = roots;
     if (roots !== undefined && store.roots().length === 0) onRoots({ roots: [...roots] });
     const isFirst = !this.wasRead;

@@ -16,6 +16,8 @@ export interface SiteBackup {
    * hubs.
    */
   roots?: readonly RelayedDocument[];
+  /** The sealed network settings, without which the site may not reach its hub. */
+  network?: string;
 }
 
 export type BackupReading =
@@ -44,11 +46,12 @@ export interface BackupStorage {
 export const EMPTY_BACKUP: SiteBackup = { reportKey: null, boxKey: null, versionMarks: new Map() };
 
 /**
- * Returns true if the disk has other keys, other roots or higher version marks than the cluster.
+ * Returns true if the disk has other keys, roots or settings than the cluster, or higher marks.
  */
 export function isOutdated(cluster: SiteBackup, disk: SiteBackup): boolean {
   if (cluster.reportKey !== disk.reportKey || cluster.boxKey !== disk.boxKey) return true;
   if (disk.roots !== undefined && !equalJson(disk.roots, cluster.roots)) return true;
+  if (disk.network !== undefined && disk.network !== cluster.network) return true;
   return [...disk.versionMarks].some(([bundle, marks]) => {
     const backup = cluster.versionMarks.get(bundle);
     if (backup === undefined) return true;

@@ -31,29 +31,27 @@ const JOIN_SECRET = "skerry-join";
 export const FILES_ANNOTATION = "skerry.dev/files";
 export const RIGHTS_ANNOTATION = "skerry.dev/rights";
 
-/** The files and variables that the agent finds at its start. */
+/** The files that the agent finds at its start. */
 export interface AgentFiles {
   /** The files in `/etc/skerry`, which are `agent.yaml` and the files that it names. */
   config: Readonly<Record<string, string>>;
   /** The join file is in `/etc/skerry` too. It contains a secret. */
   joinFile: string | null;
-  /** Variables such as HTTPS_PROXY. */
-  proxy: Readonly<Record<string, string>>;
 }
 
 export function filesHash(files: AgentFiles): string {
   return sha256Hex(canonicalJson(files)).slice(0, 16);
 }
 
-export function fileObjects({ config, joinFile, proxy }: AgentFiles): KubeObject[] {
-  const configMap = (name: string, data: Readonly<Record<string, string>>): KubeObject =>
-    ({
+export function fileObjects({ config, joinFile }: AgentFiles): KubeObject[] {
+  const objects = [
+    {
       apiVersion: "v1",
       kind: "ConfigMap",
-      metadata: metadataOf(name),
-      data: { ...data },
-    }) satisfies AsJson<V1ConfigMap>;
-  const objects = [configMap(AGENT_NAME, config), configMap("skerry-proxy", proxy)];
+      metadata: metadataOf(AGENT_NAME),
+      data: { ...config },
+    } satisfies AsJson<V1ConfigMap>,
+  ];
   if (joinFile === null) return objects;
   // The Secret uses `data`, because with `stringData` a second apply would count as a change.
   const data = { "join.yaml": Buffer.from(joinFile).toString("base64") };
@@ -108,14 +106,18 @@ export function dnsObject(address: string): KubeObject {
   } satisfies AsJson<V1ConfigMap>;
 }
 
-/** `podSpec` has additional fields for the Deployment's Pod. */
-export function deploymentObject(image: string, files: string | null, podSpec: Partial<PodSpec>): KubeObject {
+/** `annotations` and `podSpec` are additional fields for the Deployment's Pod. */
+export function deploymentObject(
+  image: string,
+  annotations: Record<string, string>,
+  podSpec: Partial<PodSpec>,
+): KubeObject {
   const deployment = agentDeployment({ name: AGENT_NAME, image });
   const spec = objectAt(deployment, "spec") as AsJson<V1DeploymentSpec>;
   const { template } = spec;
   const metadata = {
     ...template.metadata,
-    ...(files !== null && ({ annotations: { [FILES_ANNOTATION]: files } } satisfies Metadata)),
+    ...(Object.keys(annotations).length > 0 && ({ annotations } satisfies Metadata)),
   };
   return {
     ...deployment,

@@ -1,9 +1,11 @@
-import { joinFile as joinFileSchema } from "../../shared/documents/join-file.ts";
+import { type JoinFile, joinFile as joinFileSchema } from "../../shared/documents/join-file.ts";
+import type { NetworkSettings } from "../../shared/documents/network-settings.ts";
 import { webAddressOf } from "../../shared/documents/root.ts";
 import { dnsLabel, formatTimestamp, siteId, userSha256 } from "../../shared/documents/schema-types.ts";
 import { validate } from "../../shared/documents/validate.ts";
-import { AppError } from "../../shared/errors.ts";
+import { AppError, messageOf } from "../../shared/errors.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
+import type { Connector } from "../../shared/http/connect.ts";
 import { explainFailure } from "../../shared/http/explain-failure.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
 import type { ProxyEnv } from "../../shared/http/proxy.ts";
@@ -12,8 +14,11 @@ import { systemClock } from "../../shared/process/system-clock.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { CA_VARIABLE, installedSettings } from "../network/open-way.ts";
+import { Way } from "../network/way.ts";
 import { requestRoots } from "../sources/request-roots.ts";
 import type { AgentFiles } from "./agent-objects.ts";
+import { givenVariables, namesProxy, overridden, type Variables } from "./network-objects.ts";
 
 /** The installer needs either `join` or all of the other options. */
 export interface SourceOptions {
@@ -31,6 +36,9 @@ export interface InstallSource {
   /** The site that the machine asks to be. */
   site: string | null;
   files: AgentFiles;
+  /** The network settings that the installer was given. */
+  variables: Variables;
+  way: Connector;
   /** The newest root that the hub has. */
   root: TrustedRoot;
   /** The names or patterns of the bundles for which the agent gets permissions. */
@@ -43,31 +51,59 @@ export interface InstallSource {
  */
 const IN_POD = { dataDir: "/var/lib/skerry", page: { listen: "0.0.0.0:9464" } };
 
+/** The network settings that the installer has besides those of the join file. */
+export interface KnownNetwork {
+  options: NetworkSettings;
+  env: ProxyEnv;
+  /** The variables of an earlier installation. */
+  stored: Variables;
+}
+
 /** Throws `usage`, what `readYaml` throws, and what `fetchRoot` throws. */
-export async function openInstallSource(options: SourceOptions, proxy: ProxyEnv): Promise<InstallSource> {
+export async function openInstallSource(options: SourceOptions, network: KnownNetwork): Promise<InstallSource> {
   const { join } = options;
-  if (join === undefined) return await withoutJoinFile(options, proxy);
+  if (join === undefined) return await withoutJoinFile(options, network);
   if ([options.hub, options.fleet, options.root, options.site].some((value) => value !== undefined))
     throw new AppError("usage", "--join already says hub, fleet, root and site: leave out those options");
-  const text = readTextFile(join, "the join file cannot be read", "copy the file of `skerry join create` here");
-  const { hub, root, bundles, batch, site } = readYaml(text, join, joinFileSchema);
+  const { file, text, variables } = splitJoinFile(join, network);
+  const { hub, root, bundles, batch, site } = file;
   return {
     hub: hub.url,
     batch,
     site: site ?? null,
-    files: {
-      config: { "agent.yaml": yaml({ join: "join.yaml", ...IN_POD }) },
-      joinFile: text,
-      proxy: proxyVariables(proxy),
-    },
-    root: await readRoot(hub.url, root.digest, proxy),
+    files: { config: { "agent.yaml": yaml({ join: "join.yaml", ...IN_POD }) }, joinFile: text },
+    ...(await reachHub(hub.url, root.digest, variables, network.stored)),
     bundles,
   };
 }
 
-async function readRoot(hub: string, digest: string, proxy: ProxyEnv): Promise<TrustedRoot> {
+/**
+ * Moves the network settings of a join file into variables. The returned text lacks them, because
+ * the site may later run an agent before 0.6.0, which would refuse the file.
+ */
+export function splitJoinFile(
+  path: string,
+  { options, env }: Omit<KnownNetwork, "stored">,
+): { file: JoinFile; text: string; variables: Variables } {
+  const text = readTextFile(path, "the join file cannot be read", "copy the file of `skerry join create` here");
+  const { network, ...file } = readYaml(text, path, joinFileSchema);
+  return { file, text: network === undefined ? text : yaml(file), variables: givenVariables(options, env, network) };
+}
+
+/** A given proxy or CA must lead to the hub, so that a wrong one never replaces one that works. */
+async function reachHub(
+  hub: string,
+  digest: string,
+  variables: Variables,
+  stored: Variables,
+): Promise<Pick<InstallSource, "root" | "variables" | "way">> {
+  const env = overridden(stored, variables);
+  const settings = installedSettings({}, env);
+  const way = namesProxy(variables) ? new Way(env).exactly(settings) : new Way(env, {}, settings);
   try {
-    return await fetchRoot(hub, digest, proxy);
+    const root = await fetchRoot(hub, digest, way);
+    if (CA_VARIABLE in variables) await requireTrusted(hub, root, way);
+    return { root, variables, way };
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code !== "unreachable") throw cause;
     const { message, fix } = explainFailure(cause, new URL(hub).host, formatTimestamp(systemClock.now()));
@@ -75,7 +111,24 @@ async function readRoot(hub: string, digest: string, proxy: ProxyEnv): Promise<T
   }
 }
 
-async function withoutJoinFile({ hub, fleet, root, site }: SourceOptions, proxy: ProxyEnv): Promise<InstallSource> {
+async function requireTrusted(hub: string, { document }: TrustedRoot, way: Connector): Promise<void> {
+  const pins = document.hubs.find((each) => webAddressOf(each) === hub)?.ca;
+  if (pins === undefined) return;
+  try {
+    (await way.connect(new URL(hub), { pins, silenceMs: SILENCE_MS })).socket.destroy();
+  } catch (cause) {
+    throw new AppError("config", `the agent would not reach the hub with this CA: ${messageOf(cause)}`, {
+      where: hub,
+      fix: "give the certificate authority of this network's proxy with --ca FILE",
+      cause,
+    });
+  }
+}
+
+async function withoutJoinFile(
+  { hub, fleet, root, site }: SourceOptions,
+  { options: settings, env, stored }: KnownNetwork,
+): Promise<InstallSource> {
   if (hub === undefined || fleet === undefined || root === undefined || site === undefined) {
     const options = { "--hub URL": hub, "--fleet NAME": fleet, "--root DIGEST": root, "--site ID": site };
     const missing = Object.entries(options).flatMap(([option, value]) => (value === undefined ? option : []));
@@ -89,8 +142,8 @@ async function withoutJoinFile({ hub, fleet, root, site }: SourceOptions, proxy:
   if (!URL.canParse(hub) || !/^https?:$/.test(new URL(hub).protocol))
     throw new AppError("usage", `--hub ${hub} is no address such as https://hub.example.com`);
   const url = new URL(hub).origin;
-  const newest = await readRoot(url, digest, proxy);
-  const { document } = newest;
+  const reached = await reachHub(url, digest, givenVariables(settings, env), stored);
+  const { document } = reached.root;
   if (document.fleet !== fleet) throw new AppError("fleet", `this root is of fleet ${document.fleet}, not ${fleet}`);
   const ca = document.hubs.find((each) => webAddressOf(each) === url)?.ca ?? "";
   const join = { url, ...(ca !== "" && { caFile: "hub.pem" }) };
@@ -102,22 +155,10 @@ async function withoutJoinFile({ hub, fleet, root, site }: SourceOptions, proxy:
     files: {
       config: { "agent.yaml": yaml(config), ...(ca !== "" && { "hub.pem": ca }) },
       joinFile: null,
-      proxy: proxyVariables(proxy),
     },
-    root: newest,
+    ...reached,
     bundles: ["*"],
   };
-}
-
-/** Returns the installer's own proxy variables, because the agent is behind the same proxy. */
-export function proxyVariables(env: ProxyEnv): Record<string, string> {
-  const names = ["HTTPS_PROXY", "HTTP_PROXY", "NO_PROXY"];
-  return Object.fromEntries(
-    names.flatMap((name) => {
-      const value = env[name.toLowerCase()] || env[name];
-      return value === undefined || value === "" ? [] : [[name, value]];
-    }),
-  );
 }
 
 /** The values are written as JSON, which is valid YAML. */
@@ -133,8 +174,8 @@ const SILENCE_MS = 30_000;
  * Fetches the hub's newest root, and verifies the chain from the root with this digest. So the
  * server's certificate need not be trusted, and may be one that only the root names.
  */
-async function fetchRoot(hub: string, digest: string, proxy: ProxyEnv): Promise<TrustedRoot> {
-  const client = new HttpClient({ url: hub, pins: null, proxy, idleTimeoutMs: SILENCE_MS });
+async function fetchRoot(hub: string, digest: string, way: Connector): Promise<TrustedRoot> {
+  const client = new HttpClient({ url: hub, pins: null, way, idleTimeoutMs: SILENCE_MS });
   try {
     const { roots } = await requestRoots(client, hub);
     const { newRoots, refused } = extendRootChain(new Map(), roots.map(fromRelay), digest);

@@ -28,6 +28,15 @@ import {
   filesHash,
   serviceObject,
 } from "./agent-objects.ts";
+import {
+  type InstalledNetwork,
+  NO_NETWORK,
+  networkObjects,
+  nextNetwork,
+  restartObject,
+  revisionAnnotation,
+  type Variables,
+} from "./network-objects.ts";
 
 /**
  * `lost` means that the volume claim is being deleted, or that its volume or the volume's node is
@@ -46,6 +55,7 @@ export interface Present {
    */
   objects: readonly string[];
   volume: Volume;
+  network: InstalledNetwork;
   /** The id of the site, or null if the agent is not a site yet. */
   site: string | null;
   /** What the agent's own configuration says, if the site was set up without joining. */
@@ -63,6 +73,7 @@ export const EMPTY_CLUSTER: Present = {
   pods: [],
   objects: [],
   volume: { state: "none" },
+  network: NO_NETWORK,
   site: null,
   configured: null,
   acting: null,
@@ -71,6 +82,8 @@ export const EMPTY_CLUSTER: Present = {
 
 export interface Wanted {
   files: AgentFiles;
+  /** The network settings that the installer was given. The agent keeps its other ones. */
+  variables: Variables;
   image: string;
   rights: readonly KubeObject[];
   /** The value of `--rights` in this or an earlier installation. */
@@ -91,8 +104,8 @@ export interface InstallPlan {
    */
   volume: "keep" | "move" | "replace";
   /**
-   * The Deployment that the Lease will name. If a bundle created that Deployment, it stays as it
-   * is.
+   * The Deployment that the Lease will name. If a bundle created that Deployment, it keeps its
+   * image.
    */
   acting: string;
   apply: readonly KubeObject[];
@@ -110,20 +123,26 @@ export function isInstalled(present: Present): boolean {
   return present.deployments.length > 0 && (present.site !== null || !needsNewVolume(present));
 }
 
-export function planInstall(present: Present, { files, image, rights, chosenRights }: Wanted): InstallPlan {
+export function planInstall(present: Present, { files, variables, image, rights, chosenRights }: Wanted): InstallPlan {
   const { deployments, site, dns } = present;
   const prepare = [...rights, accountObject(chosenRights)];
   // A site keeps the files that it has.
   const newFiles = fileObjects(files).filter((file) => site === null || !has(present, file));
-  const common = [...newFiles, ...(dns === null ? [] : [dnsObject(dns)]), serviceObject()];
+  const network = nextNetwork(present.network, variables);
+  const hasSettings = Object.keys(variables).length > 0;
+  const settings = hasSettings || site === null ? networkObjects(network) : [];
+  const common = [...settings, ...newFiles, ...(dns === null ? [] : [dnsObject(dns)]), serviceObject()];
   const working = workingDeployment(present);
   const acting = working?.metadata.name ?? AGENT_NAME;
-  if (acting !== AGENT_NAME)
-    return { prepare, check: null, remove: [], volume: "keep", acting, apply: common, fallback: null };
+  if (acting !== AGENT_NAME) {
+    const apply = hasSettings ? [...common, restartObject(acting, network)] : common;
+    return { prepare, check: null, remove: [], volume: "keep", acting, apply, fallback: null };
+  }
 
   const first = deployments.find(({ metadata }) => metadata.name === AGENT_NAME) ?? null;
   const template = podTemplate(first);
   const hash = site === null ? filesHash(files) : annotationOf(template);
+  const annotations = { ...(hash !== null && { [FILES_ANNOTATION]: hash }), ...revisionAnnotation(network) };
   const { imagePullSecrets } = objectAt(template, "spec") as Partial<PodSpec>;
   const login: Partial<PodSpec> = imagePullSecrets === undefined ? {} : { imagePullSecrets };
   const { volume, objects, node } = planVolume(present, dataFolder(template));
@@ -139,8 +158,8 @@ export function planInstall(present: Present, { files, image, rights, chosenRigh
     remove: isKept ? [] : deployments,
     volume,
     acting,
-    apply: [...common, ...objects, deploymentObject(image, hash, login)],
-    fallback: working !== null && isKept && isNewImage ? deploymentObject(imageOf(template), hash, login) : null,
+    apply: [...common, ...objects, deploymentObject(image, annotations, login)],
+    fallback: working !== null && isKept && isNewImage ? deploymentObject(imageOf(template), annotations, login) : null,
   };
 }
 

@@ -9,6 +9,7 @@ import { ownerOf, SECRET } from "../identity/backup-secret.ts";
 import type { Kube } from "../kube/kube.ts";
 import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME, RIGHTS_ANNOTATION } from "./agent-objects.ts";
+import { networkIn } from "./network-objects.ts";
 import type { Present } from "./plan-install.ts";
 import { readVolume } from "./read-volume.ts";
 
@@ -32,6 +33,7 @@ export async function readPresent(kube: Kube, clock: Clock): Promise<Present> {
     pods: await agentPods(kube),
     objects: objects.flat().map((object) => formatRef(refOf(object))),
     volume,
+    network: networkIn([...objects[1], ...objects[2]]),
     site: ownerOf(await kube.get(SECRET))?.site ?? configured?.site ?? null,
     configured,
     acting: (await readActingLease(kube))?.holder ?? null,

@@ -76,7 +76,7 @@ function withJoinFile(file: string): { full: AgentConfig; joinFile: JoinFile } |
   // numbers.
   readConfigFile(file, configWithJoinFile);
   const joined = readJoinFile(resolve(dirname(file), path));
-  const { agent, fleet, root, site = NO_SITE_YET } = joined;
+  const { agent, fleet, root, network, site = NO_SITE_YET } = joined;
   const full = validate(config, { ...agent, ...(own as object), fleet, root, site }, `${file} with ${path}`);
-  return { full: resolvePaths(full, file), joinFile: joined };
+  return { full: { ...resolvePaths(full, file), ...(network && { network }) }, joinFile: joined };
 }

@@ -36,6 +36,7 @@ import { serveStatus } from "../status/server.ts";
 import type { Status } from "../status/status.ts";
 import { FactsWatcher } from "./facts-watcher.ts";
 import { HubAccess } from "./hub-access.ts";
+import { SignedNetwork } from "./signed-network.ts";
 import type { Site } from "./site.ts";
 import { readTrustedTime, recordClockChange, startedMessage } from "./site-time.ts";
 import { answerTrial } from "./trial-host.ts";
@@ -50,6 +51,7 @@ export class Agent {
   private readonly startedAt: string;
   private trust: Trust;
   readonly hub: HubAccess;
+  private readonly network: SignedNetwork;
   private readonly rootFollower: RootFollower;
   private readonly clockSync: ClockSync;
   private readonly backupSync: BackupSync;
@@ -92,6 +94,7 @@ export class Agent {
       ...site,
       reportKey: reportKey.privateText,
       boxKey: boxKey.privateText,
+      network: { read: () => this.network.history, restore: (text) => this.network.restore(text, this.trust.record) },
       onRoots: (message) => this.puller.acceptRelayed(message),
       onChange: this.wake,
     });
@@ -121,6 +124,7 @@ export class Agent {
       onUp: () => this.puller.pullNow(),
       onRoots: (message) => this.puller.acceptRelayed(message),
     });
+    this.network = new SignedNetwork({ config, site, hub: this.hub, pull: () => this.puller.pullNow() }, this.wake);
     this.rootFollower = new RootFollower(site);
     this.puller = this.createPuller();
     this.images = this.createImages();
@@ -155,6 +159,7 @@ export class Agent {
     this.clockSync.stop();
     this.facts.stop();
     this.images?.mirror.stop();
+    await this.network.stop();
     await this.stopAdopting();
     await this.puller.stop();
     await this.loop.stop();
@@ -243,6 +248,8 @@ export class Agent {
       onNews: () => this.puller.expectNews(),
       onTrustMessage: (message) => this.puller.acceptRelayed(message),
       facts: () => this.facts.current(),
+      networkSettings: () => this.network.report,
+      onAck: () => this.hub.onAck(),
       siteLogs: (query) => readLogs(this.loop.logSources(), query, this.site.kube),
       repairs: {
         carryOut: (request) =>
@@ -326,6 +333,7 @@ export class Agent {
     this.trust = trust;
     this.hubSession.onTrustChange();
     this.hub.onTrustChange();
+    this.network.follow(trust.record);
     if (trust.root !== null && trust.record !== null) this.rootFollower.follow(trust.root.document, trust.record);
   }
 

@@ -7,9 +7,17 @@ import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { AgentConfig } from "../config.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
 import type { Link } from "../hub-link/link.ts";
-import { type HubAddress, hubAddress, openHubConnection, type PasswordCounter } from "../hub-link/open-connection.ts";
+import {
+  type HubAddress,
+  hubAddress,
+  hubWebAddresses,
+  openHubConnection,
+  type PasswordCounter,
+} from "../hub-link/open-connection.ts";
 import { HUB_ANNOTATION, SECRET } from "../identity/backup-secret.ts";
+import type { LinkProgress } from "../network/settings-trial.ts";
 import { RootFetcher } from "../sources/fetch-roots.ts";
+import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { Status } from "../status/status.ts";
 import type { Site } from "./site.ts";
@@ -46,6 +54,7 @@ export class HubAccess {
    * attempt has ended.
    */
   private problem: string | null = null;
+  private attempts = { isAnswered: false, failures: 0 };
   private readonly rootFetcher: RootFetcher;
   /**
    * The hub address that the installer has left in the backup Secret, and the resource version of
@@ -79,6 +88,27 @@ export class HubAccess {
     return { url: this.url ?? address.hubs[0].url, connected, heardAt, ...(problem !== null && { problem }) };
   }
 
+  /** Returns null while the agent knows no hub, or may not connect to it. */
+  progress(): LinkProgress | null {
+    const { address, attempts, problem } = this;
+    if (address === null || this.cancelLoan !== null || this.deps.isPaused()) return null;
+    return { ...attempts, failures: attempts.failures / address.hubs.length, problem };
+  }
+
+  /** Call this for each signed acknowledgement of the hub. */
+  onAck(): void {
+    if (this.connected) this.attempts = { isAnswered: true, failures: 0 };
+  }
+
+  /** Replaces the connection, because the way has other settings. */
+  reopen(): void {
+    if (this.cancelLoan === null) this.open(this.deps.config);
+  }
+
+  webAddresses(): HubWebAddress[] {
+    return hubWebAddresses(this.address ?? undefined);
+  }
+
   /** Call this when a server does not present the hub's certificate. */
   fetchRoots(webAddress: string): void {
     this.rootFetcher.fetch(webAddress);
@@ -100,7 +130,7 @@ export class HubAccess {
     if (address === undefined || equalJson(this.address, address)) return;
     this.address = address;
     this.url = null;
-    if (this.cancelLoan === null) this.open(this.deps.config);
+    this.reopen();
   }
 
   /**
@@ -169,6 +199,7 @@ export class HubAccess {
     const { site, session, onUp } = this.deps;
     if (this.address === null) return;
     void this.link?.close();
+    this.attempts = { isAnswered: false, failures: 0 };
     this.waitsForPauseEnd = this.deps.isPaused();
     if (this.waitsForPauseEnd) return;
     this.problem = null;
@@ -183,6 +214,7 @@ export class HubAccess {
       },
       onDown: (problem) => {
         setProblem(problem);
+        if (this.link === link) this.attempts = { isAnswered: false, failures: this.attempts.failures + 1 };
         if (this.deps.isPaused()) this.onPauseChange();
         void this.askInstalledAddress();
       },

@@ -7,6 +7,7 @@ import { VERSION } from "../../shared/version.ts";
 import type { AgentConfig } from "../config.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
 import { type HubAddress, hubAddress, openHubConnection, type PasswordCounter } from "../hub-link/open-connection.ts";
+import { HISTORY_FILE } from "../network/open-way.ts";
 import type { Site } from "../process/site.ts";
 import type { TrialAnswer, TrialRequest } from "../process/trial-host.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
@@ -59,9 +60,9 @@ export class TrialSite {
     rmSync(this.folder, { recursive: true, force: true });
     mkdirSync(this.folder);
     copyDatabase(join(config.dataDir, "agent.db"), join(this.folder, "agent.db"));
-    for (const key of ["report.key", "box.key"]) {
-      const file = join(config.dataDir, key);
-      if (existsSync(file)) copyFileSync(file, join(this.folder, key));
+    for (const name of ["report.key", "box.key", HISTORY_FILE]) {
+      const file = join(config.dataDir, name);
+      if (existsSync(file)) copyFileSync(file, join(this.folder, name));
     }
     const site = await openSite({ ...config, dataDir: this.folder });
     const identity = {

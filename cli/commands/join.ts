@@ -5,6 +5,7 @@ import { joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
 import { webAddressOf } from "../../shared/documents/root.ts";
 import { dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
 import { type OutputOption, wantsData } from "../../shared/output/option.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import type { CliContext } from "../context.ts";
@@ -20,7 +21,7 @@ import { readText } from "../sign/signed-files.ts";
 import { readFleetLabels } from "../sign/write-site-records.ts";
 import { type PersonOptions, withHubOptions, withPersonOptions } from "./options.ts";
 
-interface CreateOptions extends PersonOptions {
+interface CreateOptions extends PersonOptions, NetworkOptions {
   from?: string;
   for: string;
   each?: true;
@@ -42,7 +43,7 @@ export function joinCommand(context: CliContext): Command {
     .option("--timeout, --for <duration>", "how long new sites may ask, such as 30d", "7d")
     .option("--each", "write one file for each site, which only this site can use")
     .option("--agent <file>", "keys of agent.yaml for all these sites, such as `sources` (default: the hub's mirror)");
-  withPersonOptions(create).action(async (name: string, given: CreateOptions) => {
+  withPersonOptions(withNetworkOptions(create)).action(async (name: string, given: CreateOptions) => {
     const isOne = given.from === undefined;
     const options: CreateOptions = isOne ? { ...given, each: true } : given;
     const repository = await openRepository(context.repo());
@@ -64,6 +65,8 @@ export function joinCommand(context: CliContext): Command {
       `on ${isOne ? "its" : "each"} machine, run \`sudo skerry-agent install --join ${options.each && !isOne ? "SITE" : name}.yaml\``,
       "keep the folder joins/, which Git ignores: it has secrets, and `skerry site accept` needs them",
     );
+    if (planned.network !== undefined)
+      context.print("join files with network settings need skerry-agent 0.6.0 or newer");
     const problem = upgradeProblem(roots.newest.document, batch.sites);
     if (problem !== null) context.print(problem);
   });
@@ -123,6 +126,7 @@ async function planBatch(
   const { from = name } = options;
   const csv = options.from === undefined ? `site,bundles\n${name},*\n` : await readText(context.path(from));
   refuseMisspelledBundles(readSiteList(csv, from, await readFleetLabels(repository)), root, from);
+  const network = await readNetworkOptions(options, context);
   return {
     csv,
     from,
@@ -133,6 +137,7 @@ async function planBatch(
     hub: { url: webAddressOf(hub) ?? "", ...(hub.ca !== "" && { ca: hub.ca }) },
     until: formatTimestamp(context.now + durationMs(options.for)),
     agent: { ...DEFAULT_AGENT, ...agent },
+    ...(Object.keys(network).length > 0 && { network }),
   };
 }
 

@@ -56,6 +56,13 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "join revoke": ["skerry join revoke spring"],
   login: ["skerry login", "skerry login --hub https://hub.example.com"],
   logout: ["skerry logout"],
+  "network reset": ["skerry network reset s-0017"],
+  "network set": [
+    "skerry network set s-0017 --keepalive 20s",
+    "skerry network set -l region=north --proxy http://till@proxy:3128 --ca ca.pem",
+    "skerry network set --all --proxy none",
+  ],
+  "network status": ["skerry network status", "skerry network status -l region=north"],
   publish: ["skerry publish", "skerry publish --to /media/stick"],
   release: [
     "skerry release pos --watch",

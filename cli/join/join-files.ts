@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { type JoinFile, joinFile } from "../../shared/documents/join-file.ts";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
@@ -59,6 +60,11 @@ export async function createJoinFiles(repository: string, batch: PlannedBatch): 
     throw new AppError("usage", `there is a batch ${name} with another list or other join files`, {
       where: list,
       fix: "choose another name; to correct the list of the batch, edit this file",
+    });
+  }
+  if (files.some(({ network }) => !equalJson(network, common.network))) {
+    throw new AppError("usage", `the join files of the batch ${name} have other network settings`, {
+      fix: "choose another name for the batch, or give the new settings to `skerry-agent install`",
     });
   }
   await writeWhole(join(repository, FOLDER, ".gitignore"), "*\n");

@@ -1,5 +1,6 @@
 import { parseWireKey } from "../../shared/crypto/signed-message.ts";
 import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
+import { NETWORK_BUNDLE, settingsId } from "../../shared/documents/network-settings.ts";
 import { DETAILS_KEY, descriptionOf } from "../../shared/documents/site-details.ts";
 import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
@@ -312,7 +313,7 @@ export class EngineState {
       bundles,
       floors,
       ...(sets && { sets }),
-      ...recordFloorsOf(accepted),
+      ...sealedFactsOf(accepted),
       site: this.site(id),
       assigned: assignment?.assigned ?? {},
       ...(prepares && { prepares }),
@@ -329,18 +330,22 @@ function variableNames(values: AcceptedRecord["record"]["values"]): FleetMember[
   return names.length === 0 ? undefined : Object.fromEntries(names);
 }
 
-/**
- * The floors are parsed once for each record, because each message from a site rebuilds its member.
- */
-const RECORD_FLOORS = new WeakMap<AcceptedRecord, Pick<FleetMember, "recordFloors">>();
+type SealedFacts = Pick<FleetMember, "recordFloors" | "networkSettings">;
 
-function recordFloorsOf(accepted: AcceptedRecord): Pick<FleetMember, "recordFloors"> {
+/** They are parsed once for each record, because each message from a site rebuilds its member. */
+const SEALED_FACTS = new WeakMap<AcceptedRecord, SealedFacts>();
+
+function sealedFactsOf(accepted: AcceptedRecord): SealedFacts {
   if (!(SECRETS_KEY in accepted.record.values)) return {};
-  const known = RECORD_FLOORS.get(accepted);
+  const known = SEALED_FACTS.get(accepted);
   if (known !== undefined) return known;
-  const floors = Object.entries(secretsOf(accepted.record).bundles).map(([bundle, { floor = 0 }]) => [bundle, floor]);
-  const found = { recordFloors: Object.fromEntries(floors) };
-  RECORD_FLOORS.set(accepted, found);
+  const { [NETWORK_BUNDLE]: network, ...bundles } = secretsOf(accepted.record).bundles;
+  const floors = Object.entries(bundles).map(([bundle, { floor = 0 }]) => [bundle, floor]);
+  const found = {
+    ...(floors.length > 0 && { recordFloors: Object.fromEntries(floors) }),
+    ...(network && { networkSettings: settingsId(network.values) }),
+  };
+  SEALED_FACTS.set(accepted, found);
   return found;
 }
 

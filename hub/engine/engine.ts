@@ -6,7 +6,7 @@ import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import type { Site } from "../fleet/site.ts";
-import { withChangedValues } from "../fleet/values-since.ts";
+import { withNewRecord } from "../fleet/values-since.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
@@ -483,7 +483,7 @@ export class Engine implements HubPort, BusEvents {
     notices.push(...refusals.newFileRefusals(read.refusals));
     const sites = records.flatMap(([site, { record }]) => {
       const before = state.record(site)?.record;
-      return (before && withChangedValues(state.site(site), before, record, now)) ?? [];
+      return (before && withNewRecord(state.site(site), before, record, now)) ?? [];
     });
     await this.commit("follow", {
       notices,

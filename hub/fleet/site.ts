@@ -47,6 +47,8 @@ export interface Site {
   requests?: readonly PastRequest[];
   /** Gives for each bundle the number of the site record in which its values last changed. */
   valuesSince?: Readonly<Record<string, number>>;
+  /** The site records from the number `from` to the number `to` have the same labels. */
+  sameLabels?: { from: number; to: number };
   /** Says for each bundle when the hub saw that change. Hubs before 0.6.0 did not keep the time. */
   valuesChangedAt?: Readonly<Record<string, number>>;
 }
@@ -114,6 +116,8 @@ export interface FleetMember extends PlanSite {
    * not roll back to an earlier record.
    */
   recordFloors?: Readonly<Record<string, number>>;
+  /** This is the `settingsId` of the network settings in the site record. */
+  networkSettings?: string;
   /** Is set if the site record retires the site. A retired site keeps what it runs. */
   retired?: true;
   site: Site;

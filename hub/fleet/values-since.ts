@@ -1,4 +1,5 @@
-import { stringifySorted } from "../../shared/documents/canonical-json.ts";
+import { equalJson, stringifySorted } from "../../shared/documents/canonical-json.ts";
+import { NETWORK_BUNDLE } from "../../shared/documents/network-settings.ts";
 import { DETAILS_KEY } from "../../shared/documents/site-details.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
@@ -7,11 +8,19 @@ import type { Site } from "./site.ts";
 
 type Values = Pick<SiteRecord, "values" | "number">;
 
+/** Notes what a new site record changes. Returns null if there is nothing to note. */
+export function withNewRecord(site: Site, before: SiteRecord, after: SiteRecord, now: number): Site | null {
+  const changed = withChangedValues(site, before, after, now);
+  if (after.number <= before.number || !equalJson(before.labels, after.labels)) return changed;
+  const from = site.sameLabels?.to === before.number ? site.sameLabels.from : before.number;
+  return { ...(changed ?? site), sameLabels: { from, to: after.number } };
+}
+
 /**
  * Records in which site record the values of each bundle last changed, because the hub keeps only
  * the newest record. Returns null if there is nothing new to record.
  */
-export function withChangedValues(site: Site, before: Values, after: Values, now: number): Site | null {
+function withChangedValues(site: Site, before: Values, after: Values, now: number): Site | null {
   const [old, next] = [valuesByBundle(before), valuesByBundle(after)];
   const news = [...new Set([...old.keys(), ...next.keys()])].flatMap((bundle) => {
     if (old.get(bundle) !== next.get(bundle)) return [[bundle, after.number] as const];
@@ -36,5 +45,6 @@ function valuesByBundle(record: Values): Map<string, string> {
     const entries = Object.entries(values).map(([name, { entry }]) => `${name}=${entry}`);
     texts.set(bundle, `${texts.get(bundle) ?? ""} ${entries.toSorted()}`);
   }
+  texts.delete(NETWORK_BUNDLE);
   return texts;
 }

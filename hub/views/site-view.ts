@@ -9,6 +9,7 @@ import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import { behindViews } from "./behind.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { knownVersions } from "./known-versions.ts";
+import { settingsView } from "./network-settings.ts";
 import { type ConditionContext, conditionContext, siteCondition } from "./site-condition.ts";
 import { factsView } from "./site-facts.ts";
 import type { RunSnapshot } from "./snapshot.ts";
@@ -39,6 +40,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
   const body = site.report?.body;
   const heldAt = site.cloned?.since ?? site.hold?.at;
   const { displayName, address } = member.description ?? {};
+  const networkSettings = settingsView(member);
   const facts = factsView(member, context.now);
   const reconnects = reconnectSeconds(site, context.now);
   return {
@@ -67,6 +69,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     unproven: context.connections.get(member.id) === null,
     proxy: context.connections.get(member.id)?.proxy ?? null,
     ...(body?.network && { network: body.network }),
+    ...(networkSettings && { networkSettings }),
     ...(reconnects !== null && { reconnectSeconds: reconnects }),
     ...(facts && { facts }),
     bundles: bundlesOf(member, context),

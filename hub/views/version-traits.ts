@@ -64,15 +64,17 @@ export function getsOtherValuesOnResume(run: Run, member: FleetMember): boolean 
 
 /**
  * Explains that a site may still run objects that it rendered with an older site record. Returns
- * null if the version uses nothing from the record, or if the hub knows that the values are
- * unchanged.
+ * null if the version uses nothing from the record, or if the hub knows that the values and
+ * labels are unchanged.
  */
 export function outdatedReason(
   member: FleetMember,
   { bundle, digest, record, wanted }: BundleView,
   readsLabels: ReadonlySet<string>,
 ): string | null {
-  const since = readsLabels.has(digest ?? "") ? member.record : valuesMayDifferBefore(member, bundle);
+  const { sameLabels } = member.site;
+  const labelsSince = sameLabels?.to === member.record ? sameLabels.from : member.record;
+  const since = Math.max(readsLabels.has(digest ?? "") ? labelsSince : 0, valuesMayDifferBefore(member, bundle));
   if (member.retired === true || record === null || record >= since) return null;
   const cure =
     wanted?.record === member.record

@@ -1,10 +1,20 @@
 import * as z from "zod/mini";
+import { NONE, SETTING_NAMES, settingProblem } from "./network-settings.ts";
 import { bundlePattern, dnsLabel, siteId, textPattern, timestamp, userSha256 } from "./schema-types.ts";
 
 /** The HTTPS address of a hub, which serves everything except MQTT. */
 export const hubWebAddress = textPattern(
   "must be the address of a hub such as https://hub.example.com",
   /^https:\/\/[^\s/]+$/,
+);
+
+const networkSettings = z.partialRecord(z.enum(SETTING_NAMES), z.string()).check(
+  z.superRefine((settings, context) => {
+    for (const name of SETTING_NAMES) {
+      const message = settingProblem(name, settings[name] ?? NONE);
+      if (message !== null) context.addIssue({ code: "custom", message, path: [name] });
+    }
+  }),
 );
 
 /**
@@ -37,6 +47,8 @@ export const joinFile = z.strictObject({
    * `sources`.
    */
   agent: z.record(z.string(), z.json()),
+  /** Programs before 0.6.0 refuse this key, so it is written only if there are settings. */
+  network: z.optional(networkSettings),
 });
 
 export type JoinFile = z.infer<typeof joinFile>;

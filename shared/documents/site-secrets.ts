@@ -17,7 +17,7 @@ export const SECRETS_KEY = "skerry-secrets";
  */
 const PART_LENGTH = 1024;
 
-const sealedValue = z.object({
+export const sealedValue = z.object({
   /** The id of the entry in `sealed/values.json` that the value comes from. */
   entry: z.string(),
   /** An age file for the site's box key. See `sealValue`. */

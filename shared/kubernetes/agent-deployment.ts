@@ -19,6 +19,9 @@ export const DEPLOYMENT_VARIABLE = "SKERRY_DEPLOYMENT";
  */
 export const DNS_VARIABLE = "SKERRY_CLUSTER_DNS";
 
+/** The ConfigMap and the Secret with this name have the network settings of the installation. */
+export const PROXY_OBJECTS = "skerry-proxy";
+
 /** A node that is short of disk space or memory needs its agent most. */
 export const PRESSURE_TOLERATIONS = ["disk", "memory", "pid"].map(
   (resource): Toleration => ({
@@ -122,8 +125,8 @@ export function agentDeployment({ name, image }: { name: string; image: string }
                 { name: "SKERRY_NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } },
               ],
               envFrom: [
-                // `skerry-proxy` sets HTTPS_PROXY and related variables, if the site has a proxy.
-                { configMapRef: { name: "skerry-proxy", optional: true } },
+                { configMapRef: { name: PROXY_OBJECTS, optional: true } },
+                { secretRef: { name: PROXY_OBJECTS, optional: true } },
                 { configMapRef: { name: "skerry-dns", optional: true } },
                 { configMapRef: { name: FAILOVER, optional: true } },
               ],

@@ -8,6 +8,17 @@ export type TransportName = (typeof TRANSPORTS)[number];
 /** `learned` means that the network has cut connections that were idle for longer. */
 export const KEEPALIVE_REASONS = ["default", "configured", "learned"] as const;
 
+export const MAX_SETTINGS_TEXT = 300;
+
+/** Says what became of the signed network settings with this `settingsId`. */
+const settingsReport = z.strictObject({
+  id: z.string().check(z.maxLength(64)),
+  state: z.enum(["in-use", "given-up"]),
+  /** Describes settings that are in use, or says why they were given up. */
+  text: z.string().check(z.maxLength(MAX_SETTINGS_TEXT)),
+});
+export type SettingsReport = z.infer<typeof settingsReport>;
+
 /** Says how a site is connected to its hub. */
 export const siteNetwork = z.strictObject({
   transport: z.enum(TRANSPORTS),
@@ -19,5 +30,6 @@ export const siteNetwork = z.strictObject({
     /** The default or configured interval, if the site has to use a shorter one. */
     wantedSeconds: z.optional(positiveInteger),
   }),
+  settings: z.optional(settingsReport),
 });
 export type SiteNetwork = z.infer<typeof siteNetwork>;

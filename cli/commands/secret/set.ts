@@ -11,7 +11,7 @@ import { readBundleSource } from "../../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
 import type { CliContext } from "../../context.ts";
 import { nameSites, readSignedSites, type SignedSite } from "../../release/change-records.ts";
-import { warnOfOldAgents } from "../../release/old-agents.ts";
+import { type AgentNeed, warnOfOldAgents } from "../../release/old-agents.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
 import { nextDocument, publishValues } from "../../secrets/change-values.ts";
 import { type OpenEntry, randomValue } from "../../secrets/entry-content.ts";
@@ -126,10 +126,33 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
   });
 }
 
+/** Sets values that are already known. `need` says which agents can use them. */
+export function setVariables(
+  signing: SigningContext,
+  variables: readonly (Variable & { value: string })[],
+  selection: Pick<SetOptions, "site" | "selector">,
+  need: Omit<AgentNeed, "isConcerned">,
+): Promise<void> {
+  const { context } = signing;
+  const options = { ...selection, return: true };
+  const read = async (before: ValuesFile, sites: readonly SignedSite[]): Promise<OpenEntry[]> => {
+    const records = sites.map(({ record }) => record);
+    requireSelection(records, options);
+    const added = await Promise.all(
+      variables.map(({ value, ...variable }) => readEntry(context, variable, options, () => Promise.resolve(value))),
+    );
+    const entries = added.map(({ entry }) => entry);
+    noteSitesWithoutValue(context, before, entries, sites, options);
+    return added;
+  };
+  return setValues(signing, read, need);
+}
+
 /** Sets all entries in one signed change. `read` asks for values only if the user can sign them. */
 async function setValues(
   signing: SigningContext,
   read: (before: ValuesFile, sites: readonly SignedSite[]) => Promise<OpenEntry[]>,
+  need?: Omit<AgentNeed, "isConcerned">,
 ): Promise<void> {
   const { context, checkout } = signing;
   const { folder } = checkout.repository;
@@ -165,7 +188,7 @@ async function setValues(
   const named = changed.length > 0 ? changed : entries;
   const names = listFirst([...new Set(named.map(({ name }) => name))], NAMED_VARIABLES);
   const effect = `they keep running what they have, and take no version with ${names}`;
-  await warnOfOldAgents(context, { needed: "0.4.0", isConcerned: ({ id }) => ids.has(id), effect });
+  await warnOfOldAgents(context, { needed: "0.4.0", isConcerned: ({ id }) => ids.has(id), effect, ...need });
   await publishValues(
     signing,
     roots,

@@ -19,7 +19,7 @@ import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../../shared/mes
 import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { factsView } from "./facts.ts";
-import { networkView } from "./network.ts";
+import { networkView, settingsView } from "./network.ts";
 import { note, outcome, ranJob, runStatus } from "./run-status.ts";
 import { behindView, standingView } from "./standing.ts";
 
@@ -199,6 +199,7 @@ export const siteView = z.object({
   proxy: z.optional(z.nullable(z.string())),
   /** Says how the site was connected at its last report. It needs an agent and a hub of 0.6.0. */
   network: z.optional(networkView),
+  networkSettings: z.optional(settingsView),
   /** If the site reconnects all the time, this is the mean time between its last connects. */
   reconnectSeconds: z.optional(count),
   /**

@@ -1,5 +1,5 @@
 import type { SiteView } from "../contract/fleet.ts";
-import type { NetworkView } from "../contract/network.ts";
+import type { NetworkView, SettingsView } from "../contract/network.ts";
 import { formatDuration } from "./labels.ts";
 
 const TRANSPORT: Readonly<Record<NetworkView["transport"], string>> = {
@@ -10,14 +10,26 @@ const TRANSPORT: Readonly<Record<NetworkView["transport"], string>> = {
 };
 
 /** Says how the site is connected, or how it was connected last. */
-export function networkRows({ network, proxy: issuer }: SiteView): [title: string, text: string][] {
+export function networkRows({ network, networkSettings, proxy: issuer }: SiteView): [title: string, text: string][] {
   const rows = {
     transport: network && TRANSPORT[network.transport],
     proxy: network?.proxy,
     "TLS inspected by": issuer,
     "keep-alive": network && keepaliveText(network.keepalive),
+    "signed settings": networkSettings && settingsText(networkSettings),
   };
   return Object.entries(rows).flatMap(([title, text]) => (text ? [[title, text]] : []));
+}
+
+const SETTINGS: Readonly<Record<SettingsView["state"], string>> = {
+  "in-use": "in use:",
+  waiting: "waiting, because",
+  "given-up": "given up for now, because",
+  "agent-too-old": "not in use, because",
+};
+
+export function settingsText({ state, text }: SettingsView): string {
+  return `${SETTINGS[state]} ${text}`;
 }
 
 function keepaliveText({ seconds, reason, wantedSeconds }: NetworkView["keepalive"]): string {

@@ -18,9 +18,9 @@ import {
 } from "../../../shared/kubernetes/kube-object.ts";
 
 const IMAGE = "registry.example.com/skerry-agent:0.2.0";
-const FILES: AgentFiles = { config: { "agent.yaml": "join: join.yaml\n" }, joinFile: "secret: s\n", proxy: {} };
+const FILES: AgentFiles = { config: { "agent.yaml": "join: join.yaml\n" }, joinFile: "secret: s\n" };
 const NAMESPACE: KubeObject = { apiVersion: "v1", kind: "Namespace", metadata: { name: "skerry-system" } };
-const WANTED: Wanted = { files: FILES, image: IMAGE, rights: [NAMESPACE] };
+const WANTED: Wanted = { files: FILES, variables: {}, image: IMAGE, rights: [NAMESPACE] };
 
 const kinds = ({ apply }: InstallPlan) => apply.map(groupKindOf);
 const last = ({ apply }: InstallPlan) => apply.at(-1);

@@ -1,9 +1,16 @@
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { AppError } from "../../shared/errors.ts";
+import { AppError } from "../errors.ts";
 
 /** A paste arrives in parts. Whatever is not read here goes to the shell and into its history. */
 const QUIET_MS = 300;
+
+/** Reads a secret from a prompt, or all of the standard input if that is not a terminal. */
+export async function readHidden(question: string): Promise<Buffer> {
+  if (!process.stdin.isTTY) return Buffer.concat(await process.stdin.toArray());
+  const line = readHiddenLine(process.stdin, () => process.stderr.write(question));
+  return Buffer.from(await line.finally(() => process.stderr.write("\n")));
+}
 
 /**
  * Reads one line from a terminal without showing it. Throws `usage` if several lines were pasted,
@@ -27,6 +34,6 @@ export async function readHiddenLine(input: Readable, ask: () => void): Promise<
   const [first = "", ...others] = lines;
   if (lines.length === 0 || [...others, reader.line].join("") === "") return first;
   throw new AppError("usage", "the pasted text has several lines, and the prompt takes only one", {
-    fix: "save the text in a file outside of the repository, and name it with --from-file",
+    fix: "save the text in a file outside of the repository, and pipe it in; `secret set` also has --from-file",
   });
 }

@@ -1,0 +1,109 @@
+import { Command, Option } from "commander";
+import { settingsText } from "../../hub/common/texts/network-text.ts";
+import {
+  AS_INSTALLED,
+  describeSettings,
+  NETWORK_BUNDLE,
+  NETWORK_MIN_AGENT,
+  NETWORK_VARIABLES,
+  type NetworkSettings,
+  SETTING_NAMES,
+} from "../../shared/documents/network-settings.ts";
+import { AppError } from "../../shared/errors.ts";
+import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
+import { listFirst } from "../../shared/list-first.ts";
+import { type OutputOption, wantsData } from "../../shared/output/option.ts";
+import type { CliContext } from "../context.ts";
+import { HubClient, type HubOptions } from "../hub-client.ts";
+import { querySites } from "../inspect/site-query.ts";
+import { type CommitOptions, openSigningContext } from "../release/signing-context.ts";
+import { NAMED_SITES } from "../secrets/values-file.ts";
+import { withHubOptions } from "./options.ts";
+import { withCommitOptions } from "./release.ts";
+import { setVariables } from "./secret/set.ts";
+
+interface ChangeOptions extends CommitOptions, NetworkOptions {
+  selector?: string;
+  all?: true;
+}
+
+interface StatusOptions extends HubOptions, OutputOption {
+  selector?: string;
+}
+
+export function networkCommand(context: CliContext): Command {
+  const command = new Command("network");
+  const set = withSelection(command.command("set")).description(
+    "change how sites reach the hub; a site returns to its old settings if the hub does not answer",
+  );
+  withCommitOptions(withNetworkOptions(set)).action(async (sites: string[], options: ChangeOptions) => {
+    requireOneSelection(sites, options);
+    const settings = await readNetworkOptions(options, context);
+    if (Object.keys(settings).length === 0)
+      throw new AppError("usage", "there is nothing to set", { fix: "add --proxy, --noproxy, --ca or --keepalive" });
+    context.print(`new settings: ${describeSettings(settings)}`);
+    await signSettings(context, settings, sites, options);
+  });
+  const reset = withSelection(command.command("reset")).description(
+    "let sites return to the network settings that they were installed with",
+  );
+  withCommitOptions(reset).action(async (sites: string[], options: ChangeOptions) => {
+    requireOneSelection(sites, options);
+    await signSettings(context, Object.fromEntries(SETTING_NAMES.map((name) => [name, AS_INSTALLED])), sites, options);
+  });
+  const status = command
+    .command("status")
+    .description("show which sites use their signed network settings, and why the others do not")
+    .option("-l, --selector <labels>", "only sites with these labels, as for kubectl");
+  withHubOptions(status).action((options: StatusOptions) => printStatus(context, options));
+  return command;
+}
+
+function withSelection(command: Command): Command {
+  return command
+    .argument("[sites...]", "ids of the sites")
+    .option("-l, --selector <labels>", "sites with these labels, also later ones")
+    .addOption(new Option("--all", "all sites, also later ones"));
+}
+
+function requireOneSelection(sites: readonly string[], { selector, all }: ChangeOptions): void {
+  if ([sites[0], selector, all].filter(Boolean).length === 1) return;
+  throw new AppError("usage", "name either sites, or --selector, or --all", {
+    fix: "begin with one site, as in `skerry network set s-0017 --keepalive 20s`",
+  });
+}
+
+async function signSettings(
+  context: CliContext,
+  settings: NetworkSettings,
+  sites: string[],
+  options: ChangeOptions,
+): Promise<void> {
+  const variables = SETTING_NAMES.flatMap((name) => {
+    const value = settings[name];
+    return value === undefined ? [] : [{ bundle: NETWORK_BUNDLE, name: NETWORK_VARIABLES[name], value }];
+  });
+  const selection = sites.length > 0 ? { site: sites } : { selector: options.selector ?? "" };
+  const signing = await openSigningContext(context, options);
+  await setVariables(signing, variables, selection, {
+    needed: NETWORK_MIN_AGENT,
+    effect: "they keep their present network settings",
+  });
+  if (!signing.dryRun) context.print("`skerry network status` shows which sites use the settings");
+}
+
+async function printStatus(context: CliContext, options: StatusOptions): Promise<void> {
+  const all = await querySites(new HubClient(context, options), { selector: options.selector });
+  const sites = all.flatMap(({ id, networkSettings }) => (networkSettings ? [{ site: id, ...networkSettings }] : []));
+  if (wantsData(options.output)) return context.printData(sites);
+  if (sites.length === 0)
+    return context.print("the hub knows of no site with signed network settings; hubs before 0.6.0 cannot show them");
+  const rows = [...Map.groupBy(sites, settingsText)].map(([text, group]) => [
+    listFirst(
+      group.map(({ site }) => site),
+      NAMED_SITES,
+    ),
+    text,
+  ]);
+  context.printTable([["SITES", "SETTINGS"], ...rows]);
+}
