@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { Command } from "commander";
 import { settingsText } from "../../hub/common/texts/network-text.ts";
 import {
   AS_INSTALLED,
@@ -61,9 +61,9 @@ export function networkCommand(context: CliContext): Command {
 
 function withSelection(command: Command): Command {
   return command
-    .argument("[sites...]", "ids of the sites")
+    .argument("[site...]", "ids of the sites")
     .option("-l, --selector <labels>", "sites with these labels, also later ones")
-    .addOption(new Option("--all", "all sites, also later ones"));
+    .option("--all", "all sites, also later ones");
 }
 
 function requireOneSelection(sites: readonly string[], { selector, all }: ChangeOptions): void {
