@@ -1,9 +1,13 @@
-import { MqttClient, type Packet } from "mqtt";
+import { type ISubackPacket, MqttClient, type Packet } from "mqtt";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import "../../shared/messages/packet-numbers.ts";
 import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
 import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
+import type { SiteNetwork, TransportName } from "../../shared/messages/site-network.ts";
 import type { Clock } from "../../shared/ports.ts";
+import { KEEPALIVE_MAX_SECONDS, type Keepalive } from "./keepalive.ts";
+import { type Progress, progressOf } from "./next-route.ts";
+import { type Pinger, pinger } from "./pinger.ts";
 import type { Connection, ConnectionEvents } from "./reconnect.ts";
 import { type HubEndpoint, openTransport, type Transport } from "./transport.ts";
 
@@ -14,11 +18,8 @@ export interface MqttConnectionOptions extends HubEndpoint {
   /** The broker publishes this frame on `presence` when the connection ends. */
   will: Uint8Array;
   password: string | undefined;
-  /**
-   * The client sends a ping after this time without traffic. The connection counts as dead if no
-   * answer arrives within half of this time.
-   */
-  keepaliveSeconds: number;
+  transport: TransportName;
+  keepalive: Keepalive;
 }
 
 export interface MqttConnectionEvents extends ConnectionEvents {
@@ -27,7 +28,10 @@ export interface MqttConnectionEvents extends ConnectionEvents {
   onUntrusted(problem: string): void;
 }
 
-/** This timeout covers everything from opening the connection to the SUBACK. */
+/**
+ * This timeout runs from the open connection to the SUBACK. HTTPS requests get twice as long,
+ * because they need a second connection.
+ */
 const CONNECT_TIMEOUT_MS = 30_000;
 /**
  * RabbitMQ never acknowledges some messages that arrive while one of its nodes is failing. After
@@ -47,25 +51,33 @@ const CLONED = "the hub refuses this site for now, because two machines connect 
 
 /** One connection over MQTT 3.1.1. */
 export class MqttConnection implements Connection {
+  /** Says how far this attempt has come. */
+  progress: Progress = "nothing";
   private readonly options: MqttConnectionOptions;
   private readonly on: MqttConnectionEvents;
   private readonly where: string;
   private readonly opening = new AbortController();
   private readonly unacknowledged = new Set<(error: AppError) => void>();
-  private readonly stopConnectTimer: () => void;
+  private stopConnectTimer = (): void => {};
   private stopLeaveTimer = (): void => {};
   private transport: Transport | null = null;
   private client: MqttClient | null = null;
+  private pinger: Pinger | null = null;
   private endReason: string | null = null;
 
   constructor(options: MqttConnectionOptions, on: MqttConnectionEvents) {
     this.options = options;
     this.on = on;
     this.where = new URL(options.url).host;
-    this.stopConnectTimer = options.clock.after(CONNECT_TIMEOUT_MS, () =>
-      this.drop(`no answer from the broker within ${CONNECT_TIMEOUT_MS / 1000} s`),
-    );
-    openTransport(options, this.opening.signal).then(
+    const timeoutMs = options.transport === "https" ? 2 * CONNECT_TIMEOUT_MS : CONNECT_TIMEOUT_MS;
+    const onConnected = (): void => {
+      this.progress = "connected";
+      this.stopConnectTimer = options.clock.after(timeoutMs, () =>
+        this.drop(`no answer from the broker within ${timeoutMs / 1000} s`),
+      );
+    };
+    const onStatus = (status: number): void => void (this.progress = progressOf(status));
+    openTransport({ ...options, onConnected, onStatus }, this.opening.signal).then(
       (transport) => this.start(transport),
       (error: unknown) => {
         if (error instanceof AppError && error.code === "signature") on.onUntrusted(error.message);
@@ -81,6 +93,12 @@ export class MqttConnection implements Connection {
 
   get proxyIssuer(): string | undefined {
     return this.transport?.proxyIssuer;
+  }
+
+  get network(): SiteNetwork {
+    const { transport, keepalive } = this.options;
+    const proxy = this.transport?.proxy;
+    return { transport, ...(proxy !== undefined && { proxy }), keepalive: keepalive.describe() };
   }
 
   get offersFiles(): boolean {
@@ -115,16 +133,17 @@ export class MqttConnection implements Connection {
     this.transport?.stream.destroy();
   }
 
-  leave(): void {
+  leave(reason = "the agent closed the connection"): void {
     const { transport } = this;
-    if (transport === null) return this.drop("the agent closed the connection");
-    this.endReason ??= "the agent closed the connection";
+    if (transport === null || this.endReason !== null) return this.drop(reason);
+    this.endReason = reason;
     this.stopLeaveTimer = this.options.clock.after(LEAVE_TIMEOUT_MS, () => transport.stream.destroy());
     transport.stream.end(() => transport.stream.destroy());
   }
 
   private start(transport: Transport): void {
-    const { fleet, site, will, password, keepaliveSeconds } = this.options;
+    const { fleet, site, will, password, keepalive } = this.options;
+    const needsPings = this.options.transport !== "https";
     const { stream } = transport;
     this.transport = transport;
     const client = new MqttClient(() => stream, {
@@ -137,16 +156,20 @@ export class MqttConnection implements Connection {
       queueQoSZero: false,
       // The cache of mqtt-packet takes 26 MB of memory.
       writeCache: false,
-      keepalive: keepaliveSeconds,
-      connectTimeout: CONNECT_TIMEOUT_MS,
+      keepalive: needsPings ? keepalive.longestSeconds : KEEPALIVE_MAX_SECONDS,
+      // The timer of mqtt.js is turned off, because its interval is fixed.
+      ...(needsPings && { timerVariant: { set: () => 0, clear() {} } }),
+      connectTimeout: 2 * CONNECT_TIMEOUT_MS,
       will: { topic: topicOf(fleet, site, "presence"), payload: Buffer.from(will), qos: 1, retain: true },
     });
     this.client = client;
+    if (needsPings) this.pinger = pinger(keepalive, { ping: () => client.sendPing(), drop: (why) => this.drop(why) });
     // mqtt.js buffers a packet of any length until it is complete, so the size is limited here.
     const checkSize = packetSizeLimit();
     stream.on("data", (chunk: Buffer) => {
       if (this.endReason === null && checkSize(chunk, PACKET_MAX_BYTES) !== undefined) this.drop(TOO_LARGE);
     });
+    stream.on("error", (error) => this.drop(error.message));
     stream.on("close", () => this.end("the broker closed the connection"));
     client.on("error", (error) => {
       const code = "code" in error ? error.code : undefined;
@@ -164,7 +187,13 @@ export class MqttConnection implements Connection {
 
   private onPacket(packet: Packet): void {
     if ((packet.length ?? 0) > PACKET_MAX_BYTES) this.drop(TOO_LARGE);
-    if (packet.cmd !== "suback" || this.endReason !== null) return;
+    if (this.endReason !== null) return;
+    if (packet.cmd === "connack") this.progress = "broker";
+    if (packet.cmd === "suback") this.onSubscribed(packet);
+    this.pinger?.onPacket(packet.cmd);
+  }
+
+  private onSubscribed(packet: ISubackPacket): void {
     this.stopConnectTimer();
     if (packet.granted.some((granted) => granted === 128)) this.drop("the broker refused the subscription");
     else this.on.onUp();
@@ -173,6 +202,7 @@ export class MqttConnection implements Connection {
   private end(reason: string): void {
     this.stopConnectTimer();
     this.stopLeaveTimer();
+    this.pinger?.stop();
     this.endReason ??= reason;
     for (const reject of this.unacknowledged) reject(this.unreachable());
     this.unacknowledged.clear();

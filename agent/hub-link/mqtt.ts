@@ -1,13 +1,18 @@
 import { AppError } from "../../shared/errors.ts";
+import type { TransportName } from "../../shared/messages/site-network.ts";
+import { systemClock } from "../../shared/process/system-clock.ts";
+import { Keepalive, type KeepaliveOptions } from "./keepalive.ts";
 import type { Link, LinkEvents } from "./link.ts";
 import { MqttConnection } from "./mqtt-connection.ts";
-import { keepConnected, type ReconnectOptions } from "./reconnect.ts";
+import { afterFailure, afterSuccess, firstSearch } from "./next-route.ts";
+import { type ConnectionEvents, keepConnected, type ReconnectOptions } from "./reconnect.ts";
 import type { HubEndpoint } from "./transport.ts";
+import { WebSocketProbe } from "./web-socket-probe.ts";
 
-export interface MqttOptions extends ReconnectOptions, Omit<HubEndpoint, "url" | "onWebServer"> {
+export interface MqttOptions extends ReconnectOptions, KeepaliveOptions, Pick<HubEndpoint, "ca" | "way"> {
   /**
-   * The address is `mqtt://host:port` or `mqtts://host:port`. With `mqtts`, MQTT over WebSocket is
-   * tried too. Several addresses are tried one after the other.
+   * The address is `mqtt://host:port` or `mqtts://host:port`. With `mqtts`, a WebSocket and plain
+   * HTTPS requests are tried too. Several addresses are tried one after the other.
    */
   url: string | readonly string[];
   /** Returns the certificates to trust for this address. */
@@ -20,82 +25,79 @@ export interface MqttOptions extends ReconnectOptions, Omit<HubEndpoint, "url" |
   onUntrusted?(problem: string): void;
   /** The broker publishes this frame on `presence` when the connection ends. */
   will: Uint8Array;
-  /**
-   * The client sends a ping after this time without traffic. The connection counts as dead if no
-   * answer arrives within half of this time.
-   */
-  keepaliveSeconds: number;
 }
 
-/** Proxies cut connections that are idle for a minute. */
-const WEB_SOCKET_KEEPALIVE_SECONDS = 45;
 /**
  * After a refused password, the number jumps by this much, because an agent on trial may have used
  * higher numbers with the same boot nonce.
  */
 const RAISE = 1_000_000;
-/**
- * After a successful WebSocket connection, this many attempts at that hub use only the WebSocket. A
- * hub that is restarting would waste a TLS handshake on each other attempt, and then refuse it.
- */
-const WEB_SOCKET_ATTEMPTS = 8;
 
 /**
  * `close` sends no DISCONNECT, so that the broker publishes the will. Throws `config` for an
  * invalid URL.
  */
 export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
-  const urls = [options.url].flat().flatMap((hub) => addressesOf(hub).map((url) => ({ hub, url })));
-  let current = 0;
-  let lastUp = { url: "", attemptsSince: 0 };
+  const hubs = [options.url].flat().map(validAddress);
+  // NATs and brokers count real time, whatever clock the rest of the agent is given.
+  const keepalive = new Keepalive(options, systemClock);
+  const probe = new WebSocketProbe(options);
+  let search = firstSearch(hubs);
   let number = options.lastNumber ?? 0;
-  return keepConnected(
-    options,
-    (on) => {
-      let wasUp = false;
-      // The number is at least the current time. Agents of 0.2.0 take it from the clock, and a hub
-      // of 0.2.0 compares it across all starts of an agent.
-      number = Math.max(number + 1, options.clock.now());
-      const { hub = "", url = "" } = urls[current] ?? {};
-      const isKnownWebSocket = url === lastUp.url && url.startsWith("wss:");
-      if (isKnownWebSocket) lastUp.attemptsSince += 1;
-      let step = isKnownWebSocket && lastUp.attemptsSince < WEB_SOCKET_ATTEMPTS ? 2 : 1;
-      const password = options.password?.(number);
-      const keepaliveSeconds = url.startsWith("wss:")
-        ? Math.min(options.keepaliveSeconds, WEB_SOCKET_KEEPALIVE_SECONDS)
-        : options.keepaliveSeconds;
-      // If a web server answers, MQTT without a WebSocket is skipped. The server would log the
-      // attempt, and its error would hide the real error.
-      const onWebServer = () => void (step = 2);
-      const attempt = { ...options, ...options.beforeAttempt?.(hub), url, password, keepaliveSeconds, onWebServer };
-      return new MqttConnection(attempt, {
-        onUp: () => {
-          wasUp = true;
-          lastUp = { url, attemptsSince: 0 };
-          on.onUp();
-        },
-        onMessage: on.onMessage,
-        onEnd: (reason, mustWait = false) => {
-          if (!wasUp && !mustWait) current = (current + step) % urls.length;
-          on.onEnd(reason, mustWait);
-        },
-        onBadPassword: () => {
-          number += RAISE;
-        },
-        onUntrusted: (problem) => options.onUntrusted?.(problem),
-      });
-    },
-    events,
-  );
+
+  function open(on: ConnectionEvents): MqttConnection {
+    let wasUp = false;
+    // The number is at least the current time. Agents of 0.2.0 take it from the clock, and a hub
+    // of 0.2.0 compares it across all starts of an agent.
+    number = Math.max(number + 1, options.clock.now());
+    const { transport } = search.route;
+    const hub = hubs[search.route.hub] ?? "";
+    const password = options.password?.(number);
+    const url = urlOf(hub, transport);
+    const attempt = { ...options, ...options.beforeAttempt?.(hub), url, password, transport, keepalive };
+    const returnToWebSocket = (): void => {
+      search = { ...search, route: { ...search.route, transport: "websocket" } };
+      connection.leave("a WebSocket gets through again, so the agent returns to it");
+    };
+    keepalive.onAttempt(transport);
+    const connection: MqttConnection = new MqttConnection(attempt, {
+      onUp: () => {
+        wasUp = true;
+        search = afterSuccess(search);
+        keepalive.onUp();
+        if (transport === "https") probe.start({ ...attempt, url: urlOf(hub, "websocket") }, returnToWebSocket);
+        else probe.reset();
+        on.onUp();
+      },
+      onMessage: on.onMessage,
+      onEnd: (reason, mustWait = false) => {
+        probe.stop();
+        keepalive.onEnd();
+        if (!wasUp && !mustWait) search = afterFailure(search, connection.progress, hubs);
+        on.onEnd(reason, mustWait);
+      },
+      onBadPassword: () => {
+        number += RAISE;
+      },
+      onUntrusted: (problem) => options.onUntrusted?.(problem),
+    });
+    return connection;
+  }
+
+  return keepConnected(options, open, events);
 }
 
-/** Firewalls in shops usually let web traffic through, so the WebSocket is tried first. */
-function addressesOf(address: string): string[] {
+function urlOf(hub: string, transport: TransportName): string {
+  if (transport === "mqtt" || transport === "mqtts") return hub;
+  return `${transport === "https" ? "https" : "wss"}://${new URL(hub).host}/mqtt`;
+}
+
+function validAddress(address: string): string {
   const url = URL.parse(address);
   if (url === null || !/^mqtts?:$/.test(url.protocol) || url.hostname === "") {
     throw new AppError("config", `invalid address of the hub: ${address}`, {
       fix: "use mqtts://host:port or mqtt://host:port",
     });
   }
-  return url.protocol === "mqtt:" ? [address] : [`wss://${url.host}/mqtt`, address];
+  return address;
 }

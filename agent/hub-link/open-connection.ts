@@ -7,6 +7,7 @@ import type { AgentConfig } from "../config.ts";
 import type { Way } from "../network/way.ts";
 import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
 import type { HubSession } from "./hub-session.ts";
+import { readIdleLimit, saveIdleLimit } from "./idle-limit-file.ts";
 import type { Link } from "./link.ts";
 import { mqttLink } from "./mqtt.ts";
 
@@ -83,10 +84,11 @@ export function openHubConnection(
   counter: PasswordCounter,
   events: HubConnectionEvents,
 ): Link {
-  const { fleet, site } = config;
+  const { fleet, site, dataDir } = config;
+  const { keepalive } = way;
   let { url } = hubs[0];
   let lastProblem = "";
-  return mqttLink(
+  const link: Link = mqttLink(
     {
       url: hubs.map((hub) => hub.url),
       beforeAttempt: (next) => {
@@ -109,7 +111,13 @@ export function openHubConnection(
       clock,
       random,
       will: session.presenceFrame(false),
-      keepaliveSeconds: Math.max(1, Math.round(durationMs(way.keepalive ?? "60s") / 1000)),
+      keepaliveSeconds: keepalive === undefined ? undefined : Math.max(1, Math.round(durationMs(keepalive) / 1000)),
+      idleLimit: readIdleLimit(dataDir),
+      onIdleLimit: (limit) => {
+        log.info({ seconds: limit.seconds }, "adjusted the keep-alive to how long this network keeps idle connections");
+        saveIdleLimit(dataDir, limit, log);
+        session.onNetworkChange();
+      },
       backoff: {
         firstSpreadMs: durationMs(config.reconnect.within),
         baseMs: 1_000,
@@ -118,7 +126,7 @@ export function openHubConnection(
     },
     {
       onConnect: () => {
-        log.info({ url }, "connected to the hub");
+        log.info({ url, transport: link.network?.transport }, "connected to the hub");
         void session.onConnect();
         events.onUp(url);
       },
@@ -129,4 +137,5 @@ export function openHubConnection(
       onMessage: (kind, frame) => session.onMessage(kind, frame),
     },
   );
+  return link;
 }

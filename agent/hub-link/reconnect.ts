@@ -1,6 +1,7 @@
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { USE_HTTPS } from "../../shared/messages/mirror-file.ts";
 import { PACKET_MAX_BYTES, parseTopic, type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
+import type { SiteNetwork } from "../../shared/messages/site-network.ts";
 import type { Clock, Random } from "../../shared/ports.ts";
 import { nextDelay, type ReconnectDelays } from "./backoff.ts";
 import { FileRequests } from "./file-requests.ts";
@@ -12,6 +13,7 @@ export interface Connection {
   publish(topic: string, frame: Uint8Array, retain: boolean): Promise<void>;
   readonly bytes: { up: number; down: number };
   readonly proxyIssuer?: string | undefined;
+  readonly network?: SiteNetwork;
   /** This is true if the hub has announced that it accepts `up/file` on this connection. */
   readonly offersFiles?: boolean;
   /** Closes the connection at once. `onEnd` is then called with this reason. */
@@ -150,6 +152,9 @@ export function keepConnected(
     },
     get proxyIssuer() {
       return current?.proxyIssuer;
+    },
+    get network() {
+      return current?.network;
     },
     close() {
       if (closing === undefined) {

@@ -7,6 +7,7 @@ import { type Connector, connectorOf } from "../../shared/http/connect.ts";
 import { USER_AGENT } from "../../shared/http/user-agent.ts";
 import { FILES_HEADER } from "../../shared/messages/mirror-file.ts";
 import { ISSUER_MAX_LENGTH, PACKET_MAX_BYTES, WEB_SOCKET_ALPN } from "../../shared/messages/protocol.ts";
+import type { Keepalive } from "./keepalive.ts";
 
 /** The byte stream to the hub. */
 export interface Transport {
@@ -19,20 +20,23 @@ export interface Transport {
   proxyIssuer?: string | undefined;
   /** This is true if the hub accepts `up/file` on this connection. */
   offersFiles?: boolean;
+  /** Resolves when the other end of a WebSocket has answered a ping frame. */
+  ping?: () => Promise<void>;
 }
 
 export interface HubEndpoint {
-  /** The URL is `mqtt://host:port`, `mqtts://host:port` or `wss://host:port/mqtt`. */
+  /** The URL is `mqtt://host:port`, `mqtts://host:port`, or `/mqtt` at `wss:` or `https:`. */
   url: string;
   /** If these PEM certificates are given, only their keys are trusted. */
   ca?: string;
   /** By default, the connection is direct. */
   way?: Connector;
-  /**
-   * This is called if the trusted server at a `wss:` address has answered in HTTP, and knows the
-   * hub's path.
-   */
-  onWebServer?(): void;
+  /** Says how long the hub may hold an HTTPS request. */
+  keepalive?: Keepalive;
+  /** This is called when the server is connected and trusted. */
+  onConnected?(): void;
+  /** This is called with the status of the answer to the request for a WebSocket. */
+  onStatus?(status: number): void;
 }
 
 const SILENCE_MS = 30_000;
@@ -43,20 +47,27 @@ const SILENCE_MS = 30_000;
  */
 export async function openTransport(endpoint: HubEndpoint, signal: AbortSignal): Promise<Transport> {
   const { url, ca: pins = "", way = connectorOf({}) } = endpoint;
-  // The module is loaded only when it is needed, to save memory on small machines.
+  // These modules are loaded only when they are needed, to save memory on small machines.
   const ws = url.startsWith("wss:") ? await import("ws") : null;
-  const options = { pins, signal, silenceMs: SILENCE_MS, ...(ws !== null && { alpn: WEB_SOCKET_ALPN }) };
-  const { socket, proxy, inspectedBy } = await way.connect(new URL(url.replace(/^wss:/, "https:")), options);
+  const polled = url.startsWith("https:") ? await import("./polled-transport.ts") : null;
+  const server = new URL(url.replace(/^wss:/, "https:"));
+  const options = { pins, silenceMs: SILENCE_MS, ...(server.protocol === "https:" && { alpn: WEB_SOCKET_ALPN }) };
+  const { socket, proxy, inspectedBy } = await way.connect(server, { ...options, signal });
+  endpoint.onConnected?.();
   const transport = { stream: socket, socket, proxy, proxyIssuer: inspectedBy?.slice(0, ISSUER_MAX_LENGTH) };
-  return ws === null ? transport : { ...transport, ...(await openWebSocket(ws, socket, endpoint, signal)) };
+  if (ws !== null) return { ...transport, ...(await openWebSocket(ws, socket, endpoint, signal)) };
+  if (polled === null) return transport;
+  const connect = async (closing: AbortSignal) => (await way.connect(server, { ...options, signal: closing })).socket;
+  const carried = await polled.openPolledStream({ ...endpoint, socket, connect }, signal);
+  return { ...transport, ...carried, offersFiles: true };
 }
 
 async function openWebSocket(
   { createWebSocketStream, WebSocket }: Pick<typeof import("ws"), "createWebSocketStream" | "WebSocket">,
   socket: Socket,
-  { url, onWebServer }: HubEndpoint,
+  { url, onStatus }: HubEndpoint,
   signal: AbortSignal,
-): Promise<Pick<Transport, "stream" | "offersFiles">> {
+): Promise<Pick<Transport, "stream" | "offersFiles" | "ping">> {
   const webSocket = new WebSocket(url, "mqtt", {
     createConnection: () => socket,
     headers: USER_AGENT,
@@ -69,17 +80,21 @@ async function openWebSocket(
   });
   // By itself, the stream would end only its readable side.
   webSocket.once("close", () => stream.destroy());
-  webSocket.once("unexpected-response", (_request, { statusCode }) => {
-    if (statusCode !== 404) onWebServer?.();
-    const message = `something other than a hub answers, with status ${statusCode}`;
+  webSocket.once("unexpected-response", (_request, { statusCode = 0 }) => {
+    onStatus?.(statusCode);
+    const message = `the request for a WebSocket is answered with status ${statusCode}`;
     // The error is emitted directly, because `destroy` would replace it with an error of its own.
     stream.emit("error", new AppError("unreachable", message));
     stream.destroy();
   });
-  await opened(stream, webSocket, signal);
+  await nextEvent("open", stream, webSocket, signal);
   const { headers } = await upgraded;
-  onWebServer?.();
-  return { stream, offersFiles: headers[FILES_HEADER] === "1" };
+  onStatus?.(101);
+  const ping = (): Promise<void> => {
+    webSocket.ping();
+    return nextEvent("pong", stream, webSocket, signal);
+  };
+  return { stream, ping, offersFiles: headers[FILES_HEADER] === "1" };
 }
 
 /**
@@ -93,11 +108,16 @@ function sendJoined(webSocket: WebSocketType, bytes: Buffer, done: (error?: Erro
 }
 
 /** Rejects after an error, when the stream closes, or when the signal aborts. */
-function opened(stream: Duplex, webSocket: WebSocketType, signal: AbortSignal): Promise<void> {
+function nextEvent(
+  event: "open" | "pong",
+  stream: Duplex,
+  webSocket: WebSocketType,
+  signal: AbortSignal,
+): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const abort = () => stream.destroy(new AppError("unreachable", "given up"));
   signal.addEventListener("abort", abort, { once: true });
-  webSocket.once("open", resolve);
+  webSocket.once(event, () => resolve());
   // This listener is never removed, because an error without a listener would end the process.
   stream.on("error", reject);
   stream.once("close", () => reject(new AppError("unreachable", "the other side closed the connection")));

@@ -14,6 +14,7 @@ import {
 import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
 import type { Log } from "../../shared/ports.ts";
 import { listen } from "../tls/listen.ts";
+import { remoteAddressOf } from "../tls/remote-address.ts";
 import { Admission } from "./admission.ts";
 import type { Bus, BusEvents, ConnectionProofs, SiteConnection } from "./bus.ts";
 import { Deliveries } from "./deliveries.ts";
@@ -45,7 +46,7 @@ export interface BrokerOptions {
    */
   isLeading?(): boolean;
   log: Log;
-  /** The time limit from the TCP connection to the end of CONNECT. The default is 10 s. */
+  /** The time limit from the TCP connection to the end of CONNECT. The default is 30 s. */
   connectTimeoutMs?: number;
 }
 
@@ -190,7 +191,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
 
   const broker = new UnroutedAedes({
     heartbeatInterval: HEARTBEAT_MS,
-    connectTimeout: options.connectTimeoutMs ?? 10_000,
+    connectTimeout: options.connectTimeoutMs ?? 30_000,
     preConnect(client, packet, done) {
       const session = sessionOf(client);
       session.client = packet.clientId;
@@ -316,7 +317,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     });
     broker.handle(socket);
   }
-  const server = createServer({ noDelay: true }, (tcp) => accept(tcp, `${tcp.remoteAddress}:${tcp.remotePort}`, false));
+  const server = createServer({ noDelay: true }, (tcp) => accept(tcp, remoteAddressOf(tcp), false));
   const port = options.port === null ? null : await listen(server, { host, port: options.port, key: "mqtt" }, log);
 
   return {

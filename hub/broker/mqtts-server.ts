@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { createServer } from "node:tls";
 import type { Log } from "../../shared/ports.ts";
 import { listen } from "../tls/listen.ts";
+import { remoteAddressOf } from "../tls/remote-address.ts";
 import type { ServerCertificate } from "../tls/server-certificate.ts";
 
 /** Serves MQTT over TLS on a separate port. Throws `config` if it cannot listen. */
@@ -14,7 +15,7 @@ export async function mqttsServer(
 ): Promise<Server> {
   const server = createServer(certificate.current, (socket) => {
     socket.setNoDelay(true);
-    onSite(socket, `${socket.remoteAddress}:${socket.remotePort}`);
+    onSite(socket, remoteAddressOf(socket));
   });
   certificate.keepCurrent(server);
   await listen(server, { ...address, key: "tls.mqtts" }, log);

@@ -29,6 +29,7 @@ import { secretSet } from "./secret-set.ts";
 import { startup } from "./startup.ts";
 import { storeBench } from "./store.ts";
 import { testSuite } from "./test-suite.ts";
+import { TRANSPORTS_HELP, transports } from "./transports.ts";
 import { verify } from "./verify.ts";
 import { wireUpdate } from "./wire-update.ts";
 
@@ -60,8 +61,9 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   history,
   "image-update": imageUpdate,
   idle,
+  transports,
 };
-const HELP: Readonly<Record<string, string>> = { fleet: FLEET_HELP, idle: IDLE_HELP };
+const HELP: Readonly<Record<string, string>> = { fleet: FLEET_HELP, idle: IDLE_HELP, transports: TRANSPORTS_HELP };
 
 const [name = "", ...rest] = process.argv.slice(2);
 const bench = BENCHES[name];

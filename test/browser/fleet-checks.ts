@@ -1,6 +1,7 @@
 import { strict as assert } from "node:assert";
 import { type Check, counts } from "./check.ts";
 import { MACHINES_CHECK } from "./machines-check.ts";
+import { NETWORK_CHECK } from "./network-check.ts";
 import { calm, crowd, paused, rolling, SHOPS } from "./scenes.ts";
 import { letMachinesAsk } from "./waiting-scene.ts";
 import { ATTENTION_TEXTS, SITE_TEXTS, warnings } from "./warnings-scene.ts";
@@ -10,6 +11,7 @@ const AWAY =
 
 export const FLEET_CHECKS: readonly Check[] = [
   MACHINES_CHECK,
+  NETWORK_CHECK,
   {
     what: "the fleet shows what needs attention, the runs, a cell for each site, and why it waits",
     run: async (stage) => {

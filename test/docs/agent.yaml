@@ -22,7 +22,7 @@ examples:
       hold: { file: /run/till/open }
       page: { listen: "127.0.0.1:9464" }
       reconnect: { within: 10s, atMost: 1m }
-      keepalive: 60s
+      keepalive: 45s
       clock: { syncedFile: /run/systemd/timesync/synchronized }
       wire: deflate
       log: info
@@ -62,7 +62,10 @@ keys:
   page.listen: The address and port of the site page and of `/metrics`.
   reconnect.within: After a lost connection, the agent waits a random time up to this long before it tries again.
   reconnect.atMost: The longest wait between two further attempts.
-  keepalive: The keepalive interval of the MQTT connection.
+  keepalive: >-
+    The time between pings on an idle connection to the hub, up to 18 hours. The default is `45s`,
+    or `60s` for MQTT at a port of its own. The site uses a
+    [shorter time](../sites/network.md#keep-alive) only if its network cuts idle connections.
   clock.syncedFile: A file that exists while the clock of the host is synchronised. The agent also asks the kernel.
   wire: "`plain` sends messages uncompressed, so that `mosquitto_sub` shows them. Both forms are signed."
   log: The lowest level of messages in the log.

@@ -1,4 +1,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { Server as HttpsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,6 +10,7 @@ import { secureServer } from "../../../hub/http/secure-server.ts";
 import { ServerCertificate } from "../../../hub/tls/server-certificate.ts";
 import { inMemoryNetwork } from "../../support/bus.ts";
 import { quiet } from "../../support/quiet-log.ts";
+import { waitUntil } from "../../support/wait.ts";
 import { accessContract } from "./access-suite.ts";
 import { cablesTo } from "./cables.ts";
 import { embeddedContract } from "./embedded-suite.ts";
@@ -47,11 +50,12 @@ contracts("TCP: MQTT client and embedded broker", async (): Promise<BusLab> => {
   };
 });
 
-for (const kind of ["MQTT over WebSocket", "MQTT with TLS"] as const) {
+for (const kind of ["MQTT over WebSocket", "MQTT with TLS", "HTTPS requests"] as const) {
   contracts(kind, async (): Promise<BusLab> => {
     const dataDir = mkdtempSync(join(tmpdir(), "skerry-bus-"));
     const certificate = new ServerCertificate({ dataDir, hosts: ["localhost"], clock: clock(), log: quiet });
     const { connect, cut, end } = await cablesTo(() => port);
+    let lastReceive: ServerResponse | undefined;
     let port = 0;
     return {
       async bus(events) {
@@ -65,19 +69,33 @@ for (const kind of ["MQTT over WebSocket", "MQTT with TLS"] as const) {
         const server =
           kind === "MQTT with TLS"
             ? await mqttsServer(address, certificate, onSite, quiet)
-            : secureServer({ certificate, onSite, admitHandshake: broker.admitHandshake }, () => {});
+            : secureServer({ certificate, onSite, admitHandshake: broker.admitHandshake }, (_, response) =>
+                response.writeHead(401).end(),
+              );
+        if (kind === "HTTPS requests") {
+          server.removeAllListeners("upgrade").on("request", ({ url }: IncomingMessage, response: ServerResponse) => {
+            if (url === "/mqtt/receive") lastReceive = response;
+          });
+        }
         if (!server.listening) await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
         port = (server.address() as AddressInfo).port;
         return {
           ...broker,
           close: async () => {
             server.close();
+            if (server instanceof HttpsServer) server.closeAllConnections();
             await broker.close();
           },
         };
       },
       connect: (site, events) => connect("mqtts", site, events, { ca: certificate.current.cert }),
-      cut,
+      cut(site) {
+        if (kind !== "HTTPS requests") return cut(site);
+        // Between two requests there is nothing to cut, and the stream would go on.
+        void waitUntil(() => lastReceive?.req.readableEnded === true && !lastReceive.writableEnded).then(() =>
+          cut(site),
+        );
+      },
       async end() {
         certificate.close();
         rmSync(dataDir, { recursive: true });

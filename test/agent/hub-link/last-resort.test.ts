@@ -1,0 +1,158 @@
+import { once } from "node:events";
+import { createServer as createPlainServer, type Server } from "node:http";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { createWebSocketStream, WebSocketServer } from "ws";
+import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
+import { type BrokerOptions, embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
+import { selfSigned } from "../../../hub/common/tls/certificate.ts";
+import { PollingSites } from "../../../hub/http/polling-sites.ts";
+import { systemClock } from "../../../shared/process/system-clock.ts";
+import { FAST, recordLinkEvents, text } from "../../contract/bus/link-events.ts";
+import { JumpingClock } from "../../support/clock.ts";
+import { quiet } from "../../support/quiet-log.ts";
+import { waitFor, waitUntil } from "../../support/wait.ts";
+
+const HOUR_MS = 3_600_000;
+const own = selfSigned(["127.0.0.1"], Date.now());
+
+type Answer = { status: number; body: Buffer };
+/** Decides what a proxy does with a request. If it throws, the proxy closes the connection. */
+type ProxyRule = (path: string, forward: () => Promise<Answer>) => Promise<Answer>;
+
+async function listening(server: Server): Promise<string> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** The proxy buffers each request and answer, and passes on no header. */
+async function siteBehind(rule: ProxyRule, options: Partial<BrokerOptions> = {}) {
+  const [stored, violations, paths]: [string[], string[], string[]] = [[], [], []];
+  const broker = await embeddedBroker(
+    { host: "", port: null, fleet: "harbour", isKnownSite: () => true, log: quiet, ...options },
+    {
+      onMessage: async ({ frame }) => void stored.push(Buffer.from(frame).toString()),
+      onViolation: ({ message }) => void violations.push(message),
+    },
+  );
+  const sites = new PollingSites(systemClock, (stream) => broker.accept(stream, "", false));
+  const hub = await listening(
+    createPlainServer((request, response) => sites.handle(request, response) || response.writeHead(401).end()),
+  );
+  const forward = async (path: string, body: Buffer): Promise<Answer> => {
+    const answer = await fetch(`http://${hub}${path}`, { method: "POST", body: Uint8Array.from(body) });
+    return { status: answer.status, body: Buffer.from(await answer.arrayBuffer()) };
+  };
+  const proxy = createServer(own, (request, response) => {
+    const { url: path = "" } = request;
+    paths.push(path);
+    buffer(request)
+      .then((body) => rule(path, () => forward(path, body)))
+      .then(({ status, body }) => response.writeHead(status).end(body))
+      .catch(() => response.destroy());
+  });
+  const [clock, events] = [new JumpingClock(), recordLinkEvents()];
+  const site = { fleet: "harbour", site: "pos-1", will: text("offline"), ca: own.cert, keepaliveSeconds: 600 };
+  const url = `mqtts://${await listening(proxy)}`;
+  const link = mqttLink({ ...site, url, clock, random: () => 0.5, backoff: FAST }, events);
+  onTestFinished(async () => {
+    await link.close();
+    await broker.close();
+    sites.close();
+  });
+  const count = (path: string): number => paths.filter((each) => each === path).length;
+  return { link, events, broker, proxy, clock, stored, violations, count };
+}
+
+const passOn: ProxyRule = (_, forward) => forward();
+
+test("each message arrives once, although a proxy sends every request twice", async () => {
+  const { link, events, broker, stored } = await siteBehind((_, forward) => forward().then(forward));
+  await waitUntil(() => link.connected);
+  for (const each of ["a", "b"]) {
+    await broker.publish("skerry/1/harbour/pos-1/down/ask", text(each), { retain: false });
+    await link.publish("up/event", text(each));
+  }
+  expect(stored).toEqual(["a", "b"]);
+  await waitFor(() => expect(events.messages()).toEqual(["down/ask a", "down/ask b"]));
+  expect(events.connects()).toBe(1);
+});
+
+test.each(["/mqtt/send", "/mqtt/receive"])(
+  "after a proxy has lost the answer to %s, the site reconnects",
+  async (lost) => {
+    let losses = 0;
+    const { link, events, stored } = await siteBehind(async (path, forward) => {
+      const answer = await forward();
+      if (path !== lost || losses === 0) return answer;
+      losses -= 1;
+      return { status: 504, body: Buffer.alloc(0) };
+    });
+    await waitUntil(() => link.connected);
+    losses = 1;
+    await link.publish("up/event", text("a")).catch(() => {});
+    await waitUntil(() => events.connects() === 2);
+    expect(events.ends().at(-1)).toContain("status 504");
+    await link.publish("up/event", text("b"));
+    expect(stored).toContain("b");
+  },
+);
+
+test("an answer from a cache is refused", async () => {
+  const cache = new Map<string, Answer>();
+  const { events } = await siteBehind(async (path, forward) => {
+    const answer = cache.get(path) ?? (await forward());
+    cache.set(path, answer);
+    return answer;
+  });
+  await waitFor(() => expect(events.ends().join()).toContain("perhaps a cache"));
+  expect(events.connects()).toBe(0);
+});
+
+test("a site says that a released hub needs a WebSocket", async () => {
+  const { events } = await siteBehind(async () => ({ status: 401, body: Buffer.alloc(0) }));
+  await waitFor(() => expect(events.ends()[1]).toContain("hubs before 0.6.0 need a WebSocket"));
+});
+
+test("a site learns why the hub refuses it", async () => {
+  const { events } = await siteBehind(passOn, { mustWait: () => true });
+  await waitFor(() => expect(events.ends()[1]).toContain("two machines connect with its keys"));
+});
+
+test("the hub learns at once that a site has left, although the proxy keeps its request open", async () => {
+  const { link, stored, count } = await siteBehind(passOn);
+  await waitUntil(() => link.connected);
+  await link.close();
+  await waitFor(() => expect(stored).toEqual(["offline"]));
+  expect(count("/mqtt/close")).toBe(1);
+});
+
+test("a site stays connected while it probes, and returns to a WebSocket when one gets through", async () => {
+  const { link, events, broker, proxy, clock, violations, count } = await siteBehind(passOn);
+  const passHoursUntil = (condition: () => boolean) =>
+    waitUntil(() => {
+      if (link.connected) clock.jump(HOUR_MS);
+      return condition();
+    });
+  await passHoursUntil(() => count("/mqtt") > 3);
+  expect(link.network).toEqual({ transport: "https", keepalive: { seconds: 600, reason: "configured" } });
+
+  // At first the proxy passes only the handshake.
+  let handshakes = 0;
+  const webSockets = new WebSocketServer({ server: proxy }).on("connection", (each) => {
+    handshakes += 1;
+    each.terminate();
+  });
+  await passHoursUntil(() => handshakes > 1);
+  expect(events.connects()).toBe(1);
+
+  webSockets
+    .removeAllListeners("connection")
+    .on("connection", (each) => broker.accept(createWebSocketStream(each), "", false));
+  await passHoursUntil(() => events.connects() === 2);
+  expect(link.network).toEqual({ transport: "websocket", keepalive: { seconds: 600, reason: "configured" } });
+  expect(violations).toEqual([]);
+});

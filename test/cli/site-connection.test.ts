@@ -1,0 +1,72 @@
+import { expect, onTestFinished, test } from "vitest";
+import { fleetMetrics } from "../../hub/metrics/fleet-metrics.ts";
+import { dailyFleet } from "./daily-fleet.ts";
+
+async function openFleet() {
+  const fleet = await dailyFleet();
+  onTestFinished(() => fleet.end());
+  const { lab } = fleet;
+  return {
+    lab,
+    answer: async (command: string) => (await fleet.skerry(...command.split(" "))).out.join("\n"),
+    metrics: () => fleetMetrics(lab.hub.read()),
+    /** The site runs a released agent. */
+    async reconnect(times: number, everySeconds: number): Promise<void> {
+      for (let count = 0; count < times; count += 1) {
+        lab.clock.advance(everySeconds * 1000);
+        await lab.site("s-1").hello({ agent: "0.2.0" });
+        await lab.settle();
+      }
+    },
+  };
+}
+
+test("the hub shows how a site is connected, until another agent reports without saying so", async () => {
+  const { lab, answer, metrics } = await openFleet();
+  const site = lab.site("s-1");
+  const last = lab.hub.read().members.find(({ id }) => id === "s-1")?.site.report?.body;
+  const report = async (fields: object): Promise<void> => {
+    site.number += 1;
+    await site.say("up/report", { ...last, number: site.number, ...fields });
+    await lab.settle();
+  };
+  const keepalive = { seconds: 280, reason: "learned", wantedSeconds: 600 };
+  const network = { transport: "https", proxy: "proxy.shop:3128", keepalive };
+  await report({ network });
+  await report({});
+  expect((await answer("site show s-1")).replaceAll(/ +/g, " ")).toContain(
+    [
+      "transport HTTPS requests, because no WebSocket gets through",
+      "proxy proxy.shop:3128",
+      "keep-alive every 280 s instead of 10 min, because the network cuts idle connections",
+    ].join("\n"),
+  );
+  expect(JSON.parse(await answer("site ls -o json"))[0].network).toEqual(network);
+  expect(metrics()).toContain('skerry_hub_sites_by_transport{transport="https"} 1');
+  await report({ boot: "f".repeat(16) });
+  expect(await answer("site show s-1")).not.toContain("transport");
+});
+
+test("a site that reconnects all the time is named, until it has been calm for 15 minutes", async () => {
+  const { lab, answer, metrics, reconnect } = await openFleet();
+  await reconnect(9, 75);
+  expect(await answer("fleet status")).not.toContain("reconnect");
+  await reconnect(1, 75);
+  expect(await answer("fleet status")).toMatch(/1 site reconnecting all the time\n +s-1: reconnects about every 75 s/);
+  for (const command of ["site ls", "site show s-1"])
+    expect(await answer(command)).toContain("reconnects about every 75 s");
+  expect(metrics()).toContain("skerry_hub_sites_reconnecting 1");
+  lab.clock.advance(900_000);
+  expect(metrics()).toContain("skerry_hub_sites_reconnecting 0");
+});
+
+test("neither rare reconnects nor restarts of the hub name a site", async () => {
+  const { lab, metrics, reconnect } = await openFleet();
+  await reconnect(12, 600);
+  for (let restart = 0; restart < 10; restart += 1) {
+    await lab.kill();
+    await lab.start();
+    await reconnect(2, 30);
+  }
+  expect(metrics()).toContain("skerry_hub_sites_reconnecting 0");
+});
