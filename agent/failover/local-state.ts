@@ -6,7 +6,7 @@ import { hexOf } from "../../shared/images/image-layout.ts";
 import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
 import { holdFiles, movedHoldRequest } from "../hold/hold-files.ts";
 import { blobsOf, type ImageStore, imageStoreIn, nameOf } from "../images/image-store.ts";
-import { HISTORY_FILE } from "../network/open-way.ts";
+import { HISTORY_FILE } from "../network/history-file.ts";
 import type { Snapshots } from "../store/store.ts";
 import type { SiteState } from "./state-secret.ts";
 

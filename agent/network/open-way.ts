@@ -1,17 +1,15 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type NetworkSettings, NONE } from "../../shared/documents/network-settings.ts";
 import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import type { AgentConfig } from "../config.ts";
+import { HISTORY_FILE } from "./history-file.ts";
 import { Way, type WaySettings } from "./way.ts";
 
 /** The installer uses variables, because older agents refuse new keys in their configuration. */
 export const CA_VARIABLE = "SKERRY_PROXY_CA";
 export const KEEPALIVE_VARIABLE = "SKERRY_KEEPALIVE";
 export const PROXY_VARIABLES: readonly string[] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY"];
-
-/** This file in the data folder has the signed settings that the site has used and should use. */
-export const HISTORY_FILE = "network.json";
 
 type WayConfig = Pick<AgentConfig, "dataDir" | "hub" | "keepalive" | "network"> & { site?: string };
 
@@ -43,13 +41,4 @@ export function waySettings({ proxy, noProxy, ca, keepalive }: NetworkSettings):
     ...(ca && ca !== NONE && { ca }),
     ...(keepalive && keepalive !== NONE && { keepalive }),
   };
-}
-
-/** Returns undefined if the file is missing or damaged, so that its backup takes its place. */
-export function readHistoryText(dataDir: string): string | undefined {
-  try {
-    return JSON.stringify(JSON.parse(readFileSync(join(dataDir, HISTORY_FILE), "utf8")));
-  } catch {
-    return undefined;
-  }
 }

@@ -16,7 +16,7 @@ import {
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { sealedValue, sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
-import { readHistoryText } from "./open-way.ts";
+import { readHistoryText } from "./history-file.ts";
 
 /** Without any values, these are the settings of the installation. */
 const sealedSettings = z.record(z.string(), sealedValue);

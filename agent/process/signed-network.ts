@@ -7,7 +7,7 @@ import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import { messageOf } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { SettingsReport } from "../../shared/messages/site-network.ts";
-import { HISTORY_FILE, readHistoryText } from "../network/open-way.ts";
+import { HISTORY_FILE, readHistoryText } from "../network/history-file.ts";
 import type { SettingsTrial } from "../network/settings-trial.ts";
 import type { TrialParts } from "./start-settings-trial.ts";
 

@@ -7,7 +7,7 @@ import { VERSION } from "../../shared/version.ts";
 import type { AgentConfig } from "../config.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
 import { type HubAddress, hubAddress, openHubConnection, type PasswordCounter } from "../hub-link/open-connection.ts";
-import { HISTORY_FILE } from "../network/open-way.ts";
+import { HISTORY_FILE } from "../network/history-file.ts";
 import type { Site } from "../process/site.ts";
 import type { TrialAnswer, TrialRequest } from "../process/trial-host.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";

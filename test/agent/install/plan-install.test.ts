@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { AgentFiles } from "../../../agent/install/agent-objects.ts";
+import { givenVariables, networkIn } from "../../../agent/install/network-objects.ts";
 import {
   EMPTY_CLUSTER as EMPTY,
   type InstallPlan,
@@ -123,4 +124,29 @@ test("the data of 0.1.0 stays in its folder on the node, behind the new claim", 
   expect(JSON.stringify(volume)).toContain('"values":["till-box"]');
   const bound = plan.apply.find(({ kind }) => kind === "PersistentVolumeClaim");
   expect(bound?.["spec"]).toMatchObject({ volumeName: "skerry-agent", storageClassName: "" });
+});
+
+const LOGIN = "http://till:sesame@new:3128";
+
+test.each([deployment, next])("a new proxy restarts $metadata.name once, and its password is in a Secret", (acting) => {
+  const network = { variables: { https_proxy: "http://till:expired@old:3128", NO_PROXY: "git" }, revision: 0 };
+  const site: Present = { ...SITE, deployments: [up(acting)], acting: acting.metadata.name, network };
+  const wanted = { ...WANTED, variables: givenVariables({}, { HTTPS_PROXY: LOGIN }) };
+  const plan = planInstall(site, wanted);
+  expect(JSON.stringify(plan)).not.toMatch(/sesame|expired/);
+  expect(last(plan)).toMatchObject({
+    metadata: { name: acting.metadata.name },
+    spec: { template: { metadata: { annotations: { "skerry.dev/network": "1" } } } },
+  });
+  const stored = networkIn(plan.apply.toReversed());
+  expect(stored.variables).toEqual({ https_proxy: "", HTTPS_PROXY: LOGIN, NO_PROXY: "git" });
+  expect(planInstall({ ...site, network: stored }, wanted)).toEqual(plan);
+  expect(kinds(planInstall({ ...site, network: stored }, WANTED)).join()).not.toMatch(/Secret|ConfigMap/);
+});
+
+test("options override the environment, which overrides the join file", () => {
+  const ofJoinFile = { proxy: "http://file:3128", keepalive: "20s" };
+  const env = { https_proxy: LOGIN };
+  expect(givenVariables({}, env, ofJoinFile)).toEqual({ HTTPS_PROXY: LOGIN, HTTP_PROXY: "", SKERRY_KEEPALIVE: "20s" });
+  expect(givenVariables({ proxy: "none" }, env, ofJoinFile)).toMatchObject({ HTTPS_PROXY: "", HTTP_PROXY: "" });
 });

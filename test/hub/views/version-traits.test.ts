@@ -70,4 +70,9 @@ test("a relabelled site is marked until it is redeployed, if its version reads l
   await lab.hub.actOnSite({ site: "s-1", verb: "redeploy", who: "ada", reason: "relabelled" });
   await lab.pass(10);
   expect(why()).toEqual([]);
+  // New network settings also make records that have the same labels.
+  for (const number of [4, 5]) await relabel("east", number);
+  expect(why()).toEqual([]);
+  for (const number of [6, 7]) await relabel("west", number);
+  expect(why()).toEqual([expect.stringContaining("rendered with site record 3, not 7")]);
 });
