@@ -9,7 +9,7 @@ import {
 import type { Journal } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
-import type { Kube } from "../kube/kube.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
 import type { ApplyPlan, Step } from "../plan/apply-plan.ts";
 import type { AgentStore, InventoryRow, JobUpdate } from "../store/store.ts";
 import { type ApplyResult, applyObject, isHealing } from "./apply-object.ts";
@@ -145,8 +145,12 @@ async function executeStep(
 ): Promise<void> {
   const { kube, live, journal } = deps;
   switch (step.do) {
-    case "apply":
-      return recordApply(step, await applyObject(step, { ...deps, allow }), deps, results, previous);
+    case "apply": {
+      const result = await applyObject(step, { ...deps, allow }).catch((error: unknown) =>
+        keepIfUnchanged(error, step, previous.get(formatRef(step.ref)), deps),
+      );
+      return recordApply(step, result, deps, results, previous);
+    }
     case "look": {
       const object = await kube.get(step.ref);
       const desired = step.opened?.reveal() ?? step.object;
@@ -191,6 +195,24 @@ async function executeStep(
       break;
   }
   results.completed.push({ step });
+}
+
+/**
+ * A rollback applies every object that the failed version has tried to change. If a webhook refused
+ * that change, it refuses the rollback too, although there is nothing to undo. Throws `error` unless
+ * the object is still as its last successful apply left it.
+ */
+async function keepIfUnchanged(
+  error: unknown,
+  step: Extract<Step, { do: "apply" }>,
+  row: InventoryRow | undefined,
+  deps: ExecutorDeps,
+): Promise<ApplyResult> {
+  if (step.because !== "unsettled" || !(error instanceof KubeError) || error.refusal === undefined) throw error;
+  const object = await deps.kube.get(step.ref);
+  const { fields, live } = fingerprintOf(step, object, deps);
+  if (object === null || fields !== row?.fields || live !== row.live) throw error;
+  return { outcome: "kept", object, differences: [], takenOver: [] };
 }
 
 async function releaseReplicas(ref: ObjectRef, { kube, live, journal }: ExecutorDeps): Promise<void> {

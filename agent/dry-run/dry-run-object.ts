@@ -24,16 +24,19 @@ import { storedVersions } from "../apply/stored-versions.ts";
 import { takeOwnership } from "../apply/take-ownership.ts";
 import { type Applied, type Kube, KubeError } from "../kube/kube.ts";
 import { isOwnedBy, type OwnershipByBundle } from "../plan/ownership.ts";
+import type { InventoryRow } from "../store/store.ts";
 import { type BundleProvides, isCheckedBy } from "./bundle-provides.ts";
 import { changedFields, type DisplayedObject, declaredFields } from "./changed-fields.ts";
 import { schemaProblem } from "./crd-schemas.ts";
 import type { ObjectChange } from "./diff.ts";
 import { classifyDryRunError } from "./dry-run-error.ts";
+import { isUpToDate } from "./inputs-hash.ts";
 import { formatValue } from "./redact.ts";
 
 export interface DryRunContext {
   desired: RenderedBundle;
   live: LiveView;
+  inventory: readonly InventoryRow[];
   others: OwnershipByBundle;
   kube: Pick<Kube, "get" | "list" | "apply">;
   allow: PruneAllow;
@@ -49,6 +52,8 @@ export interface DryRunContext {
    */
   hasNewWebhooks: boolean;
 }
+
+const OWN_GUARD = "the update changes or removes the admission webhook or policy that refuses it now";
 
 /** `again` says why the API server cannot give an answer now. */
 export type DryRunOutcome = ObjectChange | { again: string };
@@ -73,6 +78,9 @@ export async function dryRunObject(
     return await askServer(wanted, running, context);
   } catch (error) {
     const { is, message } = classifyDryRunError(error, ref, context.provided);
+    if (is !== "not-checked" && (await mayPassOwnGuard(error, context))) {
+      return declared("not-checked", wanted, { message: OWN_GUARD });
+    }
     if (is === "again") return { again: `${formatRef(ref)}: ${message}` };
     if (is === "not-checked") return declared(is, wanted, { message });
     if (is === "immutable" && (isJob(ref) || wanted.recreate))
@@ -81,6 +89,17 @@ export async function dryRunObject(
     if (holder === undefined) return refused(ref, message);
     return declared("not-checked", wanted, { message: `${holder.name} has its ${holder.claim} until the update` });
   }
+}
+
+/** The answer of a webhook or policy that the update replaces says nothing about the update. */
+async function mayPassOwnGuard(error: unknown, context: DryRunContext): Promise<boolean> {
+  if (!(error instanceof KubeError) || error.refusal === undefined) return false;
+  const { guardsBehind } = await import("../plan/own-guards.ts");
+  const rows = new Map(context.inventory.map((row) => [formatRef(row.object), row]));
+  return guardsBehind(error.refusal, context).some(
+    ({ parts }) =>
+      parts.length === 0 || parts.some((part) => !isUpToDate(part, rows.get(formatRef(part.ref)), context.live)),
+  );
 }
 
 /**

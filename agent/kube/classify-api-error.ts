@@ -1,4 +1,5 @@
 import type { Json, JsonObject, KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { admissionRefusalIn } from "./admission-refusal.ts";
 import { KubeError, type KubeErrorClass } from "./kube.ts";
 import { asJsonObject, parseJsonObject } from "./rest-body.ts";
 import { redactedServerMessage } from "./server-message.ts";
@@ -262,6 +263,7 @@ export function errorFromStatus(
     status: facts.status,
     reason: facts.reason,
     fields,
+    refusal: admissionRefusalIn(facts.message),
     retryAfter: typeof retryAfter === "number" && retryAfter >= 0 ? Math.min(retryAfter, MAX_RETRY_AFTER) : undefined,
     where,
   });

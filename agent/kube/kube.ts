@@ -1,5 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import type { JsonObject, KubeObject, ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import type { AdmissionRefusal } from "./admission-refusal.ts";
 
 /**
  * The requests that the agent sends to a Kubernetes API server. They throw `KubeError` and do not
@@ -166,6 +167,7 @@ export class KubeError extends AppError {
   readonly fields: readonly string[];
   /** The server's Retry-After in seconds. */
   readonly retryAfter: number | undefined;
+  readonly refusal: AdmissionRefusal | undefined;
 
   constructor(
     errorClass: KubeErrorClass,
@@ -175,6 +177,7 @@ export class KubeError extends AppError {
       reason: string;
       fields?: readonly string[];
       retryAfter?: number | undefined;
+      refusal?: AdmissionRefusal | undefined;
       where?: string;
       cause?: unknown;
     },
@@ -186,5 +189,6 @@ export class KubeError extends AppError {
     this.reason = details.reason;
     this.fields = details.fields ?? [];
     this.retryAfter = details.retryAfter;
+    this.refusal = details.refusal;
   }
 }

@@ -1,3 +1,4 @@
+import { checksOf, coversRequest, EXEMPTION_CONDITION, isGuard } from "../../shared/kubernetes/admission.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import {
@@ -7,6 +8,7 @@ import {
   type ObjectRef,
   type ObservedObject,
   objectAt,
+  objectsAt,
   refOf,
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
@@ -68,6 +70,7 @@ export function observeObject(
     ...fingerprint(object, rules?.overlooked.get(formatRef(ref))),
     verdict: healthOf(object, rule),
     ...deletionOf(object),
+    ...guardOf(object),
     ...(mayBeInTheWay(object) && { mayBeInTheWay: true }),
     ...(serviceReservations.length > 0 && { serviceReservations }),
     ...(scaleTarget !== undefined && { scaleTarget }),
@@ -80,6 +83,21 @@ export function observeObject(
     ...(waitsForOldPods(object) && { waitsForOldPods: true }),
     ...(rule === undefined && helmJobOf(object, now, previous)),
     ...(hasGrace && { graceEnds: (previous?.uid === uid ? previous.graceEnds : undefined) ?? now + STATUS_GRACE_MS }),
+  };
+}
+
+function guardOf(object: KubeObject): Pick<ObservedObject, "guard"> {
+  if (!isGuard(object)) return {};
+  const webhooks = objectsAt(object, "webhooks");
+  const conditions = checksOf(object).flatMap((check) => objectsAt(check, "matchConditions"));
+  return {
+    guard: {
+      webhooks: webhooks.map(({ name }) => String(name)),
+      checksPods: webhooks.some(
+        (each) => coversRequest(each, "CREATE", "", "pods") || coversRequest(each, "UPDATE", "apps", "replicasets"),
+      ),
+      exemption: String(conditions.find(({ name }) => name === EXEMPTION_CONDITION)?.["expression"] ?? ""),
+    },
   };
 }
 

@@ -1,10 +1,4 @@
-import {
-  groupKindOf,
-  type JsonObject,
-  type KubeObject,
-  objectAt,
-  objectsAt,
-} from "../../shared/kubernetes/kube-object.ts";
+import { serversOf } from "../../shared/kubernetes/called-services.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import { isNamespaceOrDefinition } from "./stages.ts";
 
@@ -31,44 +25,10 @@ export function dependenciesOf(desired: Pick<RenderedBundle, "objects">): (wante
   return ({ ref, object }) => {
     const namespace = namespaces.get(ref.namespace);
     const [group = ""] = ref.apiVersion.split("/");
-    const called = calledServices(object);
     return [
       ...(namespace === undefined ? [] : [namespace]),
       ...(definitions.get(group) ?? []),
-      ...(called.length === 0 ? [] : workloadsBehind(called, desired.objects)),
+      ...serversOf(object, desired.objects),
     ];
   };
-}
-
-interface CalledService {
-  namespace: unknown;
-  name: unknown;
-}
-
-function calledServices(object: KubeObject): CalledService[] {
-  const services: JsonObject[] = [];
-  if (/^(?:Validating|Mutating)WebhookConfiguration$/.test(object.kind)) {
-    for (const webhook of objectsAt(object, "webhooks"))
-      services.push(objectAt(objectAt(webhook, "clientConfig"), "service"));
-  }
-  if (object.kind === "APIService") services.push(objectAt(objectAt(object, "spec"), "service"));
-  return services.flatMap(({ namespace, name }) => (name === undefined ? [] : [{ namespace, name }]));
-}
-
-/** Returns the indexes of the called Services, and of the workloads that their selectors match. */
-function workloadsBehind(called: readonly CalledService[], objects: readonly Wanted[]): number[] {
-  const services = objects.filter(
-    ({ ref }) =>
-      groupKindOf(ref) === "Service" &&
-      called.some(({ namespace, name }) => namespace === ref.namespace && name === ref.name),
-  );
-  return objects.flatMap((wanted, index) => {
-    const labels = objectAt(objectAt(objectAt(objectAt(wanted.object, "spec"), "template"), "metadata"), "labels");
-    const isBehind = services.some((service) => {
-      const selector = Object.entries(objectAt(objectAt(service.object, "spec"), "selector"));
-      const isChosen = selector.length > 0 && selector.every(([key, value]) => labels[key] === value);
-      return service === wanted || (service.ref.namespace === wanted.ref.namespace && isChosen);
-    });
-    return isBehind ? [index] : [];
-  });
 }

@@ -108,12 +108,13 @@ export class BundleReconciler {
       }
       if (state === null) return null;
       if (evaluation !== null && this.saveObservations(state, evaluation, now)) continue;
+      if (evaluation !== null) await this.applier.syncExemptions(state, evaluation);
 
       // Nothing is applied during a suspension. The backoffs are cleared, so that everything is
       // applied at once when it ends.
       if (context.suspension != null && !isMoving(state)) this.applier.forgetWaits();
       else if (evaluation !== null && evaluation.plan.steps.length > 0) {
-        this.progress = afterPlan(this.progress, await this.applier.apply(state, evaluation.plan));
+        this.progress = afterPlan(this.progress, await this.applier.apply(state, evaluation));
         if (!this.progress.isPlanUnfinished) continue;
       }
       return this.reportInput(state, evaluation, decision, trust);

@@ -20,6 +20,7 @@ import type { TrialState } from "./trial-state.ts";
 export interface Evaluation extends Omit<PodHealth, "health" | "awaited"> {
   manifest: BundleContent["manifest"];
   flags: BundleContent["flags"];
+  desired: RenderedBundle;
   plan: ApplyPlan;
   summary: HealthSummary;
   /** The name and health of each object. */
@@ -114,6 +115,7 @@ export function evaluate(
     ...pods,
     manifest,
     flags,
+    desired,
     plan: result,
     summary: newAgent === null ? summary : withTrialMessage(summary, context.trial),
     health,

@@ -1,18 +1,20 @@
+import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { isHealing, restoresSameContent } from "../apply/apply-object.ts";
 import { type ExecutorDeps, executePlan } from "../apply/execute-plan.ts";
 import { failureCode } from "../apply/retry-policy.ts";
 import { type EventDraft, eventOf, eventsOfSteps } from "../hub-link/events.ts";
-import type { Kube } from "../kube/kube.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
 import type { Fingerprinter } from "../observe/fingerprint.ts";
 import type { LiveState } from "../observe/live-state.ts";
-import { type ApplyPlan, isPruning } from "../plan/apply-plan.ts";
+import { isPruning } from "../plan/apply-plan.ts";
 import { withPruned } from "../plan/pruned-objects.ts";
 import type { Counters } from "../status/counters.ts";
-import type { AgentStore, BundleState } from "../store/store.ts";
+import type { AgentStore, BundleState, InventoryRow } from "../store/store.ts";
 import { withJobUpdates } from "../target/job-records.ts";
 import { DriftTracker } from "./drift-tracker.ts";
-import { isUpdating } from "./evaluate.ts";
+import { type Evaluation, isUpdating } from "./evaluate.ts";
+import type { ExemptionTracker } from "./exemption-tracker.ts";
 import type { PlanResult } from "./progress.ts";
 import { type FailedStep, logFailures, RetryTracker } from "./retry-tracker.ts";
 
@@ -41,6 +43,8 @@ export class PlanApplier {
   private readonly bundle: string;
   private readonly deps: PlanApplierDeps;
   private readonly recordEvent: (event: EventDraft) => void;
+  /** Most bundles have no admission webhook or policy, and never load this code. */
+  private exemptions: ExemptionTracker | undefined;
 
   constructor(bundle: string, deps: PlanApplierDeps, recordEvent: (event: EventDraft) => void) {
     this.bundle = bundle;
@@ -48,12 +52,35 @@ export class PlanApplier {
     this.recordEvent = recordEvent;
   }
 
-  async apply(state: BundleState, plan: ApplyPlan): Promise<PlanResult> {
+  /** Keeps the bundle's own admission webhooks and policies from blocking its update. */
+  async syncExemptions(state: BundleState, evaluation: Evaluation): Promise<void> {
+    const { store, live } = this.deps;
+    const needsTracker = ({ object }: InventoryRow): boolean => {
+      const guard = object.namespace === "" ? live.view().objects.get(formatRef(object))?.guard : undefined;
+      return guard !== undefined && (isUpdating(state) || guard.exemption !== "");
+    };
+    if (store.inventory(this.bundle).some(needsTracker)) await this.loadExemptions();
+    await this.exemptions?.sync(state, evaluation);
+  }
+
+  private async loadExemptions(): Promise<void> {
+    this.exemptions ??= new (await import("./exemption-tracker.ts")).ExemptionTracker({
+      ...this.deps,
+      recordEvent: this.recordEvent,
+      retrySoon: (object) => this.retries.forget(object),
+    });
+  }
+
+  async apply(state: BundleState, evaluation: Evaluation): Promise<PlanResult> {
+    const { plan } = evaluation;
     const { clock, random, log } = this.deps;
     const deadline = clock.monotonic() + MAX_APPLY_MS;
     const isTimeOver = () => clock.monotonic() >= deadline;
     const failures = await executePlan(plan, this.executorDeps(state), isTimeOver);
-    const failed = this.retries.recordResults(plan.steps, failures, clock.monotonic(), random());
+    // After the loss of the disk, the inventory does not show the bundle's webhooks yet.
+    if (failures.some(({ error }) => error instanceof KubeError && error.refusal)) await this.loadExemptions();
+    const reviewed = failures.map((failure) => this.exemptions?.review(failure, state, evaluation) ?? failure);
+    const failed = this.retries.recordResults(plan.steps, reviewed, clock.monotonic(), random());
     logFailures(log, this.bundle, failed);
     const fatal = failed
       .filter((each) => !this.tolerateFailedHeal(state, each) && !isPruning(each.step))
@@ -66,13 +93,15 @@ export class PlanApplier {
 
   /** Returns the monotonic times, in ms, when waiting objects may be applied again. */
   retryTimes(): number[] {
-    return [...[...this.retries.waiting.values()].map(({ until }) => until), ...this.drift.retryTimes()];
+    const ofObjects = [...this.retries.waiting.values()].map(({ until }) => until);
+    return ofObjects.concat(this.drift.retryTimes(), this.exemptions?.retryAt ?? []);
   }
 
   /** Clears all backoffs and limits of heals, so that the next plan waits for nothing. */
   forgetWaits(): void {
     this.retries.clear();
     this.drift.clear();
+    this.exemptions?.clear();
   }
 
   private executorDeps(state: BundleState): ExecutorDeps {

@@ -39,6 +39,10 @@ export class RetryTracker {
     this.byName.clear();
   }
 
+  forget(name: string): void {
+    this.byName.delete(name);
+  }
+
   /** A retry that is due but has no step would wake the loop again and again. */
   forgetUnneeded(steps: readonly Step[], now: number): void {
     if (this.byName.size === 0) return;

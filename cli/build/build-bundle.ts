@@ -23,6 +23,7 @@ import { checkHealthRules, kindsWithoutRule } from "./checks/health-rules.ts";
 import { dataWarnings, storageVersionWarnings } from "./checks/lasting-effects.ts";
 import { MissingRights } from "./checks/missing-rights.ts";
 import { checkMarksOfOtherTools } from "./checks/other-tools.ts";
+import { ownWebhookWarnings } from "./checks/own-webhooks.ts";
 import { minAgentForPhases, phaseErrors } from "./checks/phases.ts";
 import { checkPlainSecrets, mayBePublic } from "./checks/plain-secrets.ts";
 import { checkRenderedObjects } from "./checks/rendered-objects.ts";
@@ -168,6 +169,7 @@ export async function tryBuild(
     ...(errors.sorted().length === 0 ? ciphertext.warnings : []),
     ...plaintextWarnings(encrypted),
     ...dataWarnings(policy, files),
+    ...ownWebhookWarnings(files),
     ...kindsWithoutRule(policy.health, files, source.where),
     ...(await versionWarnings(folder, source, readHistory)),
   ];

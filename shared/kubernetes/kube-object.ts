@@ -141,6 +141,11 @@ export interface ObservedObject extends Fingerprint {
   startedBy?: string;
   /** The `caBundle` of each webhook in the object, by the webhook's name. */
   caBundles?: Readonly<Record<string, string>>;
+  /**
+   * Set for a webhook configuration or an admission policy. `exemption` is the expression of the
+   * agent's own match condition, or "" if there is none.
+   */
+  guard?: { webhooks: readonly string[]; checksPods: boolean; exemption: string };
 }
 
 /**

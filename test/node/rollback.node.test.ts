@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
+import { rulesFor, webhookFor } from "../agent/reconcile/own-webhook.ts";
 import { definition } from "../agent/reconcile/recovery.ts";
+import { createAuthority } from "../lab/git/certificates.ts";
 import { useShop } from "./shop.ts";
 import { eventually } from "./wait.ts";
 import { webApp } from "./web-app.ts";
@@ -8,7 +10,14 @@ import { webApp } from "./web-app.ts";
 const DEFINITION = "CustomResourceDefinition.apiextensions.k8s.io";
 const WEBHOOK = "MutatingWebhookConfiguration.admissionregistration.k8s.io";
 
-const shop = useShop({ delegation: { keys: ["ada", "bob"], threshold: 2, kinds: ["*", DEFINITION, WEBHOOK] } });
+const shop = useShop({
+  delegation: {
+    keys: ["ada", "bob"],
+    threshold: 2,
+    namespaces: ["shop", "validating", "mutating", "quota"],
+    kinds: ["*", DEFINITION, WEBHOOK, WEBHOOK.replace("Mutating", "Validating")],
+  },
+});
 const { node, fleet, registry } = shop;
 
 /** Long enough for Kubernetes to replace a Pod on a slow machine. */
@@ -166,4 +175,77 @@ test.concurrent("a stored version, a default and a finalizer stop no version; ol
     waitingOn: "v1 ConfigMap shop/prices-a is being deleted, and waits for the finalizer example.com/keep",
   });
   expect(await field(`${WEBHOOK}/injector`, ".webhooks[0].clientConfig.caBundle")).toBe("Y2VydA==");
+});
+
+const movedTo = (namespace: string, manifests: string) =>
+  manifests.replaceAll("namespace: shop", `namespace: ${namespace}`);
+
+/** This server allows everything, and annotates Pods. */
+const WEBHOOK_SERVER = `
+  const { key, cert } = process.env;
+  const patch = btoa(JSON.stringify([{ op: "add", path: "/metadata/annotations", value: { seen: "yes" } }]));
+  require("https").createServer({ key: atob(key), cert: atob(cert) }, async (incoming, outgoing) => {
+    const { request, ...review } = await require("stream/consumers").json(incoming);
+    const isNewPod = request.operation === "CREATE" && request.object.metadata.labels?.app === "web" && request.kind.kind === "Pod";
+    const response = { uid: request.uid, allowed: true, ...(isNewPod && { patchType: "JSONPatch", patch }) };
+    outgoing.setHeader("content-type", "application/json").end(JSON.stringify({ ...review, response }));
+  }).listen(8080);`;
+
+test.concurrent.each([
+  ["Validating", "deployments", ""],
+  ["Mutating", "pods", "yes"],
+] as const)("a bundle's own %s webhook for %s blocks neither its rollback nor a fix", async (type, resource, seen) => {
+  const namespace = type.toLowerCase();
+  const name = `app-${namespace}`;
+  const authority = createAuthority();
+  const { key, cert } = authority.issue([`hook.${namespace}.svc`]);
+  const env = Object.entries({ key, cert }).map(([variable, text]) => ({ name: variable, value: btoa(text) }));
+  const clientConfig = { service: { namespace, name: "hook", port: 80 }, caBundle: btoa(authority.ca) };
+  const webhook = webhookFor(type, namespace, { rules: rulesFor(resource), clientConfig, timeoutSeconds: 5 });
+  const spec = { strategy: { type: "Recreate" } };
+  const version = async (tag: string, script: string) => {
+    const container = { command: ["/nodejs/bin/node", "-e", script], env };
+    const web = webApp("web", await registry.pushApp(`${namespace}:${tag}`), { spec });
+    return movedTo(namespace, web + webApp("hook", shop.agentImage, { spec, container }));
+  };
+  const web = async (path: string) =>
+    await node.kubectl("get", "pods", "-n", namespace, "-l", "app=web", `--output=jsonpath={.items[*]${path}}`);
+
+  await shop.deploy(name, "1.0.0", (await version("1.0.0", WEBHOOK_SERVER)) + yaml(webhook));
+  await fleet.release(name, "2.0.0", (await version("2.0.0", "process.exit(3)")) + yaml(webhook), { bundle: SOON });
+  await shop.untilBundle(name, { version: "1.0.0", state: "reverted" });
+  expect(await web(".spec.containers[0].image")).toContain(":1.0.0@");
+  // The application's Pod has waited for the restored webhook.
+  expect(await web(".metadata.annotations.seen")).toBe(seen);
+  await eventually(async () =>
+    expect(await field(`${webhook.kind}/${namespace}`, ".webhooks[0].matchConditions")).toBe(""),
+  );
+
+  // After this phase the site cannot roll back, so the fix meets the dead webhook.
+  const bundle = {
+    health: { holdFor: "2s", deadline: "15s" },
+    phases: [{ name: "first", objects: { kind: "Service" }, noReturn: true }],
+  };
+  await fleet.release(name, "3.0.0", (await version("1.0.0", "process.exit(3)")) + yaml(webhook), { bundle });
+  await shop.untilBundle(name, { state: "stuck" });
+  await eventually(async () =>
+    expect(await fleet.skerry("fleet", "status")).toMatch(new RegExp(`${name} .*; stuck at s-1`)),
+  );
+  await shop.deploy(name, "4.0.0", await version("4.0.0", WEBHOOK_SERVER), { rollout: { prepare: { ready: "100%" } } });
+  expect(await web(".spec.containers[0].image")).toContain(":4.0.0@");
+});
+
+test.concurrent("the hub names the quota that blocks an update", async () => {
+  const quota = { ...configMap("small"), kind: "ResourceQuota", spec: { hard: { "requests.memory": "40Mi" } } };
+  const container = { resources: { requests: { memory: "32Mi" } } };
+  const version = async (tag: string) =>
+    movedTo("quota", yaml(quota) + webApp("web", await registry.pushApp(`quota:${tag}`), { container }));
+  await shop.deploy("app-quota", "1.0.0", await version("1.0.0"));
+  await fleet.release("app-quota", "2.0.0", await version("2.0.0"), { bundle: SOON });
+  await shop.untilBundle("app-quota", { version: "1.0.0", state: "reverted" });
+  await eventually(async () =>
+    expect((await fleet.skerry("site", "show", "s-1")).replaceAll(/\s+/g, " ")).toContain(
+      "a new Pod would exceed the quota small for requests.memory, in apps/v1 Deployment quota/web",
+    ),
+  );
 });

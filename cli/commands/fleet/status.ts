@@ -179,7 +179,8 @@ function headRows({ fleet, now, root, sites, versions, paused, freezes }: FleetS
     ["sites", sites === 0 ? "none" : `${sites}: ${counts.join(", ")}`],
     ...[...byBundle].map(([bundle, of]): Cell[] => [
       bundle,
-      of.map(({ version, sites: count }) => `${version ?? "unknown version"} on ${count}`).join(", ") + stuckNote(bundle, view),
+      of.map(({ version, sites: count }) => `${version ?? "unknown version"} on ${count}`).join(", ") +
+        stuckNote(bundle, view),
     ]),
   ];
 }

@@ -53,6 +53,26 @@ it.each<[string, JsonObject, string[]]>([
   );
 });
 
+it.each([
+  [
+    "exceeded quota: q, requested: pods=1,requests.memory=32Mi, used: requests.memory=32Mi, limited: requests.memory=40Mi",
+    "a new Pod would exceed the quota q for pods, requests.memory",
+  ],
+  [
+    "failed quota: q: must specify limits.memory for: main",
+    "the quota q requires requests or limits that a new Pod does not set",
+  ],
+  [`failed calling webhook "a.example.com": ${SECRET}`, "the admission webhook a.example.com does not answer"],
+  [
+    `ValidatingAdmissionPolicy 'p' with binding 'b' denied request: ${SECRET}`,
+    "the admission policy p denies a new Pod",
+  ],
+])("a Pod that is refused with `%s` is explained in fixed words", (text, expected) => {
+  const suspect = { name: NAME, problem: null, verdict: { health: "progressing", reason: "is late" } } as const;
+  const warning = `FailedCreate: Error creating: pods "till-1" is forbidden: ${text}`;
+  expect(describeCause("late", suspect, [warning])).toBe(`FailedCreate: ${expected}, in ${NAME}; late`);
+});
+
 it("a Pod that cannot start excuses the crashes of others for two minutes", () => {
   const blocked = observePod(podOf("db", waits("ErrImagePull")), undefined, [], 0);
   const before = observePod(podOf("till", {}), undefined, [], 0);
