@@ -1,5 +1,6 @@
 import type { V1ConfigMap, V1OwnerReference, V1Pod, V1Volume } from "@kubernetes/client-node";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { mentionsRateLimit } from "../../shared/images/rate-limit-text.ts";
 import type { AsJson, Container, Metadata, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition } from "../observe/conditions.ts";
@@ -300,11 +301,13 @@ function pullError(reason: string, text: string): PullError {
   const message = text.replace(/^.*(?:image|reference) "[^"]*"(?:: |$)/s, "").replaceAll(/@?sha256:[0-9a-f]{64}/g, "");
   if (LACKING_AT_AGENT.test(message))
     return {
-      message: "the registry does not answer or refuses the login, and the agent lacks the image",
+      message: "the registry does not answer or refuses the login or limits requests, and the agent lacks the image",
       isRefusal: false,
       isHidden: true,
     };
+  // Some registries add "denied" to a 429, although a later pull will succeed.
+  const isRefusal = REFUSED.test(`${reason} ${message}`) && !mentionsRateLimit(message);
   // The local port is removed, because it changes with each attempt and would cause a new report
   // each time.
-  return { message: message.replaceAll(/:\d+->/g, "->"), isRefusal: REFUSED.test(`${reason} ${message}`) };
+  return { message: message.replaceAll(/:\d+->/g, "->"), isRefusal };
 }

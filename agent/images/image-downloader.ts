@@ -1,5 +1,6 @@
 import { type Backoff, backoffMs } from "../../shared/backoff.ts";
 import { AppError, formatError, isRefusal } from "../../shared/errors.ts";
+import { requestedWaitMs } from "../../shared/http/retry-after.ts";
 import { looksLikeAddress } from "../../shared/http/source-address.ts";
 import { repositoryOf } from "../../shared/images/image-layout.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
@@ -219,7 +220,7 @@ export class ImageDownloader {
     const error = errors.find(isFaultOfMirror) ?? errors[0] ?? null;
     const isSoon = download.isNeeded && error !== null && !isRefusal(error);
     const pauseMs = isSoon ? backoffMs(RETRY, download.attempts) : backoffMs(SLOW_RETRY, download.longPauses);
-    download.retryAt = clock.monotonic() + pauseMs;
+    download.retryAt = clock.monotonic() + Math.max(pauseMs, requestedWaitMs(error));
     if (!isSoon) download.longPauses += 1;
     if (error !== null && download.attempts === 0)
       log.warn({ image: download.repository, words: formatError(error) }, "cannot download an image; trying again");

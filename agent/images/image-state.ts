@@ -1,6 +1,7 @@
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { Holder, LiveHolder } from "./holder-pod.ts";
+import type { RegistryAnswer } from "./registry-probe.ts";
 
 /**
  * The state of a version's images at this site. `unprotected` means that no holder can run, so the
@@ -35,12 +36,16 @@ export const PRESENT: ImageState = { state: "present", message: "" };
 const WORST_FIRST: readonly ImageState["state"][] = ["refused", "downloading", "unprotected"];
 
 /**
- * The key says whether the agent can reach the registry. That is only a guess about the node, so
+ * The key says what the registry answers to the agent. That is only a guess about the node, so
  * these causes never make a site fail.
  */
-const HIDDEN_CAUSES: ReadonlyMap<boolean | null, string> = new Map([
-  [true, "the registry answers, and probably refuses the login: check the pull secret"],
-  [false, "the registry does not answer, and the agent lacks the image"],
+const HIDDEN_CAUSES: ReadonlyMap<RegistryAnswer | null, string> = new Map([
+  [
+    "answers",
+    "the registry answers, and probably refuses the login or limits pulls: check the pull secret and the limit",
+  ],
+  ["limits", "the registry limits the rate of requests (HTTP 429), and the node will try again"],
+  ["silent", "the registry does not answer, and the agent lacks the image"],
 ]);
 
 /**
@@ -60,14 +65,14 @@ export function worstOf(states: readonly ImageState[]): ImageState {
 }
 
 /**
- * `live` lists all holders in the cluster, and `now` is a monotonic time in ms. `isReachable` says
- * whether the registry of an image answers, and returns null if that is unknown.
+ * `live` lists all holders in the cluster, and `now` is a monotonic time in ms. `answerFor` says
+ * how the registry of an image answers, and returns null if that is unknown.
  */
 export function holderState(
   holder: Holder,
   live: readonly LiveHolder[],
   now: number,
-  isReachable: (image: string) => boolean | null,
+  answerFor: (image: string) => RegistryAnswer | null,
 ): ImageState {
   const { name, namespace, node, agentImage } = holder;
   const missing = missingImages(holder, live);
@@ -83,7 +88,7 @@ export function holderState(
     return { state: "refused", message: `the registry refuses ${shortName(refused.image)}: ${refused.message}` };
   }
   const failed = errors.find(({ message }) => message);
-  const error = (failed?.isHidden && HIDDEN_CAUSES.get(isReachable(failed.image))) || failed?.message;
+  const error = (failed?.isHidden && HIDDEN_CAUSES.get(answerFor(failed.image))) || failed?.message;
   const lastTry = error === undefined ? "" : `; the last try failed: ${error}`;
   return {
     state: "downloading",

@@ -1,10 +1,13 @@
 import { AppError } from "../../shared/errors.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
+import { retryAfterOf } from "../../shared/http/retry-after.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { Way } from "../network/way.ts";
 
 /** A result is kept for as long as the kubelet's longest pause between two pulls. */
 const VALID_MS = 300_000;
+
+export type RegistryAnswer = "answers" | "limits" | "silent";
 
 /**
  * Distinguishes a registry that is unreachable from a registry that refuses a login. containerd 2
@@ -15,7 +18,7 @@ export class RegistryProbe {
   private readonly clock: Pick<Clock, "monotonic">;
   private readonly way: Way;
   /** The key is the host of the registry. */
-  private readonly results = new Map<string, { isReachable: boolean | null; until: number }>();
+  private readonly results = new Map<string, { answer: RegistryAnswer | null; until: number }>();
 
   constructor(clock: Pick<Clock, "monotonic">, way: Way) {
     this.clock = clock;
@@ -26,30 +29,33 @@ export class RegistryProbe {
    * Returns the last result for the image's registry, or null before the first result. Starts a new
    * probe if one is due.
    */
-  isReachable(image: string): boolean | null {
+  answerFor(image: string): RegistryAnswer | null {
     const [, host = "docker.io"] = /^([^/]*[.:][^/]*|localhost)\//.exec(image) ?? [];
     const now = this.clock.monotonic();
-    const result = this.results.get(host) ?? { isReachable: null, until: now };
+    const result = this.results.get(host) ?? { answer: null, until: now };
     if (result.until <= now) {
       this.results.set(host, Object.assign(result, { until: now + VALID_MS }));
-      void answers(host, this.way).then((isReachable) => Object.assign(result, { isReachable }));
+      void probe(host, this.way).then(({ answer, waitMs = 0 }) =>
+        Object.assign(result, { answer, until: Math.max(result.until, this.clock.monotonic() + waitMs) }),
+      );
     }
-    return result.isReachable;
+    return result.answer;
   }
 }
 
-async function answers(host: string, way: Way): Promise<boolean> {
+async function probe(host: string, way: Way): Promise<{ answer: RegistryAnswer; waitMs?: number }> {
   const url = `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/`;
   let client: HttpClient | undefined;
   try {
     // The node does not leave out a proxy that fails, so neither does the probe.
     client = new HttpClient({ url, way: way.exactly(way.settings), idleTimeoutMs: 20_000 });
-    await client.request({ method: "HEAD", url, maxBytes: 0, expects: [401, 403] });
-    return true;
+    const response = await client.request({ method: "HEAD", url, maxBytes: 0, expects: [401, 403] });
+    return { answer: response.status === 429 ? "limits" : "answers", waitMs: retryAfterOf(response).ms };
   } catch (error) {
     // An untrusted certificate counts as an answer, because the node may trust an authority that
     // the agent does not know.
-    return error instanceof AppError && error.message.includes("certificate is not trusted");
+    const isUntrusted = error instanceof AppError && error.message.includes("certificate is not trusted");
+    return { answer: isUntrusted ? "answers" : "silent" };
   } finally {
     client?.close();
   }

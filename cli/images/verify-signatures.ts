@@ -1,6 +1,7 @@
 /**
  * This file checks the signatures of images with the user's cosign, by the rules in bundle.yaml.
  */
+
 import * as z from "zod/mini";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -9,6 +10,7 @@ import { findTool } from "../build/content/run-tool.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { type CosignRule, ruleFor } from "../build/images/cosign-rules.ts";
 import { splitImage } from "../build/images/image-name.ts";
+import { withinRateLimit } from "../build/images/limited-tool.ts";
 import type { CliContext } from "../context.ts";
 import { type BundleFolder, missingPath, type Repository, readCommittedText } from "../git/repository.ts";
 import { inOneLine, runProcess } from "../run-process.ts";
@@ -62,7 +64,11 @@ export async function verifyImageSignatures(
   }
   const waiting = checks.values();
   const work = async (): Promise<void> => {
-    for (const check of waiting) await errors.attempt(() => requireSignature(context, program, check), undefined);
+    for (const check of waiting) {
+      const asked = { registry: `the registry of ${check.image.ref}, or Sigstore,`, where: check.where };
+      const verify = () => requireSignature(context, program, check);
+      await errors.attempt(() => withinRateLimit(asked, context.env, verify), undefined);
+    }
   };
   await context.progress.during("verifying images", () => Promise.all(Array.from({ length: AT_ONCE }, work)));
   const faults = errors.sorted();

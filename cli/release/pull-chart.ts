@@ -1,6 +1,7 @@
 /**
  * This file downloads a chart with the user's Helm, which has their logins, proxy and certificates.
  */
+
 import { mkdir, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,6 +13,7 @@ import type { RepositoryChart } from "../build/content/chart-source.ts";
 import { findHelm } from "../build/content/helm.ts";
 import { isOtherVersion } from "../build/content/locked-chart.ts";
 import { runTool } from "../build/content/run-tool.ts";
+import { withinRateLimit } from "../build/images/limited-tool.ts";
 import { lockedVersion } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
 
@@ -27,7 +29,9 @@ interface PulledChart {
 
 /** Downloads exactly the named version, or the repository's highest version in the range. */
 export async function pullChart(chart: RepositoryChart, env: CliContext["env"], where: string): Promise<PulledChart> {
-  const pulled = await pullClosest(chart, env, where);
+  const pulled = await withinRateLimit({ registry: chart.repository, where }, env, () =>
+    pullClosest(chart, env, where),
+  );
   if (!isOtherVersion(chart, pulled.version)) return pulled;
   throw new AppError("not-found", `${chart.repository} has no version ${chart.version} of the chart ${chart.name}`, {
     where,

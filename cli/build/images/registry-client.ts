@@ -1,11 +1,13 @@
 /**
  * This client resolves image tags to digests and reads images, with the OCI distribution API v2.
  */
+
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { HttpClient, type HttpResponse, readBody } from "../../../shared/http/http-client.ts";
 import { authorizationHeader } from "../../../shared/http/source-address.ts";
 import { withDetails } from "../../error-details.ts";
+import { RateLimit } from "./rate-limit.ts";
 import { findRegistryLogin, type RegistryLogin } from "./registry-login.ts";
 
 /** Indexes come first, because their digest covers all platforms of an image. */
@@ -60,6 +62,7 @@ interface RegistryResponse {
 export class RegistryClient {
   readonly #env: Readonly<Record<string, string | undefined>>;
   readonly #hosts = new Map<string, HttpClient>();
+  readonly #limits = new Map<string, RateLimit>();
   readonly #logins = new Map<string, Promise<RegistryLogin | null>>();
 
   constructor(env: Readonly<Record<string, string | undefined>>) {
@@ -122,12 +125,23 @@ export class RegistryClient {
     const url = `${schemeOf(name.host)}://${name.host}/v2/${name.repository}/${kind}/${digest}`;
     const response = await this.#get("GET", url, name, Math.max(size, MANIFEST_MAX_BYTES));
     if (response.body !== undefined) return response.body;
-    const fix = `push the image again, or run \`docker login ${response.host}\`; the same command then goes on`;
-    const code = response.status >= 429 ? "unreachable" : "not-found";
+    const code = response.status >= 500 ? "unreachable" : "not-found";
+    const remedy =
+      code === "unreachable" ? "try later" : `push the image again, or run \`docker login ${response.host}\``;
+    const fix = `${remedy}; the same command then goes on`;
     throw new AppError(code, `the registry answers HTTP ${response.status} for a part of ${image}`, {
       where: url,
       fix,
     });
+  }
+
+  /** Asks once and without a login. Returns no headers if the server does not answer. */
+  async headersAt(url: string): Promise<HttpResponse["headers"]> {
+    try {
+      return (await this.#host(new URL(url)).request({ method: "HEAD", url, maxBytes: MANIFEST_MAX_BYTES })).headers;
+    } catch {
+      return {};
+    }
   }
 
   /** Follows redirects. Credentials are sent only to the host that asked for them. */
@@ -208,6 +222,10 @@ export class RegistryClient {
         fix: `run \`docker login ${host}\` again`,
       });
     }
+    if (response.status >= 500) {
+      const message = `the token service of ${host} answers HTTP ${response.status}`;
+      throw new AppError("unreachable", message, { where: url.origin, fix: "try later" });
+    }
     const token = response.status === 200 ? parseToken(response.bytes) : undefined;
     return token === undefined ? null : { value: `Bearer ${token}`, byLogin: login !== null };
   }
@@ -225,11 +243,16 @@ export class RegistryClient {
     streamed?: number,
   ): Promise<Omit<RegistryResponse, "host" | "loggedIn">> {
     const expects = [...REDIRECTS, 401, 403];
-    try {
+    const limit = this.#limits.get(url.host) ?? new RateLimit(url.host);
+    this.#limits.set(url.host, limit);
+    const send = async (): Promise<Omit<RegistryResponse, "host" | "loggedIn">> => {
       const options = { ...request, url: url.href, maxBytes: streamed ?? MANIFEST_MAX_BYTES, expects };
       const response = await this.#host(url).request(options);
       if (streamed !== undefined && response.status === 200) return { ...response, bytes: Buffer.alloc(0) };
       return { status: response.status, headers: response.headers, bytes: Buffer.from(await readBody(response)) };
+    };
+    try {
+      return await limit.send(send);
     } catch (error) {
       throw withDetails(error, { where: `${url.origin}${url.pathname}` });
     }
@@ -283,8 +306,10 @@ function requireFound({ status, host, loggedIn }: RegistryResponse, image: strin
       fix: `correct the tag, run \`docker login ${host}\`, or write the digest in the manifest`,
     });
   }
-  const fix = status === 429 ? `run \`docker login ${host}\` to be allowed more requests, or try later` : "try later";
-  throw new AppError("unreachable", `the registry answers HTTP ${status} for ${image}`, { where: url, fix });
+  throw new AppError("unreachable", `the registry answers HTTP ${status} for ${image}`, {
+    where: url,
+    fix: "try later",
+  });
 }
 
 function parseTags(bytes: Buffer, where: string): string[] {

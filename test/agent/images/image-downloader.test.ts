@@ -7,6 +7,7 @@ import { ImageStore } from "../../../agent/images/image-store.ts";
 import { TransferLimit } from "../../../agent/images/transfer-limit.ts";
 import { makeLayerDelta } from "../../../hub/common/mirror/make-layer-delta.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { RetryAfter } from "../../../shared/http/retry-after.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import type { Clock, Log } from "../../../shared/ports.ts";
 import { directorySource } from "../../../shared/source/directory.ts";
@@ -232,4 +233,18 @@ it("asks again after 10 minutes for an image that came late, also after a long t
   downloader.want([request(late)]);
   await downloader.copyFrom(stick, []);
   expect(link.bytes).toBeGreaterThan(0);
+});
+
+it("waits as long as a mirror asks with Retry-After", async () => {
+  const { attempt, link, downloader, stick } = start();
+  link.onChunk = () => {
+    throw new AppError("unreachable", "the server answers 429", { cause: new RetryAfter(30 * MINUTE) });
+  };
+  await attempt(request(V1));
+  Object.assign(link, { onChunk: () => {}, bytes: 0, now: 29 * MINUTE });
+  downloader.want([request(V1)]);
+  await downloader.copyFrom(stick, []);
+  expect(link.bytes).toBe(0);
+  link.now = 31 * MINUTE;
+  expect(await attempt(request(V1))).toMatchObject({ at: "agent" });
 });

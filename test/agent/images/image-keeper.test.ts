@@ -4,6 +4,7 @@ import { ImageKeeper, type ImageKeeperDeps, type WantedImages } from "../../../a
 import type { MirroredImage } from "../../../agent/images/image-state.ts";
 import { neededImages } from "../../../agent/images/needed-images.ts";
 import { MIRROR_ANNOTATION } from "../../../agent/images/nodes.ts";
+import type { RegistryAnswer } from "../../../agent/images/registry-probe.ts";
 import { KubeError } from "../../../agent/kube/kube.ts";
 import { agentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import {
@@ -74,7 +75,10 @@ function cluster(...present: KubeObject[]) {
     stateOf: ({ image }: { image: string }): MirroredImage => mirror.images.get(image) ?? { at: "registry" },
     wasAskedFor: (image: string): boolean => mirror.asked.includes(image),
   };
-  const registries = { answer: null as boolean | null, isReachable: (): boolean | null => registries.answer };
+  const registries = {
+    answer: null as RegistryAnswer | null,
+    answerFor: (): RegistryAnswer | null => registries.answer,
+  };
   const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries });
   let keeper = start();
   for (const object of [agentDeployment({ name: "skerry-agent", image: "agent:1" }), node("a"), ...present])
@@ -132,6 +136,7 @@ describe("a version", () => {
     ["r.test/till: not found", "refused the registry refuses till:2"],
     ["pull access denied, repository does not exist", "refused the registry refuses till:2"],
     ["dial tcp: lookup r.test: i/o timeout", "downloading till:2 to node a; the last try failed"],
+    ["429 Too Many Requests - Server message: denied: slow down", "downloading till:2 to node a; the last try failed"],
     ["429 Too Many Requests", "downloading till:2 to node a; the last try failed"],
   ])("names the error %s, also during the backoff", async (cause, start) => {
     const site = cluster();
@@ -231,10 +236,12 @@ describe("a node that asks the agent", () => {
     expect(await site.sync(NEXT)).toMatch(
       /^downloading till:2 to node a; the last try failed: the registry does not answer or refuses the login/,
     );
-    site.registries.answer = false;
+    site.registries.answer = "silent";
     expect(await site.sync(NEXT)).toMatch(/^downloading .*the registry does not answer, and/);
-    site.registries.answer = true;
+    site.registries.answer = "answers";
     expect(await site.sync(NEXT)).toMatch(/^downloading .*probably refuses the login/);
+    site.registries.answer = "limits";
+    expect(await site.sync(NEXT)).toMatch(/^downloading .*failed: the registry limits the rate of requests/);
   });
 
   it("gets a twin without the agent's image, where it cannot pull that", async () => {
