@@ -22,7 +22,7 @@ export function logSourceOf(state: BundleState, resolver: Pick<BundleResolver, "
     if (manifest === undefined || trust.record === null)
       return `the site cannot verify that ${bundle} allows logs: the version or a valid site record is missing`;
     if (manifest.logs !== undefined && matchesLabels(manifest.logs.sites, trust.record.labels)) return null;
-    return `${bundle} ${manifest.version} does not allow logs to leave this site: its owners must sign a version whose \`logs.sites\` selects it`;
+    return `${bundle} ${manifest.version} does not allow logs to leave this site: write \`logs: { sites: {} }\` in its bundle.yaml, and release it again`;
   };
   const failed = state.failed.at(-1);
   // During a rollback, Pods of the newer version still run, and that version may forbid logs.

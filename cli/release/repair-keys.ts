@@ -11,11 +11,11 @@ const apiDocument = z.object({ info: z.object({ version: z.string() }) });
 
 /** Returns the lines of a new bundle.yaml that say what the hub may ask of sites. */
 export async function repairLines(context: CliContext): Promise<string> {
-  const repair = "repair: { sites: {}, restart: true, suspendAtMost: 4h }";
+  const prefix = (await isRepairKnown(context)) ? "" : "# ";
   return `# Allows \`skerry site restart\` and \`skerry site suspend\`. Hub and agents must be ${REPAIR_SINCE} or newer.
-${(await isRepairKnown(context)) ? repair : `# ${repair}`}
-# Allows \`skerry site logs\` at these sites. Logs can contain secrets.
-# logs: { sites: {} }
+${prefix}repair: { sites: {}, restart: true, suspendAtMost: 4h }
+# Allows \`skerry site logs\` and "Logs" in the web UI. Leave it out if your logs contain secrets.
+${prefix}logs: { sites: {} }
 `;
 }
 

@@ -95,7 +95,7 @@ test.each([
   ["init", "0.4.0", true, "repair"],
   ["init", null, true, "# repair"],
 ])(
-  "%s with an agent %s (hub in use: %s) writes `%s`, and shows the key for logs",
+  "%s with an agent %s (hub in use: %s) writes `%s`, and does the same for logs",
   async (command, agent, hasHub, key) => {
     const fleet = await releaseFleet();
     const hub = rollingHub();
@@ -110,7 +110,10 @@ test.each([
     const args = command === "release" ? ["release", "pos", ...ADA] : ["bundle", "init", "pos"];
     expect(await runSkerry(args, environment), err.join("\n")).toBe(0);
     expect(readFileSync(join(fleet.folder, "bundles/pos/bundle.yaml"), "utf8").split("\n")).toEqual(
-      expect.arrayContaining([`${key}: { sites: {}, restart: true, suspendAtMost: 4h }`, "# logs: { sites: {} }"]),
+      expect.arrayContaining([
+        `${key}: { sites: {}, restart: true, suspendAtMost: 4h }`,
+        `${key.replace("repair", "logs")}: { sites: {} }`,
+      ]),
     );
   },
 );
