@@ -1,4 +1,4 @@
-import { type ISubackPacket, MqttClient, type Packet } from "mqtt";
+import { MqttClient, type Packet } from "mqtt";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import "../../shared/messages/packet-numbers.ts";
 import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
@@ -193,7 +193,7 @@ export class MqttConnection implements Connection {
     this.pinger?.onPacket(packet.cmd);
   }
 
-  private onSubscribed(packet: ISubackPacket): void {
+  private onSubscribed(packet: Extract<Packet, { cmd: "suback" }>): void {
     this.stopConnectTimer();
     if (packet.granted.some((granted) => granted === 128)) this.drop("the broker refused the subscription");
     else this.on.onUp();

@@ -18,7 +18,11 @@ import { pull } from "../sources/pull.ts";
 import { loadTrust, type SiteIdentity, type Trust } from "../sources/trust.ts";
 import type { TrialCheck } from "./trial.ts";
 
-const HUB_ANSWER_MS = 30_000;
+/**
+ * Two transports may time out before the third reaches the hub. The old agent takes its connection
+ * back after 90 s.
+ */
+const HUB_ANSWER_MS = 80_000;
 
 interface TrialSiteDeps {
   config: AgentConfig;
