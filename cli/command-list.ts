@@ -91,6 +91,8 @@ const SITE: Sections = {
       async () => (await import("./commands/site/restart.ts")).siteRestartCommand,
     ],
     ["revert", "roll back to the previous version", siteVerbs],
+    ["run", "run an action of a bundle", async () => (await import("./commands/site/run.ts")).siteRunCommand],
+    ["result", "print the result of an action", async () => (await import("./commands/site/run.ts")).siteResultCommand],
   ],
   "Leave a site alone for a while:": [
     ["hold", "give the site no new versions", siteVerbs],

@@ -46,7 +46,10 @@ export interface CliContext extends Omit<CliEnvironment, "print"> {
   /** Prints one of several records as soon as it is known, such as one line of JSON. */
   printRecord(value: object): void;
   /** Prints each note as `<kind>: <note>` to stderr. */
-  printNotes(kind: "warning" | "left out" | "alarm" | "rights" | "column", notes: readonly string[]): void;
+  printNotes(
+    kind: "warning" | "left out" | "alarm" | "rights" | "column" | "id" | "waiting",
+    notes: readonly string[],
+  ): void;
   /** Shows the progress of long work in a terminal. */
   progress: Progress;
   /** Sets the exit code of a command that ends without an error. */

@@ -1,4 +1,5 @@
 import type * as z from "zod/mini";
+import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../hub/common/contract/actions.ts";
 import {
   type EventList,
   eventList,
@@ -197,6 +198,15 @@ export class HubClient {
   async repair(site: string, verb: RepairAnswer["verb"], body: RepairBody): Promise<RepairAnswer> {
     const { repairAnswer } = await import("../hub/common/contract/repair.ts");
     return this.#post(repairAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
+  }
+
+  async action(
+    site: string,
+    verb: "run" | "result",
+    body: ActionRunRequest | ActionResultRequest,
+  ): Promise<ActionAnswer> {
+    const { actionAnswer } = await import("../hub/common/contract/actions.ts");
+    return this.#post(actionAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 
   runFleetVerb(verb: FleetVerb, body: object): Promise<FleetVerbAnswer> {

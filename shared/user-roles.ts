@@ -12,8 +12,9 @@ export type UserRole = (typeof USER_ROLES)[number];
 /**
  * The actions that need a role. `join` is managing join files, `logs` is reading a site's logs, and
  * `images` is changing the images in the hub's mirror. `suspend` includes ending a suspension.
+ * `run` is running the actions of a bundle, and reading their output.
  */
-export type Action = Verb | SiteVerb | "join" | "logs" | "restart" | "suspend" | "images";
+export type Action = Verb | SiteVerb | "join" | "logs" | "restart" | "run" | "suspend" | "images";
 
 export function isPermitted(roles: readonly UserRole[], verb: Action): boolean {
   if (roles.includes("admin")) return true;

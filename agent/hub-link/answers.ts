@@ -38,7 +38,8 @@ export class Answers {
   private readonly deps: AnswerDeps;
   private readonly send: (body: Omit<Answer, "boot">) => void;
   private readonly limit: RateLimit;
-  private answeredIds: string[] = [];
+  /** There are two lists, so that many reads cannot make the agent forget a change. */
+  private readonly answeredIds = { reads: [] as string[], changes: [] as string[] };
 
   constructor(deps: AnswerDeps, send: Answers["send"]) {
     this.deps = deps;
@@ -72,10 +73,10 @@ export class Answers {
    */
   private async sendLogs({ id, boot, query }: Ask & { what: "logs" }): Promise<void> {
     const { log, siteLogs } = this.deps;
-    if (this.answeredIds.includes(id)) return;
+    if (this.answeredIds.reads.includes(id)) return;
     if (boot !== this.deps.boot)
       return this.answer({ id, logs: { missing: "the agent has just restarted: try again" } });
-    if (!this.takeOnce(id)) return;
+    if (!this.takeOnce("reads", id)) return;
     try {
       const logs = await siteLogs(query);
       log.info({ id, ...query, sent: "logs" in logs }, "the hub asked for logs");
@@ -88,25 +89,27 @@ export class Answers {
   /** A broker must not be able to replay a repair request, or to delay it. */
   private async repair({ id, boot, deadline, request }: Ask & { what: "repair" }): Promise<void> {
     const { log, repairs } = this.deps;
-    if (this.answeredIds.includes(id)) return;
+    const list = request.do === "result" ? "reads" : "changes";
+    if (this.answeredIds[list].includes(id)) return;
     if (boot !== this.deps.boot || repairs === undefined)
       return this.answer({ id, repair: { refused: "the agent has just restarted: try again" } });
-    if (!this.takeOnce(id)) return;
+    if (!this.takeOnce(list, id)) return;
     if ((repairs.syncedTime() ?? 0) > Date.parse(deadline) + LATE_MS) {
       const refused = `the request expired at ${deadline}: try again, and check the clocks of hub and site`;
       return this.send({ id, repair: { refused } });
     }
     try {
       const repair = await repairs.carryOut(request);
-      log.info({ id, ...request, ...repair }, "the hub asked for a repair");
+      // The output of an action can contain secrets, so it stays out of the log.
+      log.info({ id, ...request, ...repair, run: undefined }, "the hub asked for a repair");
       this.send({ id, repair });
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot carry out a repair for the hub");
     }
   }
 
-  private takeOnce(id: string): boolean {
-    this.answeredIds = [...this.answeredIds, id].slice(-REMEMBERED_QUESTIONS);
+  private takeOnce(list: "reads" | "changes", id: string): boolean {
+    this.answeredIds[list] = [...this.answeredIds[list], id].slice(-REMEMBERED_QUESTIONS);
     return this.isAllowed(id);
   }
 

@@ -1,4 +1,4 @@
-import { type JsonObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { type JsonObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { containersOf, podTemplatesOf } from "../../shared/render/pod-template.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 
@@ -23,8 +23,12 @@ export interface RegistryLogin {
 const PLACEMENT_FIELDS: ReadonlySet<string> = new Set(["nodeName", "nodeSelector", "affinity", "tolerations"]);
 
 /** Leaves out objects that start no Pod. */
-export function neededImages({ objects }: Pick<RenderedBundle, "objects">): WorkloadImages[] {
-  return objects.flatMap(({ ref: { kind, namespace }, object }) => {
+export function neededImages({
+  objects,
+  actionJobs,
+}: Pick<RenderedBundle, "objects" | "actionJobs">): WorkloadImages[] {
+  return [...objects, ...actionJobs].flatMap(({ object }) => {
+    const { kind, namespace } = refOf(object);
     if (namespace === "" || kind === "PodTemplate" || objectAt(object, "spec")["replicas"] === 0) return [];
     return podTemplatesOf(object).flatMap(({ spec }) => {
       const images = containersOf(spec).flatMap(({ container: { image } }) =>

@@ -83,7 +83,8 @@ async function containersOf(ref: ObjectRef, kube: LogKube): Promise<Container[]>
   return containers.toSorted((a, b) => Number(a.isReady) - Number(b.isReady) || b.createdAt - a.createdAt);
 }
 
-async function readLines(
+/** Throws only if the agent may not read logs. */
+export async function readLines(
   pod: ObjectRef,
   options: LogOptions,
   kube: LogKube,

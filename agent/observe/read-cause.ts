@@ -31,7 +31,10 @@ export async function readCause(suspect: Suspect, { kube, clock }: CauseDeps): P
       return null;
     });
   const [events, output] = await Promise.all([
-    attempt("warnings", readWarnings(kube, suspect)),
+    attempt(
+      "warnings",
+      readWarnings(kube, suspect.workload.ref.namespace, (event) => isAbout(event, suspect)),
+    ),
     pod === null ? null : attempt("log", readOutput(kube, pod, suspect)),
   ]);
   const { container = null, log = [], messages = [] } = output ?? {};
@@ -44,10 +47,14 @@ function whenLate(): never {
 }
 
 /** Returns texts such as `FailedMount: ...`, the newest last. */
-async function readWarnings(kube: CauseDeps["kube"], suspect: Suspect): Promise<string[]> {
+export async function readWarnings(
+  kube: CauseDeps["kube"],
+  namespace: string,
+  isWanted: (event: KubeObject) => boolean,
+): Promise<string[]> {
   let newest: { version: number; text: string }[] = [];
-  await eachObject(kube, { apiVersion: "v1", kind: "Event" }, suspect.workload.ref.namespace, (event) => {
-    if (event["type"] !== "Warning" || !isAbout(event, suspect)) return;
+  await eachObject(kube, { apiVersion: "v1", kind: "Event" }, namespace, (event) => {
+    if (event["type"] !== "Warning" || !isWanted(event)) return;
     const text = plainText(`${String(event["reason"])}: ${String(event["message"])}`.slice(0, MAX_WARNING_LENGTH));
     // Events are sorted by resource version, which does not depend on a clock as their timestamps
     // do.

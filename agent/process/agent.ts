@@ -2,8 +2,10 @@ import { randomBytes } from "node:crypto";
 import { durationMs, formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
+import { isActionRequest } from "../../shared/messages/site-repair.ts";
 import { ClockSync } from "../../shared/process/clock-sync.ts";
 import { VERSION } from "../../shared/version.ts";
+import type { ActionRunner } from "../actions/action-runner.ts";
 import { adoptRequestDir } from "../adopt/command.ts";
 import { watchAdoptRequests } from "../adopt/request-watcher.ts";
 import type { AgentConfig } from "../config.ts";
@@ -58,6 +60,7 @@ export class Agent {
   private readonly live: LiveState;
   private readonly hold: ReturnType<typeof openHoldTracker>;
   private readonly repairTracker: RepairTracker;
+  private actions: Promise<ActionRunner> | undefined;
   private readonly hubSession: HubSession;
   private readonly facts: FactsWatcher;
   private readonly puller: Puller;
@@ -146,6 +149,7 @@ export class Agent {
     this.site.failover?.onPauseChange(() => this.onPauseChange());
     this.syncBackup();
     this.facts.start();
+    if (this.repairTracker.update().runs.some(({ run }) => run.state === "running")) await this.actionRunner();
     if (this.trust.root !== null) this.onTrustChange(this.trust);
     this.wake();
     this.puller.pullNow();
@@ -164,6 +168,7 @@ export class Agent {
     await this.puller.stop();
     await this.loop.stop();
     this.hold.stop();
+    (await this.actions)?.stop();
     this.repairTracker.stop();
     this.rootFollower.stop();
     this.live.close();
@@ -252,8 +257,10 @@ export class Agent {
       onAck: () => this.hub.onAck(),
       siteLogs: (query) => readLogs(this.loop.logSources(), query, this.site.kube),
       repairs: {
-        carryOut: (request) =>
-          repairSite(request, { ...this.site, tracker: this.repairTracker, sources: () => this.loop.repairSources() }),
+        carryOut: async (request) =>
+          isActionRequest(request)
+            ? (await this.actionRunner()).answer(request)
+            : repairSite(request, this.repairDeps()),
         syncedTime: () => (this.time().synced ? this.site.clock.now() : null),
       },
       siteObjects: async () => {
@@ -262,6 +269,18 @@ export class Agent {
         return siteObjects(this.loop.views(), pods);
       },
     });
+  }
+
+  private repairDeps() {
+    return { ...this.site, tracker: this.repairTracker, sources: () => this.loop.repairSources() };
+  }
+
+  /** Most agents never run an action, so this code is loaded at its first use. */
+  private actionRunner(): Promise<ActionRunner> {
+    this.actions ??= import("../actions/action-runner.ts").then(
+      (loaded) => new loaded.ActionRunner({ ...this.repairDeps(), dataDir: this.config.dataDir }),
+    );
+    return this.actions;
   }
 
   private createPuller(): Puller {

@@ -1,7 +1,8 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { groupKindOf } from "../../shared/kubernetes/kube-object.ts";
-import type { RepairSource } from "../repair/repair-site.ts";
+import type { RepairSource, SiteAction } from "../repair/repair-site.ts";
+import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { BundleState } from "../store/store.ts";
 import type { BundleResolver } from "./bundle-resolver.ts";
@@ -26,6 +27,18 @@ export function repairSourceOf(
     version: state.running.version,
     workloads: refs.filter((ref) => RESTARTABLE.has(groupKindOf(ref)) && !isAgentDeployment(ref)),
     allowed: isSelected ? repair : undefined,
+    actions: actionsOf(state.committed && resolver.content(state.committed, trust), trust),
     isMoving: isMoving(state),
   };
+}
+
+function actionsOf(content: BundleContent | null, { record }: Trust): SiteAction[] {
+  if (content === null || "renderError" in content || record === null) return [];
+  const { version, actions = {} } = content.manifest;
+  return Object.entries(actions).flatMap(([name, declaration]) => {
+    // An overlay can remove the Job at some sites.
+    const template = content.rendered.actionJobs.find(({ path }) => path === declaration.job)?.object;
+    const isAllowed = template !== undefined && matchesLabels(declaration.sites, record.labels);
+    return isAllowed ? [{ name, version, declaration, template }] : [];
+  });
 }

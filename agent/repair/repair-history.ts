@@ -1,18 +1,23 @@
 import * as z from "zod/mini";
 import { formatDuration } from "../../shared/format-duration.ts";
+import { actionRun } from "../../shared/messages/action-run.ts";
 import { type ReportedSuspension, SUSPENSION_NOTE_MAX_LENGTH } from "../../shared/messages/suspension.ts";
 
 /**
- * This module keeps the restarts and suspensions of a site, and enforces the limits for a hub. All
- * times are in ms of running time, which is the monotonic clock added up over all starts of the
- * agent. The wall clock has no influence on it.
+ * This module keeps the restarts, suspensions and actions of a site, and enforces the limits for a
+ * hub. All times are in ms of running time, which is the monotonic clock added up over all starts
+ * of the agent. The wall clock has no influence on it.
  */
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
-const RESTART_GAP_MS = 2 * MINUTE_MS;
-const RESTARTS_PER_DAY = 6;
+const RESTART_RATE: Rate = { gapMs: 2 * MINUTE_MS, perDay: 6 };
 const SUSPENSIONS_PER_PERIOD = 20;
+
+interface Rate {
+  gapMs: number;
+  perDay: number;
+}
 
 const suspension = z.object({
   /** Null means all bundles, including new ones. */
@@ -30,14 +35,27 @@ const suspension = z.object({
 });
 export type Suspension = z.infer<typeof suspension>;
 
+/** The output is stored elsewhere, because a site with several nodes keeps this in a Secret. */
+const runRecord = z.lazy(() =>
+  z.object({
+    run: z.omit(z.object(actionRun().shape), { notes: true, lines: true }),
+    job: z.object({ apiVersion: z.string(), kind: z.string(), namespace: z.string(), name: z.string() }),
+    at: z.number(),
+    timeoutMs: z.number(),
+  }),
+);
+export type RunRecord = z.infer<typeof runRecord>;
+
 export const repairHistory = z.object({
   now: z.number(),
   restarts: z.array(z.object({ workload: z.string(), at: z.number() })),
   suspensions: z.array(suspension),
+  /** The oldest run comes first. Agents before 0.6.0 ignore this field. */
+  runs: z._default(z.array(runRecord), []),
 });
 export type RepairHistory = z.infer<typeof repairHistory>;
 
-export const NO_REPAIRS: RepairHistory = { now: 0, restarts: [], suspensions: [] };
+export const NO_REPAIRS: RepairHistory = { now: 0, restarts: [], suspensions: [], runs: [] };
 
 export function activeSuspensions({ now, suspensions }: RepairHistory): Suspension[] {
   return suspensions.filter(({ to }) => to > now);
@@ -52,7 +70,7 @@ export function advance(before: RepairHistory, passedMs: number, syncedTime: num
   const restarts = before.restarts.filter(({ at }) => at > now - DAY_MS);
   const suspensions = before.suspensions.filter(({ keepUntil }) => keepUntil > now);
   const isOver = ({ until }: Suspension) => until !== null && syncedTime !== null && Date.parse(until) <= syncedTime;
-  return endSuspensions({ now, restarts, suspensions }, isOver);
+  return endSuspensions({ ...before, now, restarts, suspensions }, isOver);
 }
 
 export function endSuspensions(history: RepairHistory, isMeant: (suspension: Suspension) => boolean): RepairHistory {
@@ -76,10 +94,10 @@ export interface SuspendRequest extends Pick<Suspension, "bundle" | "by" | "note
  */
 export function withSuspension(before: RepairHistory, request: SuspendRequest, until: string | null): RepairHistory {
   const { bundle, by, note, forMs, allowedMs } = request;
-  const { now, restarts, suspensions } = endSuspensions(before, (each) => each.bundle === bundle && each.by === by);
+  const { now, suspensions } = endSuspensions(before, (each) => each.bundle === bundle && each.by === by);
   const to = now + forMs;
   const keepUntil = by === "hub" ? to + periodMs(allowedMs) : to;
-  return { now, restarts, suspensions: [...suspensions, { bundle, by, note, from: now, to, keepUntil, until }] };
+  return { ...before, suspensions: [...suspensions, { bundle, by, note, from: now, to, keepUntil, until }] };
 }
 
 /** The period is long enough that a hub cannot chain suspensions into an endless one. */
@@ -103,11 +121,25 @@ export function suspendLimit({ now, suspensions }: RepairHistory, request: Suspe
 /** Returns why the hub may not restart the workload now, or null if it may. */
 export function restartLimit({ now, restarts }: RepairHistory, workload: string): string | null {
   const times = restarts.filter((each) => each.workload === workload).map(({ at }) => at);
+  return rateLimit("it was restarted", times, RESTART_RATE, now);
+}
+
+/** Returns the runs that count toward the limits. */
+export function runsOfLastDay({ now, runs }: RepairHistory): RunRecord[] {
+  return runs.filter(({ at }) => at > now - DAY_MS);
+}
+
+/**
+ * Returns why something that was done at these `times` of the last day may not be done now, or null
+ * if it may. The reason begins with `done`.
+ */
+export function rateLimit(done: string, times: readonly number[], { gapMs, perDay }: Rate, now: number): string | null {
   const tryAgain = (at: number) => `try again in ${formatMs(at - now)}`;
-  if (times.length >= RESTARTS_PER_DAY)
-    return `it was restarted ${RESTARTS_PER_DAY} times within a day: ${tryAgain(Math.min(...times) + DAY_MS)}`;
-  const next = Math.max(...times) + RESTART_GAP_MS;
-  return next > now ? `it was restarted less than ${formatMs(RESTART_GAP_MS)} ago: ${tryAgain(next)}` : null;
+  const oldest = times.at(-perDay);
+  if (oldest !== undefined)
+    return `${done} ${perDay === 1 ? "once" : `${perDay} times`} within a day: ${tryAgain(oldest + DAY_MS)}`;
+  const next = Math.max(...times) + gapMs;
+  return next > now ? `${done} less than ${formatMs(gapMs)} ago: ${tryAgain(next)}` : null;
 }
 
 export function reportedOf({ bundle, by, note, from, to, until }: Suspension): ReportedSuspension {

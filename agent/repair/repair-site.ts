@@ -1,7 +1,8 @@
+import type { ActionDeclaration } from "../../shared/documents/action.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
-import { formatRef, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
-import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
+import { formatRef, type KubeObject, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import type { RepairRequest, RepairResult, RepairVerb } from "../../shared/messages/site-repair.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { matchesWorkload, namesOf } from "../logs/select-logs.ts";
@@ -17,7 +18,17 @@ export interface RepairSource {
   workloads: readonly ObjectRef[];
   /** The repairs that the bundle's owners have signed for this site. */
   allowed: BundleManifest["repair"];
+  /** The actions of the committed version that are signed for this site. */
+  actions: readonly SiteAction[];
   isMoving: boolean;
+}
+
+export interface SiteAction {
+  name: string;
+  version: string;
+  declaration: ActionDeclaration;
+  /** The Job, rendered for this site. */
+  template: KubeObject;
 }
 
 export interface RepairDeps {
@@ -30,7 +41,7 @@ export interface RepairDeps {
 type Request<Verb> = Extract<RepairRequest, { do: Verb }>;
 
 /** Carries out what the hub asks for, if the bundle allows it and the limits are kept. */
-export async function repairSite(request: RepairRequest, deps: RepairDeps): Promise<RepairResult> {
+export async function repairSite(request: Request<RepairVerb>, deps: RepairDeps): Promise<RepairResult> {
   if (request.do === "resume") return resume(request, deps);
   const all = deps.sources();
   const sources = all.filter(({ bundle }) => request.bundles?.includes(bundle) ?? true);
@@ -104,6 +115,6 @@ function notAllowed({ bundle, version }: RepairSource, what: string, key: string
 }
 
 /** A hub must not make an update fail, or stop it halfway. */
-function isMoving({ bundle }: RepairSource): string {
+export function isMoving({ bundle }: RepairSource): string {
   return `an update or rollback of ${bundle} is under way: try again when it has ended`;
 }

@@ -16,7 +16,9 @@ import {
   advance,
   endSuspensions,
   type RepairHistory,
+  type RunRecord,
   reportedOf,
+  runsOfLastDay,
   type SuspendRequest,
   type Suspension,
   withSuspension,
@@ -112,6 +114,23 @@ export class RepairTracker {
     this.record({ kind: "recreated", bundle, object: workload, words: "the hub asked to restart its Pods" });
   }
 
+  /**
+   * Stores a new run after the `kept` ones. It throws if the disk is full, because a run that the
+   * agent can forget might be started twice.
+   */
+  startRun(started: RunRecord, kept: readonly RunRecord[]): void {
+    const next = { ...this.history, runs: [...kept, started] };
+    this.save(next);
+    this.history = next;
+    this.recordRun(started, "was started for the hub");
+  }
+
+  endRun(ended: RunRecord): void {
+    const runs = this.history.runs.map((each) => (each.job.name === ended.job.name ? ended : each));
+    this.set({ ...this.history, runs }, true);
+    this.recordRun(ended, ended.run.message);
+  }
+
   stop(): void {
     this.cancelTimer();
   }
@@ -128,8 +147,9 @@ export class RepairTracker {
     const begun = after.filter((each) => !before.includes(each));
     const ended = before.filter(({ bundle, by }) => !after.some((each) => each.bundle === bundle && each.by === by));
     const hasNews = begun.length + ended.length > 0;
-    const isEmpty = next.restarts.length + next.suspensions.length === 0;
-    if (isChanged || hasNews || (!isEmpty && next.now >= this.saveAt)) this.save();
+    const isEmpty = next.restarts.length + next.suspensions.length + runsOfLastDay(next).length === 0;
+    if (isChanged || hasNews || (!isEmpty && next.now >= this.saveAt))
+      this.tryTo("store the history of repairs", () => this.save(next));
     const about = (bundle: string | null) => (bundle === null ? {} : { bundle });
     for (const each of begun)
       this.record({ kind: "held", ...about(each.bundle), words: describeSuspension(reportedOf(each)) });
@@ -142,15 +162,18 @@ export class RepairTracker {
     if (hasNews) this.deps.onChange();
   }
 
-  private save(): void {
-    const { now } = this.history;
-    const ends = activeSuspensions(this.history).map(({ to }) => to);
+  private save(history: RepairHistory): void {
+    const { now } = history;
+    const ends = activeSuspensions(history).map(({ to }) => to);
     // The stored time stays before the end of each suspension, so that the agent still reports that
     // end after a restart.
     const savedUntil = Math.min(now + SAVE_AHEAD_MS, ...ends.map((to) => to - 1));
     this.saveAt = now + (ends.length === 0 ? IDLE_SAVE_MS : SAVE_AHEAD_MS);
-    const stored = ends.length === 0 ? this.history : { ...this.history, now: savedUntil };
-    this.tryTo("store restarts and suspensions", () => this.deps.files.save(stored));
+    this.deps.files.save(ends.length === 0 ? history : { ...history, now: savedUntil });
+  }
+
+  private recordRun({ run: { bundle, action, id } }: RunRecord, news: string): void {
+    this.record({ kind: "run", bundle, words: `the action ${action} (id ${id}) ${news}` });
   }
 
   private record(event: Omit<NewEvent, "at">): void {

@@ -15,6 +15,7 @@ import {
   requireClean,
 } from "../git/repository.ts";
 import { writeWorkTree } from "../git/write-commit.ts";
+import { readActionJobs } from "./actions.ts";
 import { type BundleSource, readBundleSource } from "./bundle-source.ts";
 import { missingQuoteErrors } from "./checks/encodings.ts";
 import { refuseSubmodule, withFilesOutsideGit } from "./checks/files-outside-git.ts";
@@ -265,16 +266,15 @@ export async function readBundle(folder: BundleFolder, root?: RootDocument): Pro
   const source = readBundleSource(text, file);
   const delegatedKinds = root === undefined ? [] : (delegationFor(root, source.name)?.kinds ?? []);
   const content = await withFilesOutsideGit(folder, source, () => readContent(folder, source, delegatedKinds));
-  const { overlays, files, faults, warnings } = withPortPatches(await readOverlays(folder, source), content.files);
+  const actionJobs = await readActionJobs(folder, source, content.files);
+  const objects = [...content.files, ...actionJobs.files];
+  const { overlays, files, faults, warnings } = withPortPatches(await readOverlays(folder, source), objects);
   return {
     ...content,
     source,
     overlays,
-    files: setImageTags(
-      decodeSecretVariables([...content.files, ...files], source.policy.secretVariables),
-      source.images,
-    ),
+    files: setImageTags(decodeSecretVariables([...objects, ...files], source.policy.secretVariables), source.images),
     faults: [...content.faults, ...faults],
-    warnings: [...content.warnings, ...warnings],
+    warnings: [...content.warnings, ...actionJobs.warnings, ...warnings],
   };
 }

@@ -1,5 +1,6 @@
 import validRange from "semver/ranges/valid.js";
 import * as z from "zod/mini";
+import { type ActionDeclaration, actionDeclaration } from "../../shared/documents/action.ts";
 import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import {
   dnsLabel,
@@ -33,6 +34,15 @@ const imageRule = z.strictObject({
   tag: z.optional(textPattern("must be a tag such as 1.4.2", /^\w[\w.-]{0,127}(?:@sha256:[0-9a-f]{64})?$/)),
   semver: z.optional(z.string().check(z.refine((text) => validRange(text) !== null, "must be a range such as 1.x"))),
   pattern: z.optional(z.string().check(z.refine(isRegExp, "must be a regular expression"))),
+});
+
+const signedAction = actionDeclaration().shape;
+/** By default, an action may run as often as a workload may be restarted. */
+const action = z.strictObject({
+  ...signedAction,
+  timeout: z._default(signedAction.timeout, "5m"),
+  minInterval: z._default(signedAction.minInterval, "2m"),
+  maxPerDay: z._default(signedAction.maxPerDay, 6),
 });
 
 export type ImageRule = z.infer<typeof imageRule>;
@@ -119,6 +129,7 @@ export const bundleSource = z.strictObject({
   hold,
   logs,
   repair,
+  actions: z.optional(z.record(dnsLabel, action)),
   /** The floor is `previous`, `this`, or a version. */
   floor: z.optional(version),
   from: z.optional(version),
@@ -178,6 +189,8 @@ export interface BundleSource {
   /** The paths are relative to bundle.yaml, and `*` matches any part of a name. */
   secrets: readonly string[];
   plainSecrets: readonly string[];
+  /** `file` is relative to bundle.yaml, and `signed.job` is its path in the version. */
+  actions: readonly { name: string; file: string; signed: ActionDeclaration }[];
   clusterScoped: readonly string[];
   restartOnChange: boolean;
   /** The keys are the names of Jobs. */
@@ -208,12 +221,18 @@ type Policy = Pick<
   | "hold"
   | "logs"
   | "repair"
+  | "actions"
   | "phases"
 >;
 
 export function readBundleSource(text: string, file: string): BundleSource {
   const { value, where } = readYamlWithLines(text, file, bundleSource);
   const { requires, variables, checks, minAgent, remove, hold, recreate, phases, drift, logs, repair } = value;
+  const actions = Object.entries(value.actions ?? {}).map(([name, declared]) => ({
+    name,
+    file: pathInBundle(declared.job, where(`/actions/${name}/job`)),
+    signed: { ...declared, job: `actions/${name}.json` },
+  }));
   const policy = {
     scope: value.scope,
     health: {
@@ -228,6 +247,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
       ...(value.prune?.allow !== undefined && { allow: value.prune.allow }),
     },
     ...(value.secretVariables?.[0] !== undefined && { secretVariables: value.secretVariables }),
+    ...(actions.length > 0 && { actions: Object.fromEntries(actions.map(({ name, signed }) => [name, signed])) }),
     ...Object.fromEntries(
       Object.entries({ requires, variables, checks, minAgent, remove, hold, recreate, phases, logs, repair }).filter(
         ([, part]) => part !== undefined,
@@ -245,6 +265,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     overlays: overlayFiles(value, "patch", where),
     secrets: value.secrets ?? [],
     plainSecrets: value.plainSecrets ?? [],
+    actions,
     clusterScoped: value.clusterScoped ?? [],
     rerunOnSecretChange: value.rerunOnSecretChange ?? {},
     restartOnChange: value.restartOnChange ?? value.secretVariables !== undefined,

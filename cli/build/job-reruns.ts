@@ -4,6 +4,7 @@ import { jsonPointer } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, groupKindOf, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../shared/kubernetes/object-selector.ts";
+import { actionOfFile } from "../../shared/render/action-jobs.ts";
 import { RERUN_ANNOTATION, rerunAnnotationOf, secretReadsOf } from "../../shared/render/job-reruns.ts";
 import { keysWithVariables } from "../../shared/render/secret-variables.ts";
 import type { BundleSource } from "./bundle-source.ts";
@@ -28,7 +29,10 @@ export function markReruns(
     ]),
   );
   const jobs = files.filter(
-    ({ object, path }) => groupKindOf(object) === "Job.batch" && overlays.every(({ patch }) => patch !== path),
+    ({ object, path }) =>
+      groupKindOf(object) === "Job.batch" &&
+      overlays.every(({ patch }) => patch !== path) &&
+      actionOfFile(policy.actions, path) === undefined,
   );
   const warnings: string[] = [];
   const runsAgain = (job: ObjectFile): boolean => {

@@ -25,6 +25,7 @@ const ALL_VERBS = [
     "join",
     "logs",
     "restart",
+    "run",
     "suspend",
     "images",
   ] as Action[]),

@@ -121,6 +121,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'skerry site restart s-0017 till --reason "it hangs"',
     'skerry site restart --selector region=north till --at-once 5 --reason "new prices"',
   ],
+  "site run": [
+    'skerry site run s-0017 pos printer-test --param PRINTER=back --reason "no receipts"',
+    'skerry site run --selector region=north pos printer-test --at-once 5 --reason "new driver"',
+  ],
+  "site result": ["skerry site result s-0017 pos printer-test"],
   "site suspend": ['skerry site suspend s-0017 pos --for 2h --reason "another printer"'],
   "site resume": ['skerry site resume s-0017 --reason "the printer is back"'],
   "site ls": [

@@ -12,6 +12,7 @@ export const WHICH_VERB: readonly (readonly [command: string, when: string])[] =
   ["site retry", "A version failed there, and the cause is repaired."],
   ["site redeploy", "The site record has changed, and the site should use it."],
   ["site restart", "An application hangs, and its Pods should be replaced."],
+  ["site run", "A test or repair that the bundle offers should run there."],
   ["site revert", "The new version is bad at this one site."],
   ["rollout revert", "The new version is bad everywhere."],
   ["site hold", "The site should get no updates, but still correct drift."],

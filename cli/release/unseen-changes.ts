@@ -2,6 +2,7 @@ import { equalJson, stringifySorted } from "../../shared/documents/canonical-jso
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, type Json, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { actionOfFile } from "../../shared/render/action-jobs.ts";
 import {
   ALL_KEYS,
   type ConfigRead,
@@ -92,7 +93,9 @@ function contentOf({ manifest, files }: BundleVersion, selector: LabelSelector):
   const textOf = (value: Json): string =>
     stringifySorted(value).replaceAll(/\$\{(\w+)\}/g, (text, name: string) => text + (variables[name]?.default ?? ""));
   try {
-    const patched = applyOverlays(parsed, overlays, selected);
+    const patched = applyOverlays(parsed, overlays, selected).filter(
+      ({ path }) => actionOfFile(manifest.actions, path) === undefined,
+    );
     return { objects: new Map(patched.map(({ object }) => [formatRef(refOf(object)), object])), textOf };
   } catch (error) {
     // A patch may depend on another overlay that its sites always have.

@@ -1,6 +1,7 @@
 import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { SITE_NAMESPACE } from "../../shared/documents/site-record.ts";
+import { isActionRequest, type RepairRequest } from "../../shared/messages/site-repair.ts";
 import { roleSigners } from "../../shared/verify/root.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { requireThreshold } from "../../shared/verify/threshold.ts";
@@ -103,14 +104,22 @@ export function logAuditEntry({ site, query, who, origin }: LogCommand, now: num
   };
 }
 
-/** Records who asked a site for which repair. The site's events say what the site then did. */
-export function repairAuditEntry({ site, request, who, reason, origin }: RepairCommand, now: number): AuditEntry {
-  const after = {
+function repairDetails(request: RepairRequest): AuditEntry["after"] {
+  if (isActionRequest(request)) {
+    const { bundle, action, id } = request;
+    const parameters = request.do === "run" ? Object.entries(request.parameters).map((each) => each.join("=")) : [];
+    return { bundles: [bundle], action, ...(id !== undefined && { id }), ...(parameters.length > 0 && { parameters }) };
+  }
+  return {
     ...(request.bundles !== undefined && { bundles: request.bundles }),
     ...(request.do === "suspend" && { for: request.for }),
     ...(request.do === "restart" && { workload: request.workload }),
     ...(request.do === "restart" && request.namespace !== undefined && { namespace: request.namespace }),
   };
+}
+
+/** Records who asked a site for which repair. The site's events say what the site then did. */
+export function repairAuditEntry({ site, request, who, reason, origin }: RepairCommand, now: number): AuditEntry {
   return {
     at: formatTimestamp(now),
     who,
@@ -119,7 +128,7 @@ export function repairAuditEntry({ site, request, who, reason, origin }: RepairC
     target: `site ${site}`,
     reason,
     before: null,
-    after,
+    after: repairDetails(request),
   };
 }
 

@@ -163,11 +163,17 @@ export class Engine implements HubPort, BusEvents {
   };
 
   readonly repair: HubPort["repair"] = async (command) => {
-    const audit = [repairAuditEntry(command, this.options.clock.now())];
-    await this.queue.run(() =>
-      this.commit("repair", { audit, sites: afterActionBy(command.who, this.state.site(command.site)) }),
-    );
-    return this.publisher.questions.repair(this.siteAsShown(command.site), command.request);
+    const { site, request, who } = command;
+    const audit = () => [repairAuditEntry(command, this.options.clock.now())];
+    if (request.do !== "result")
+      await this.queue.run(() =>
+        this.commit("repair", { audit: audit(), sites: afterActionBy(who, this.state.site(site)) }),
+      );
+    const outcome = await this.publisher.questions.repair(this.siteAsShown(site), request);
+    // Clients poll for the result of an action, so only the answer that has the output is audited.
+    if (request.do === "result" && "run" in outcome && outcome.run?.state !== "running")
+      await this.queue.run(() => this.commit("logs", { audit: audit() }));
+    return outcome;
   };
 
   /**

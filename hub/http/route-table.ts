@@ -2,6 +2,7 @@ import * as z from "zod/mini";
 import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Action } from "../../shared/user-roles.ts";
+import { actionAnswer, actionResultRequest, actionRunRequest } from "../common/contract/actions.ts";
 import { fleetView, returnView } from "../common/contract/fleet.ts";
 import { fleetExport } from "../common/contract/fleet-export.ts";
 import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../common/contract/images.ts";
@@ -177,6 +178,24 @@ export const API_ROUTES: readonly ApiRoute[] = [
     body: resumeRequest,
     answer: repairAnswer,
     verbs: ["suspend"],
+  },
+  {
+    name: "runAction",
+    method: "post",
+    path: "/api/v1/sites/{id}/run",
+    summary: "Ask a site to run an action of a bundle; a request with a known id starts nothing",
+    body: actionRunRequest,
+    answer: actionAnswer,
+    verbs: ["run"],
+  },
+  {
+    name: "readActionResult",
+    method: "post",
+    path: "/api/v1/sites/{id}/result",
+    summary: "Ask a site for the state, exit code and output of an action",
+    body: actionResultRequest,
+    answer: actionAnswer,
+    verbs: ["run"],
   },
   {
     name: "changeSite",

@@ -143,6 +143,8 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   app.post("/api/v1/sites/:id/restart", verbLimit, (context) => handleSiteRepair(context, "restart"));
   app.post("/api/v1/sites/:id/suspend", verbLimit, (context) => handleSiteRepair(context, "suspend"));
   app.post("/api/v1/sites/:id/resume", verbLimit, (context) => handleSiteRepair(context, "resume"));
+  app.post("/api/v1/sites/:id/run", verbLimit, (context) => handleSiteRepair(context, "run"));
+  app.post("/api/v1/sites/:id/result", verbLimit, (context) => handleSiteRepair(context, "result"));
   app.post("/api/v1/sites/:id/:verb", verbLimit, (context) => handleSiteVerb(context, options));
 
   app.notFound((context) =>

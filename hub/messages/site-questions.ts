@@ -1,7 +1,7 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { Answer } from "../../shared/messages/protocol.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
-import type { RepairRequest } from "../../shared/messages/site-repair.ts";
+import { isActionRequest, type RepairRequest } from "../../shared/messages/site-repair.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import type { Site } from "../fleet/site.ts";
@@ -14,6 +14,7 @@ const KNOWN_SINCE = {
   objects: { agent: "0.2.0", task: "list its objects" },
   logs: { agent: "0.3.0", task: "send logs" },
   repair: { agent: "0.4.0", task: "restart or suspend" },
+  action: { agent: "0.6.0", task: "run actions" },
 } as const;
 const ANSWER_TIMEOUT_MS = 20_000;
 /**
@@ -63,7 +64,7 @@ export class SiteQuestions {
   }
 
   async repair(site: Site, request: RepairRequest): Promise<RepairOutcome> {
-    const refused = whyNotAsked(site, "repair");
+    const refused = whyNotAsked(site, isActionRequest(request) ? "action" : "repair");
     if (refused !== null) return { refused };
     const reply = await this.request(site, { what: "repair", boot: site.boot ?? "", request });
     return ("missing" in reply ? undefined : reply.repair) ?? { isUnanswered: true };

@@ -49,9 +49,19 @@ export interface RepairCommand {
   site: string;
   request: RepairRequest;
   who: string;
-  reason: string;
+  /** Reading the result of an action needs no reason. */
+  reason: string | null;
   origin: Origin;
 }
+
+/** Says which verb a person's role must allow for each request. */
+export const VERB_OF_REPAIR = {
+  restart: "restart",
+  suspend: "suspend",
+  resume: "suspend",
+  run: "run",
+  result: "run",
+} as const satisfies Record<RepairRequest["do"], string>;
 
 /** Without an answer, the site may have done it or not. */
 export type RepairOutcome = RepairResult | { isUnanswered: true };

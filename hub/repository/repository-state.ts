@@ -100,6 +100,7 @@ export type BundleVersion =
       readsLabels?: boolean;
       /** The sites that may send this version's logs, or null if none may. */
       logSites?: LabelSelector | null;
+      actions?: BundleManifest["actions"];
       filesChecked: boolean;
       publication: Publication;
     }

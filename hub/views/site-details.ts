@@ -1,3 +1,4 @@
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
@@ -37,6 +38,7 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
       ...bundle,
       lastFailure: lastFailure(events, bundle.bundle, versions, member),
       ...withoutLogs(bundle, facts),
+      ...actionsOf(bundle, facts),
       ...(bundle.state === "committed" &&
         commitsOf(member.site, bundle.bundle).length === 1 && { isFirstVersion: true }),
       history: pastVersions(events, bundle.bundle, versions),
@@ -61,6 +63,18 @@ function withoutLogs({ bundle, digest, failed }: SiteRow["bundles"][number], { b
     return short === digest || short === failed?.digest ? [short] : [];
   });
   return digests.length === 0 ? {} : { withoutLogs: digests };
+}
+
+function actionsOf({ bundle, digest }: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
+  const actions = [...(bundles.get(bundle)?.values() ?? [])]
+    .flatMap((version) =>
+      version.kind === "accepted" && shortenDigest(version.digest) === digest
+        ? Object.entries(version.actions ?? {})
+        : [],
+    )
+    .filter(([, { sites }]) => matchesLabels(sites, member.labels))
+    .map(([name, { description, timeout, parameters = {} }]) => ({ name, description, timeout, parameters }));
+  return actions.length === 0 ? {} : { actions };
 }
 
 function preparedDiff(

@@ -107,7 +107,7 @@ export interface HubPort {
   objects(site: string): Promise<ObjectsAnswer>;
   /** Stores the request in the audit log, and then asks the site. The answer is not stored. */
   logs(command: LogCommand): Promise<SiteLogs>;
-  /** Stores the request in the audit log, and then asks the site. */
+  /** Asks the site. A change is audited before it is sent, and output before it is returned. */
   repair(command: RepairCommand): Promise<RepairOutcome>;
   pollRepository(): void;
   /**

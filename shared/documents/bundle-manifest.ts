@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import { parseSemver } from "../semver.ts";
+import { actionDeclaration } from "./action.ts";
 import { healthChecks } from "./health-check.ts";
 import {
   count,
@@ -122,6 +123,7 @@ const manifestShape = z.strictObject({
   repair: z.optional(
     z.strictObject({ sites: labelSelector, restart: z.optional(z.boolean()), suspendAtMost: z.optional(duration) }),
   ),
+  actions: z.optional(z.record(dnsLabel, z.lazy(actionDeclaration))),
   hold: z.optional(z.strictObject({ atMost: duration })),
   checks: z.optional(z.array(z.strictObject({ cel: z.string(), message: z.string() }))),
   images: z.array(
@@ -164,6 +166,10 @@ export const bundleManifest = manifestShape.check(
     for (const [index, secret] of (value.secrets ?? []).entries()) {
       if (!filePaths.has(secret) || patchPaths.has(secret))
         refuse(["secrets", index], `${secret} is not among the files with objects`);
+    }
+    for (const [name, { job }] of Object.entries(value.actions ?? {})) {
+      if (!filePaths.has(job) || patchPaths.has(job))
+        refuse(["actions", name, "job"], `${job} is not among the files with objects`);
     }
   }),
 );

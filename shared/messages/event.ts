@@ -23,7 +23,7 @@ export const EVENT_KINDS = [
   "held", // the site holds back new versions
   "released", // the site no longer holds them back
   "source", // a source, or time synchronisation, was lost or is back
-  "run", // from the hub: a run opened a wave, paused or completed, or a site failed in it
+  "run", // from the hub: news of a rollout's run; from a site: an action started or ended
 ] as const;
 export type EventKind = (typeof EVENT_KINDS)[number];
 

@@ -1,8 +1,10 @@
 import * as z from "zod/mini";
-import { dnsLabel, duration, durationMs } from "../documents/schema-types.ts";
+import { dnsLabel, duration, durationMs, variableName } from "../documents/schema-types.ts";
+import { actionRun } from "./action-run.ts";
 import { logQuery } from "./site-logs.ts";
 
-export type RepairVerb = RepairRequest["do"];
+export type ActionRequest = Extract<RepairRequest, { do: "run" | "result" }>;
+export type RepairVerb = Exclude<RepairRequest, ActionRequest>["do"];
 
 export const MAX_NOTE_LENGTH = 120;
 
@@ -12,19 +14,35 @@ const bundles = z.optional(z.array(dnsLabel).check(z.minLength(1)));
 export const restartTarget = { workload: logQuery.shape.workload.def.innerType, namespace: z.optional(dnsLabel) };
 export const positiveDuration = duration.check(z.refine((text) => durationMs(text) > 0, "must be longer than 0"));
 
-/** A repair that a person asks a site to carry out. */
-export const repairRequest = z.discriminatedUnion("do", [
-  z.strictObject({ do: z.literal("restart"), bundles, ...restartTarget }),
-  /** `note` says who asks for the suspension, and why. */
-  z.strictObject({
-    do: z.literal("suspend"),
-    bundles,
-    for: positiveDuration,
-    note: z.string().check(z.maxLength(MAX_NOTE_LENGTH)),
-  }),
-  z.strictObject({ do: z.literal("resume"), bundles }),
-]);
+/** A repair that a person asks a site to carry out. The agent builds the schema at first use. */
+export const repairRequest = z.lazy(() =>
+  z.discriminatedUnion("do", [
+    z.strictObject({ do: z.literal("restart"), bundles, ...restartTarget }),
+    /** `note` says who asks for the suspension, and why. */
+    z.strictObject({
+      do: z.literal("suspend"),
+      bundles,
+      for: positiveDuration,
+      note: z.string().check(z.maxLength(MAX_NOTE_LENGTH)),
+    }),
+    z.strictObject({ do: z.literal("resume"), bundles }),
+    /** Only agents from 0.6.0 on know `run` and `result`. */
+    z.strictObject({
+      do: z.literal("run"),
+      bundle: dnsLabel,
+      action: dnsLabel,
+      id: dnsLabel,
+      parameters: z.record(variableName, z.string()),
+    }),
+    /** Without `id`, this asks for the action's last run. */
+    z.strictObject({ do: z.literal("result"), bundle: dnsLabel, action: dnsLabel, id: z.optional(dnsLabel) }),
+  ]),
+);
 export type RepairRequest = z.infer<typeof repairRequest>;
+
+export function isActionRequest(request: RepairRequest): request is ActionRequest {
+  return request.do === "run" || request.do === "result";
+}
 
 export const restartedWorkload = z.strictObject({
   bundle: dnsLabel,
@@ -36,9 +54,11 @@ export const restartedWorkload = z.strictObject({
 });
 export type RestartedWorkload = z.infer<typeof restartedWorkload>;
 
-/** `refused` says why the site did nothing. */
-export const repairResult = z.union([
-  z.strictObject({ words: z.string(), restarted: z.optional(restartedWorkload) }),
-  z.strictObject({ refused: z.string() }),
-]);
+/** `refused` says why the site did nothing. An answer to `result` has no `run` if there is none. */
+export const repairResult = z.lazy(() =>
+  z.union([
+    z.strictObject({ words: z.string(), restarted: z.optional(restartedWorkload), run: z.optional(actionRun()) }),
+    z.strictObject({ refused: z.string() }),
+  ]),
+);
 export type RepairResult = z.infer<typeof repairResult>;

@@ -16,7 +16,7 @@ import { requireValidDeclaration, type Value } from "./variable-values.ts";
 
 /** An unsigned bundle. Its list of images is a result of the build. */
 export interface BundleDraft {
-  manifest: Pick<BundleManifest, "name" | "variables" | "secretVariables" | "overlays" | "checks">;
+  manifest: Pick<BundleManifest, "name" | "variables" | "secretVariables" | "overlays" | "checks" | "actions">;
   delegation: Delegation;
   /** The objects and the overlays' patch files, in the order of the manifest. */
   files: BundleFiles;
@@ -47,8 +47,8 @@ export function renderForBuild(
   extraCheck: ExtraCheck = () => [],
 ): BuildRender {
   const overlays = manifest.overlays ?? [];
-  const { name: bundle, secretVariables = [] } = manifest;
-  const rules = { bundle, delegation, checks: compileChecks(manifest.checks), listed: null, secretVariables };
+  const { name: bundle, secretVariables = [], actions } = manifest;
+  const rules = { bundle, delegation, checks: compileChecks(manifest.checks), listed: null, secretVariables, actions };
   const images = new Set<string>();
   const refusals = new Map<string, AppError>();
   const sampledVariables = new Set(

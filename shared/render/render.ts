@@ -16,6 +16,7 @@ import {
   refOf,
 } from "../kubernetes/kube-object.ts";
 import type { VerifiedBundle } from "../verify/bundle.ts";
+import { actionOfFile, actionRefusals } from "./action-jobs.ts";
 import { withoutCaPlaceholders } from "./ca-placeholders.ts";
 import { type RestartRole, withRestartRoles } from "./config-readers.ts";
 import { mayDelete, withClaimsRetained } from "./data-protection.ts";
@@ -61,6 +62,8 @@ export interface RenderedBundle {
   readonly bundle: string;
   readonly digest: string;
   readonly objects: readonly RenderedObject[];
+  /** The Job templates of the actions. They are not among `objects`, so no plan applies them. */
+  readonly actionJobs: readonly RenderedFile[];
   readonly health: HealthRules;
   /** What the agent does about drift. */
   readonly drift: BundleManifest["drift"]["mode"];
@@ -129,12 +132,17 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
     checks: compileChecks(manifest.checks),
     listed: listedDigests,
     secretVariables,
+    actions: manifest.actions,
   };
   const ignoredByObject = new Map<string, IgnoredFields>();
   const secretKeysByObject = new Map<string, readonly string[]>();
   const hiddenValues = hideSiteValues(manifest, inputs.record, values);
   const { allow = [] } = manifest.prune;
-  const objects = renderObjects(files, values, rules, throwRefusal).map(({ path, file, object: checked }) => {
+  const { actionJobs = [], applied = [] } = Object.groupBy(
+    renderObjects(files, values, rules, throwRefusal),
+    ({ path }) => (actionOfFile(manifest.actions, path) === undefined ? "applied" : "actionJobs"),
+  );
+  const objects = applied.map(({ path, file, object: checked }) => {
     const secretKeys = keysWithVariables(file, secretVariables);
     if (secretKeys.length > 0) requireValues(file, manifest.name, secretVariables, inputs.record);
     const object = secretKeys.length > 0 ? withPlaceholders(checked, secretKeys) : withClaimsRetained(checked, allow);
@@ -164,6 +172,7 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
     bundle: manifest.name,
     digest: bundle.digest,
     objects: withRestartRoles(withSecretValues(objects, secretKeysByObject)),
+    actionJobs,
     health: compileHealthRules(manifest.health.rules),
     drift: manifest.drift.mode,
     overlooked: ignoredByObject,
@@ -198,6 +207,7 @@ export interface RenderRules {
    */
   listed: ReadonlySet<string> | null;
   secretVariables: readonly string[];
+  actions: BundleManifest["actions"];
 }
 
 /** A rendered object, and the file that it came from. */
@@ -242,6 +252,8 @@ function* refusalsOf(object: KubeObject, rules: RenderRules, path: string): Gene
   yield* delegationRefusals(object, rules.delegation, path);
   yield* imageRefusals(object, rules.listed, path);
   yield* policyRefusals(object, rules.checks, path);
+  const action = actionOfFile(rules.actions, path);
+  if (action !== undefined) yield* actionRefusals(object, action, path);
 }
 
 function throwRefusal(refusal: AppError): never {

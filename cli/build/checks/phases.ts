@@ -8,12 +8,12 @@ import type { ObjectFile } from "../content/manifests.ts";
  * A phase without objects has a wrong selector, and the later phases would not wait for anything.
  */
 export function phaseErrors(
-  { phases = [], overlays = [] }: Pick<BundleManifest, "phases" | "overlays">,
+  { phases = [], overlays = [], actions = {} }: Pick<BundleManifest, "phases" | "overlays" | "actions">,
   files: readonly ObjectFile[],
   where: (pointer: string) => string,
 ): AppError[] {
-  const patches = new Set(overlays.map(({ patch }) => patch));
-  const refs = files.filter(({ path }) => !patches.has(path)).map(({ object }) => refOf(object));
+  const notApplied = new Set([...overlays.map(({ patch }) => patch), ...Object.values(actions).map(({ job }) => job)]);
+  const refs = files.filter(({ path }) => !notApplied.has(path)).map(({ object }) => refOf(object));
   const used = new Set(refs.map((ref) => phaseOf(ref, phases)));
   return phases.flatMap(({ name, objects }, index) => {
     if (used.has(index)) return [];

@@ -95,6 +95,10 @@ function versionRows(version: VersionContent, root: TrustedRoot): string[][] {
     ...manifest.scope.map(({ sites, after }) => ["scope", `${JSON.stringify(sites)}${after ? ` after ${after}` : ""}`]),
     ...(manifest.requires ?? []).map(({ bundle, atLeast }) => ["requires", `${bundle} ${atLeast} or later`]),
     ...Object.keys(manifest.variables ?? {}).map((name) => ["variable", name]),
+    ...Object.entries(manifest.actions ?? {}).map(([name, { sites }]) => [
+      "action",
+      `${name} at ${JSON.stringify(sites)}`,
+    ]),
     ...manifest.images.map(({ ref, digest: pinned }) => ["image", `${ref}@${pinned}`]),
     ...manifest.files.map(({ path, size }) => ["file", `${path} (${size} bytes)`]),
   ];

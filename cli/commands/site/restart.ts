@@ -1,14 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, Option } from "commander";
 import { siteObjectList } from "../../../hub/common/contract/site.ts";
-import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../../shared/errors.ts";
-import { positiveDuration, type RestartedWorkload } from "../../../shared/messages/site-repair.ts";
+import type { RestartedWorkload } from "../../../shared/messages/site-repair.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
-import { querySites } from "../../inspect/site-query.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
+import { askInTurn, parseCount, parseTimeout, selectSites } from "./many-sites.ts";
 
 /** The hub asks a site for its objects at most every 10 s. */
 const POLL_MS = 5_000;
@@ -56,9 +55,7 @@ export function siteRestartCommand(context: CliContext): Command {
       let outcomes: Outcome[];
       if (selector === undefined) outcomes = [show(await restart(first))];
       else {
-        const rows = await querySites(hub, { selector, bundle });
-        const sites = rows.filter(({ condition }) => condition !== "retired").map(({ id }) => id);
-        if (sites.length === 0) throw new AppError("not-found", `no site matches ${selector}`);
+        const sites = await selectSites(hub, selector, bundle);
         outcomes = await restartAll(sites, options.atOnce, async (site) => show(await orFailure(site, restart(site))));
         if (!wantsData(output)) context.print(summaryOf(outcomes));
       }
@@ -114,18 +111,12 @@ async function restartAll(
   atOnce: number,
   restart: (site: string) => Promise<Outcome>,
 ): Promise<Outcome[]> {
-  const outcomes = new Map<string, Outcome>();
-  const queue = sites.values();
-  let isStopped = false;
-  const work = async (): Promise<void> => {
-    for (const site of queue) {
-      if (isStopped) return;
-      const outcome = await restart(site);
-      outcomes.set(site, outcome);
-      isStopped ||= outcome.result === "not-ready" || outcome.result === "unknown";
-    }
-  };
-  await Promise.all(Array.from({ length: Math.min(atOnce, sites.length) }, work));
+  const outcomes = await askInTurn(
+    sites,
+    atOnce,
+    restart,
+    ({ result }) => result === "not-ready" || result === "unknown",
+  );
   return sites.map((site) => outcomes.get(site) ?? { site, result: "not-asked", words: `${site}: not asked` });
 }
 
@@ -133,14 +124,4 @@ function summaryOf(outcomes: readonly Outcome[]): string {
   const count = (wanted: Outcome["result"]) => outcomes.filter(({ result }) => result === wanted).length;
   const stopped = count("not-asked") === 0 ? "" : `; stopped, with ${count("not-asked")} not asked`;
   return `restarted and ready at ${count("ready")} of ${outcomes.length} sites${stopped}`;
-}
-
-function parseCount(text: string): number {
-  if (/^[1-9]\d*$/.test(text)) return Number(text);
-  throw new AppError("usage", `--at-once ${text} is not a number of sites`, { fix: "use 1 or more" });
-}
-
-function parseTimeout(text: string): number {
-  if (positiveDuration.safeParse(text).success) return durationMs(text);
-  throw new AppError("usage", `--timeout ${text} is not a duration`, { fix: "write 90s or 10m" });
 }

@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
 import {
+  type ActionView,
   type SiteDetails,
   type SiteObjectList,
   type SiteRow,
@@ -34,7 +35,7 @@ const OBJECT_TONES = { healthy: "good", progressing: "moving", failed: "bad" } a
 /** The details are optional, because a hub of version 0.1.0 does not send them. */
 type Site = Omit<SiteRow, "bundles"> & Partial<Pick<SiteDetails, "record">> & { bundles: Bundle[] };
 type KubeObject = SiteObjectList["bundles"][number]["objects"][number];
-type Bundle = SiteRow["bundles"][number] & Partial<Pick<BundleDetails, "lastFailure" | "history">>;
+type Bundle = SiteRow["bundles"][number] & Partial<Pick<BundleDetails, "lastFailure" | "history" | "actions">>;
 type BundleDetails = SiteDetails["bundles"][number];
 
 export function siteShowCommand(context: CliContext): Command {
@@ -170,7 +171,7 @@ function isBehindText({ behind = [] }: Site, text: string): boolean {
 }
 
 function bundleRows(bundle: Bundle, site: Site): Cell[][] {
-  const { state, since, objects, images, why, flags, epoch, lastFailure, history = [] } = bundle;
+  const { state, since, objects, images, why, flags, epoch, lastFailure, history = [], actions = [] } = bundle;
   const before = history.find(({ until }) => until !== null);
   return [
     ["", ""],
@@ -183,7 +184,16 @@ function bundleRows(bundle: Bundle, site: Site): Cell[][] {
     ...flags.map((flag) => ["  note", flagText(flag, epoch)]),
     ...(lastFailure == null ? [] : [["  last failure", failureText(lastFailure)]]),
     ...(before === undefined ? [] : [["  ran before", `${before.version ?? before.digest} until ${before.until}`]]),
+    ...actions.map((action) => ["  action", actionText(action)]),
   ];
+}
+
+function actionText({ name, description, parameters }: ActionView): string {
+  const options = Object.entries(parameters).map(([key, { enum: values, default: usual }]) => {
+    const option = `--param ${key}=${values?.join("|") ?? usual ?? "VALUE"}`;
+    return usual === undefined ? option : `[${option}]`;
+  });
+  return [name, ...options].join(" ") + (description === undefined ? "" : `: ${description}`);
 }
 
 function failureText({ at, version, code, object, message }: NonNullable<BundleDetails["lastFailure"]>) {

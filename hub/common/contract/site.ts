@@ -61,6 +61,20 @@ const siteFailure = z.object({
   message: z.nullable(z.string()),
 });
 
+const actionView = z.object({
+  name: dnsLabel,
+  description: z.optional(z.string()),
+  timeout: z.string(),
+  parameters: z.record(
+    variableName,
+    z.object({
+      enum: z.optional(z.array(z.string())),
+      pattern: z.optional(z.string()),
+      default: z.optional(z.string()),
+    }),
+  ),
+});
+
 /** The hub answers `GET /api/v1/sites/{id}` with these details. */
 export const siteDetails = z.extend(siteView, {
   /** This is the current time on the hub's clock. */
@@ -93,6 +107,8 @@ export const siteDetails = z.extend(siteView, {
        * 0.5.0 leave it out.
        */
       isFirstVersion: z.optional(z.literal(true)),
+      /** Lists the running version's actions for this site. It is left out if there are none. */
+      actions: z.optional(z.array(actionView)),
       /** Lists the versions found in the site's last 1000 events, newest first. */
       history: z.array(pastVersion),
       /**
@@ -179,6 +195,7 @@ export const siteObjectList = z.object({
 });
 
 export type SiteObjectList = z.infer<typeof siteObjectList>;
+export type ActionView = z.infer<typeof actionView>;
 export type SiteRow = z.infer<typeof siteRow>;
 export type SiteList = z.infer<typeof siteList>;
 export type SiteDetails = z.infer<typeof siteDetails>;

@@ -1,49 +1,66 @@
 import type { Context } from "hono";
 import { validate } from "../../../shared/documents/validate.ts";
-import { MAX_NOTE_LENGTH, type RepairRequest, type RepairVerb } from "../../../shared/messages/site-repair.ts";
-import {
-  type RepairAnswer,
-  type RepairBody,
-  restartRequest,
-  resumeRequest,
-  suspendRequest,
-} from "../../common/contract/repair.ts";
+import { MAX_NOTE_LENGTH, type RepairRequest } from "../../../shared/messages/site-repair.ts";
+import { actionResultRequest, actionRunRequest } from "../../common/contract/actions.ts";
+import { type RepairAnswer, restartRequest, resumeRequest, suspendRequest } from "../../common/contract/repair.ts";
+import { VERB_OF_REPAIR } from "../../people/commands.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import { originOf } from "../origin.ts";
 import { problemResponse } from "../problem-response.ts";
 import { parseJsonBody } from "../request-body.ts";
 
-const BODIES = { restart: restartRequest, suspend: suspendRequest, resume: resumeRequest } as const;
+const BODIES = {
+  restart: restartRequest,
+  suspend: suspendRequest,
+  resume: resumeRequest,
+  run: actionRunRequest,
+  result: actionResultRequest,
+} as const;
 
-export async function handleSiteRepair(context: Context, verb: RepairVerb): Promise<Response> {
+type Verb = RepairRequest["do"];
+type Person = { who?: string | undefined; reason?: string };
+
+export async function handleSiteRepair(context: Context, verb: Verb): Promise<Response> {
   const caller = signedInCaller(context);
   if (caller instanceof Response) return caller;
   const json = parseJsonBody(await context.req.text(), 'send {"reason": "TEXT"}');
-  const { who: statedName, reason, bundle } = validate<RepairBody>(BODIES[verb], json, "request");
-  const who = authorize(caller, verb === "restart" ? "restart" : "suspend", statedName);
+  const { who: statedName, reason = null } = validate<Person>(BODIES[verb], json, "request");
+  const who = authorize(caller, VERB_OF_REPAIR[verb], statedName);
   if (who instanceof Response) return who;
   const { hub } = seenBy(context);
   const site = context.req.param("id") ?? "";
   if (!hub.read().members.some(({ id }) => id === site))
     return problemResponse("not-found", `there is no site ${site}`);
-  const request = {
-    ...requestOf(verb, json, `${reason} (${who})`),
-    ...(bundle !== undefined && { bundles: [bundle] }),
-  };
+  const request = requestOf(verb, json, `${reason} (${who})`);
   const result = await hub.repair({ site, request, who, reason, origin: originOf(context) });
   if ("isUnanswered" in result) {
-    const detail = `${site}: no answer in time, but it may have done it: look at \`skerry fleet events --site ${site}\``;
-    return problemResponse("busy", detail);
+    const doubt = `, but it may have done it: look at \`skerry fleet events --site ${site}\``;
+    return problemResponse("busy", `${site}: no answer in time${verb === "result" ? "" : doubt}`);
   }
   if ("refused" in result) return problemResponse("conflict", `${site}: ${result.refused}`);
   const answer: RepairAnswer = { site, verb, ...result, words: `${site}: ${result.words}` };
-  return context.json(answer);
+  return context.json(answer, 200, { "cache-control": "no-store" });
 }
 
-function requestOf(verb: RepairVerb, json: unknown, note: string): RepairRequest {
-  if (verb === "resume") return { do: verb };
+function requestOf(verb: Verb, json: unknown, note: string): RepairRequest {
+  if (verb === "run") {
+    const { bundle, action, id, parameters } = actionRunRequest.parse(json);
+    return { do: verb, bundle, action, id, parameters };
+  }
+  if (verb === "result") {
+    const { bundle, action, id } = actionResultRequest.parse(json);
+    return { do: verb, bundle, action, ...(id !== undefined && { id }) };
+  }
+  const { bundle } = BODIES[verb].parse(json);
+  const only = bundle === undefined ? {} : { bundles: [bundle] };
+  if (verb === "resume") return { do: verb, ...only };
   if (verb === "suspend")
-    return { do: verb, for: suspendRequest.parse(json).for, note: note.slice(0, MAX_NOTE_LENGTH).toWellFormed() };
+    return {
+      do: verb,
+      ...only,
+      for: suspendRequest.parse(json).for,
+      note: note.slice(0, MAX_NOTE_LENGTH).toWellFormed(),
+    };
   const { workload, namespace } = restartRequest.parse(json);
-  return { do: verb, workload, ...(namespace !== undefined && { namespace }) };
+  return { do: verb, ...only, workload, ...(namespace !== undefined && { namespace }) };
 }

@@ -15,6 +15,7 @@ import {
 import { type Answer, askHub } from "../state/hub-answer.ts";
 import { fleetView } from "../state/hub-stream.ts";
 import { path } from "../state/router.ts";
+import { ActionForm, type ActionRequest } from "./action-form.tsx";
 import { BehindList } from "./behind.tsx";
 import { clearResult, VerbForm } from "./verb-form.tsx";
 
@@ -28,6 +29,7 @@ type VerbRequest =
   | { site: string; siteVerb: SiteVerb }
   | { revertAt: string; bundle: string }
   | RepairRequest
+  | ActionRequest
   | { fleetVerb: FleetVerb }
   | { freeze: FreezeView | null };
 
@@ -55,7 +57,7 @@ export function openSiteVerb(site: string, siteVerb: SiteVerb): void {
   open({ site, siteVerb });
 }
 
-export function openRepair(request: RepairRequest): void {
+export function openRepair(request: RepairRequest | ActionRequest): void {
   open(request);
 }
 
@@ -142,6 +144,7 @@ function Form({ request }: { request: VerbRequest }) {
   if ("run" in request) return <RunForm {...request} />;
   if ("recordsOf" in request) return <RecordsForm {...request} />;
   if ("repair" in request) return <RepairForm {...request} />;
+  if ("action" in request) return <ActionForm {...request} close={close} />;
   if ("freeze" in request)
     return request.freeze === null ? <FreezeForm /> : <CancelFreezeForm freeze={request.freeze} />;
   if ("revertAt" in request) return <SiteRevertForm {...request} />;

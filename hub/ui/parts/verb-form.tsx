@@ -21,6 +21,16 @@ export function clearResult(): void {
   result.value = null;
 }
 
+/** Returns a request with the credentials that the person has last entered, if any. */
+export function postAsPerson(body: object): RequestInit {
+  const { who, token } = person.value;
+  return {
+    method: "POST",
+    headers: { "content-type": "application/json", ...(token !== "" && { authorization: `Bearer ${token}` }) },
+    body: JSON.stringify({ ...(who !== "" && { who }), ...body }),
+  };
+}
+
 interface FormProps {
   title: string;
   submitLabel: string;
@@ -30,14 +40,25 @@ interface FormProps {
   close(): void;
   /** Makes the form show the hub's response, for actions whose effect the page does not show. */
   showsResult?: boolean;
+  /** Takes the hub's response, which is null if it was lost and the request may have arrived. */
+  onSent?: ((response: unknown) => void) | undefined;
   /** Returns the path of the request, and the fields of its body other than `who` and `reason`. */
   request(field: (name: string) => string): { path: string; body: object };
 }
 
-export function VerbForm({ title, submitLabel, verb, children, showsResult = false, close, request }: FormProps) {
+export function VerbForm({
+  title,
+  submitLabel,
+  verb,
+  children,
+  showsResult = false,
+  close,
+  request,
+  onSent,
+}: FormProps) {
   if (result.value !== null) return <Result {...{ title, close }} text={result.value} />;
   return (
-    <form onSubmit={(event) => void submit(event, { showsResult, close, request })}>
+    <form onSubmit={(event) => void submit(event, { showsResult, close, request, onSent })}>
       <h2 id="verb-title">{title}</h2>
       {children}
       <label>
@@ -96,7 +117,7 @@ function Result({ title, close, text }: Pick<FormProps, "title" | "close"> & { t
 
 async function submit(
   event: SubmitEvent,
-  { showsResult, close, request }: Pick<FormProps, "showsResult" | "close" | "request">,
+  { showsResult, close, request, onSent }: Pick<FormProps, "showsResult" | "close" | "request" | "onSent">,
 ): Promise<void> {
   event.preventDefault();
   const form = new FormData(event.currentTarget as HTMLFormElement);
@@ -107,16 +128,15 @@ async function submit(
   sending.value = true;
   const { path, body } = request(field);
   try {
-    const response = await fetch(path, {
-      method: "POST",
-      headers: { "content-type": "application/json", ...(token !== "" && { authorization: `Bearer ${token}` }) },
-      body: JSON.stringify({ ...(who !== "" && { who }), reason: field("reason"), ...body }),
-    });
-    if (!response.ok) problem.value = await refusalOf(response);
+    const response = await fetch(path, postAsPerson({ reason: field("reason"), ...body }));
+    if (onSent !== undefined && response.status >= 500) onSent(null);
+    else if (!response.ok) problem.value = await refusalOf(response);
+    else if (onSent !== undefined) onSent(await response.json());
     else if (showsResult) result.value = ((await response.json()) as SiteVerbAnswer).words;
     else if (((await response.json()) as Pick<VerbAnswer, "isRepeated">).isRepeated) problem.value = REPEATED;
     else close();
   } catch {
+    if (onSent !== undefined) return onSent(null);
     problem.value = {
       detail: "The connection failed. The hub may still have received the request.",
       fix: "Check the state before you try again.",

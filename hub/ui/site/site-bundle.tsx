@@ -10,6 +10,7 @@ import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { withButtonNames } from "../parts/page-words.ts";
 import { WithCode } from "../parts/summary.tsx";
+import { SiteAction } from "./site-actions.tsx";
 import { LastFailure, VersionHistory } from "./site-history.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 import { SiteObjects } from "./site-objects.tsx";
@@ -115,6 +116,9 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           canRevert={isSame && details !== null && details.isFirstVersion !== true}
         />
       )}
+      {details?.actions?.map((action) => (
+        <SiteAction key={`${site} ${action.name}`} site={site} bundle={name} action={action} />
+      ))}
       {objects !== null && (
         <SiteObjects
           site={site}

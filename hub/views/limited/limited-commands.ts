@@ -1,8 +1,15 @@
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { isActionRequest } from "../../../shared/messages/site-repair.ts";
 import { covers, coversLabels, type Grant, grantsFor } from "../../common/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import type { LogCommand, RepairCommand, RunCommand, SiteCommand } from "../../people/commands.ts";
+import {
+  type LogCommand,
+  type RepairCommand,
+  type RunCommand,
+  type SiteCommand,
+  VERB_OF_REPAIR,
+} from "../../people/commands.ts";
 import { forbidden } from "../../people/limit-pause.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
 import type { HubPort, Snapshot } from "../snapshot.ts";
@@ -80,12 +87,11 @@ export function limitRepairCommand(
   const member = snapshot.members.find(({ id }) => id === site);
   if (member === undefined) throw new AppError("not-found", `there is no site ${site}`);
   const { labels } = member;
-  const here = grantsFor(grants, request.do === "restart" ? "restart" : "suspend").filter((grant) =>
-    coversLabels(grant, labels),
-  );
+  const here = grantsFor(grants, VERB_OF_REPAIR[request.do]).filter((grant) => coversLabels(grant, labels));
   if (here.some(({ bundles }) => bundles === undefined)) return command;
-  const asked = request.bundles ?? member.site.report?.body.items.map(({ bundle }) => bundle) ?? [];
+  const named = isActionRequest(request) ? [request.bundle] : request.bundles;
+  const asked = named ?? member.site.report?.body.items.map(({ bundle }) => bundle) ?? [];
   const bundles = asked.filter((bundle) => here.some((grant) => covers(grant, { bundle, labels })));
   if (bundles.length === 0) throw forbidden(`${request.do} needs a role for the bundle at ${site}`);
-  return { ...command, request: { ...request, bundles } };
+  return isActionRequest(request) ? command : { ...command, request: { ...request, bundles } };
 }

@@ -44,7 +44,7 @@ function revision(key: "old" | "next", ...objects: KubeObject[]): WantedImages {
     recreate: false,
     hash: JSON.stringify(object),
   }));
-  return { key, bundle: "pos", workloads: neededImages({ objects: rendered }), isNext: key === "next" };
+  return { key, bundle: "pos", workloads: neededImages({ objects: rendered, actionJobs: [] }), isNext: key === "next" };
 }
 
 /** Stores objects, and lets the test play the kubelet. `test/node` has the real one. */

@@ -6,7 +6,7 @@ import { type RepairSource, repairSite } from "../../../agent/repair/repair-site
 import { RepairTracker } from "../../../agent/repair/repair-tracker.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { type JsonObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import type { RepairRequest } from "../../../shared/messages/site-repair.ts";
+import type { ActionRequest, RepairRequest as AnyRequest } from "../../../shared/messages/site-repair.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -14,6 +14,8 @@ import { NOW } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { deployment } from "../reconcile/lab-site.ts";
+
+type RepairRequest = Exclude<AnyRequest, ActionRequest>;
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -34,7 +36,15 @@ function site(changes: Partial<RepairSource> = {}, spec: JsonObject = {}) {
     new RepairTracker({ files, store, clock, log: quiet, isClockSynced: () => facts.isSynced, onChange: () => {} });
   let tracker = open();
   const allowed = { sites: {}, restart: true, suspendAtMost: "4h" };
-  const source = { bundle: "pos", version: "1.0.0", workloads: [refOf(till)], allowed, isMoving: false, ...changes };
+  const source = {
+    bundle: "pos",
+    version: "1.0.0",
+    workloads: [refOf(till)],
+    allowed,
+    actions: [],
+    isMoving: false,
+    ...changes,
+  };
   const apply = async () => ((facts.applies += 1), { object: till, created: false, warnings: [] });
   const kube = { get: async () => till, apply };
   return {
