@@ -38,8 +38,10 @@ export class Answers {
   private readonly deps: AnswerDeps;
   private readonly send: (body: Omit<Answer, "boot">) => void;
   private readonly limit: RateLimit;
-  /** There are two lists, so that many reads cannot make the agent forget a change. */
-  private readonly answeredIds = { reads: [] as string[], changes: [] as string[] };
+  /** People who wait for actions keep asking, and must not use up the answers for everyone else. */
+  private readonly resultLimit = new RateLimit(ANSWERS_PER_MINUTE, MINUTE_MS);
+  /** There are two lists, so that these people cannot make the agent forget a repair. */
+  private readonly answeredIds = { results: [] as string[], others: [] as string[] };
 
   constructor(deps: AnswerDeps, send: Answers["send"]) {
     this.deps = deps;
@@ -73,10 +75,10 @@ export class Answers {
    */
   private async sendLogs({ id, boot, query }: Ask & { what: "logs" }): Promise<void> {
     const { log, siteLogs } = this.deps;
-    if (this.answeredIds.reads.includes(id)) return;
+    if (this.answeredIds.others.includes(id)) return;
     if (boot !== this.deps.boot)
       return this.answer({ id, logs: { missing: "the agent has just restarted: try again" } });
-    if (!this.takeOnce("reads", id)) return;
+    if (!this.takeOnce("others", id)) return;
     try {
       const logs = await siteLogs(query);
       log.info({ id, ...query, sent: "logs" in logs }, "the hub asked for logs");
@@ -89,7 +91,7 @@ export class Answers {
   /** A broker must not be able to replay a repair request, or to delay it. */
   private async repair({ id, boot, deadline, request }: Ask & { what: "repair" }): Promise<void> {
     const { log, repairs } = this.deps;
-    const list = request.do === "result" ? "reads" : "changes";
+    const list = request.do === "result" ? "results" : "others";
     if (this.answeredIds[list].includes(id)) return;
     if (boot !== this.deps.boot || repairs === undefined)
       return this.answer({ id, repair: { refused: "the agent has just restarted: try again" } });
@@ -108,9 +110,9 @@ export class Answers {
     }
   }
 
-  private takeOnce(list: "reads" | "changes", id: string): boolean {
+  private takeOnce(list: "results" | "others", id: string): boolean {
     this.answeredIds[list] = [...this.answeredIds[list], id].slice(-REMEMBERED_QUESTIONS);
-    return this.isAllowed(id);
+    return list === "results" ? this.resultLimit.allows(this.deps.clock.monotonic()) : this.isAllowed(id);
   }
 
   private async sendObjects(id: string): Promise<void> {

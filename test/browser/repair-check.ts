@@ -1,5 +1,7 @@
 import { strict as assert } from "node:assert";
+import type { BundleVersion } from "../../hub/repository/repository-state.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { NO_PAPER, RUNNING, runAnswer } from "../support/action-run.ts";
 import { axeViolations } from "./axe.ts";
 import type { Check } from "./check.ts";
 import { OBJECTS } from "./objects-check.ts";
@@ -36,6 +38,46 @@ export const REPAIR_CHECKS: readonly Check[] = [
           { do: "suspend", bundles: ["pos"], for: "1h", note: "it hangs (operator)" },
         ],
       );
+    },
+  },
+  {
+    what: "an action runs from the page of a site, which shows its result after a lost answer",
+    run: async (stage) => {
+      const { hub } = stage;
+      const scene = rolling(Date.now());
+      const items = scene.members.find(({ id }) => id === "s-0005")?.site.report?.body.items;
+      const parameters = { PRINTER: { enum: ["back", "front"], default: "front" }, COPIES: { pattern: "^[1-9]$" } };
+      const action = { description: "Prints a test receipt.", sites: {}, timeout: "1m", parameters };
+      const actions = { "printer-test": action, reboot: { ...action, sites: { region: "moon" } } };
+      const digest = items?.find(({ bundle }) => bundle === "pos")?.digest;
+      const version = { kind: "accepted", digest, pair: [1, 1], actions } as unknown as BundleVersion;
+      hub.show({ ...scene, bundles: new Map([["pos", new Map([["1.4.2", version]])]]) });
+      const hash = sha256Hex("operator");
+      hub.people.set(hash, { name: "operator", hash, roles: ["operator"], emails: [], createdAt: 0 });
+      hub.repairCommands.length = 0;
+      hub.nextRepairOutcomes.push({ isUnanswered: true }, ...[RUNNING, NO_PAPER, {}].map(runAnswer));
+      const page = await stage.open({}, "sites/s-0005");
+      await page.getByRole("button", { name: "Run printer-test" }).click();
+      assert.equal(await page.getByText("Run reboot").count(), 0);
+      const dialog = page.getByRole("dialog");
+      await dialog.getByLabel("PRINTER").selectOption("back");
+      await dialog.getByLabel("COPIES").fill("2");
+      await dialog.getByLabel("Reason").fill("no receipts");
+      await dialog.getByLabel("Token", { exact: true }).fill("operator");
+      await stage.shot(page, "site-action");
+      assert.deepEqual(await axeViolations(page), []);
+      await dialog.getByRole("button", { name: "Run" }).click();
+      await page.getByText("printer-test failed with exit code 3.").waitFor();
+      await page.getByText("no paper").waitFor();
+      await stage.shot(page, "site-action-result");
+      assert.deepEqual(await axeViolations(page), []);
+      await page.getByRole("button", { name: "Last result of printer-test" }).click();
+      await page.getByText("printer-test succeeded with exit code 0.").waitFor();
+      const [first, ...later] = hub.repairCommands.map(({ request }) => request);
+      assert.ok(first?.do === "run");
+      assert.deepEqual(first.parameters, { PRINTER: "back", COPIES: "2" });
+      const last = { do: "result", bundle: "pos", action: "printer-test" };
+      assert.deepEqual(later, [{ ...last, id: first.id }, { ...last, id: first.id }, last]);
     },
   },
 ];

@@ -37,6 +37,15 @@ examples:
             failureThreshold: 5
       logs: { sites: { ring: lab } }
       repair: { sites: {}, restart: true, suspendAtMost: 4h }
+      actions:
+        printer-test:
+          description: Prints a test receipt.
+          job: actions/printer-test.yaml
+          sites: {}
+          timeout: 1m
+          minInterval: 30s
+          maxPerDay: 20
+          parameters: { PRINTER: { enum: [front, back], default: front }, COPIES: { pattern: "^[1-9]$" } }
       drift:
         mode: correct
         ignore: [{ apiVersion: apps/v1, kind: Deployment, namespace: shop, name: till, paths: [/spec/replicas] }]
@@ -240,6 +249,17 @@ keys:
     0.4.0.
   repair.restart: The hub may restart the Deployments, StatefulSets and DaemonSets of this version.
   repair.suspendAtMost: The hub may suspend this version for so long within a day, in one piece or in several.
+  actions.NAME.description: What the action does, for the site's page and `skerry site show`.
+  actions.NAME.job: >-
+    The file with the Job of this [action](../operate/actions.md). It must be outside of `content`. Actions need hub and
+    agent 0.6.0.
+  actions.NAME.sites: The sites that may run the action, and send its output to the hub.
+  actions.NAME.timeout: The site stops the action after this time, which is at most `1d`.
+  actions.NAME.minInterval: The least time between two starts at one site, which is at most `1d`.
+  actions.NAME.maxPerDay: How often one site starts the action within a day.
+  actions.NAME.parameters.NAME.enum: The accepted values. A parameter needs `enum` or `pattern`.
+  actions.NAME.parameters.NAME.pattern: An anchored regular expression, with the same rules as the pattern of a variable.
+  actions.NAME.parameters.NAME.default: The value if the request has none. Without it, the parameter is required.
   drift.mode: >-
     `correct` undoes changes that others make to the objects, `report` only reports them, `ignore` does neither.
   drift.ignore[].apiVersion: Only objects of this API version.

@@ -41,6 +41,16 @@ function failed(output: string, kind: "policy" | "warning"): string[] {
     .toSorted();
 }
 
+test("a policy judges the Job of an action", async () => {
+  const action = (file: string) => blockOf("operate/actions.md", `# bundles/pos/${file}`);
+  const ada = await withFiles(await releaseFleet(ROOT_YAML), {
+    "policies/jobs.rego": 'package shops\n\ndeny_long contains "too long" if input.spec.activeDeadlineSeconds > 60\n',
+    "bundles/pos/bundle.yaml": action("bundle.yaml"),
+    "bundles/pos/actions/printer-test.yaml": action("actions/").replace(":1.5.0", `@sha256:${"b2".repeat(32)}`),
+  });
+  expect(await ada.refused(CHECK)).toMatch(/shops\.deny_long.*actions\/printer-test\.yaml/s);
+});
+
 test("no command signs a version that violates a policy, or that it cannot check", async () => {
   const fleet = await releaseFleet(ROOT_YAML);
   const ada = await withFiles(fleet, { "policies/replicas.rego": REGO });

@@ -1,4 +1,11 @@
-import type { FleetCommand, LogCommand, RepairCommand, RunCommand, SiteCommand } from "../../../hub/people/commands.ts";
+import type {
+  FleetCommand,
+  LogCommand,
+  RepairCommand,
+  RepairOutcome,
+  RunCommand,
+  SiteCommand,
+} from "../../../hub/people/commands.ts";
 import type { RollbackPreview } from "../../../hub/rollout/revert.ts";
 import { refusalReason } from "../../../hub/rollout/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
@@ -74,10 +81,11 @@ export class ScriptedHub implements HubPort {
   }
 
   readonly repairCommands: RepairCommand[] = [];
+  readonly nextRepairOutcomes: RepairOutcome[] = [];
 
   async repair(command: RepairCommand) {
     this.repairCommands.push(command);
-    return { words: `${command.request.do} is done` };
+    return this.nextRepairOutcomes.shift() ?? { words: `${command.request.do} is done` };
   }
 
   rollback: RollbackPreview = { sites: 0, left: [], jobs: [] };

@@ -108,6 +108,16 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   },
   "POST /api/v1/sites/:id/suspend": { path: "/api/v1/sites/s-2/suspend", body: { ...reason, for: "2h" }, ...VERB },
   "POST /api/v1/sites/:id/resume": { path: "/api/v1/sites/s-2/resume", body: reason, ...VERB },
+  "POST /api/v1/sites/:id/run": {
+    path: "/api/v1/sites/s-2/run",
+    body: { ...reason, bundle: "pos", action: "test", id: "a" },
+    ...VERB,
+  },
+  "POST /api/v1/sites/:id/result": {
+    path: "/api/v1/sites/s-2/result",
+    body: { bundle: "pos", action: "test" },
+    ...VERB,
+  },
   "GET /api/v1/images": { answers: [200, 200, 200, 200, 200, 200, 403] },
   "POST /api/v1/images": {
     path: `/api/v1/images?path=${BLOB}&sha256=${"a".repeat(64)}&size=9&offset=5`,
