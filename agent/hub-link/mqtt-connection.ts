@@ -97,8 +97,8 @@ export class MqttConnection implements Connection {
 
   get network(): SiteNetwork {
     const { transport, keepalive } = this.options;
-    const proxy = this.transport?.proxy;
-    return { transport, ...(proxy !== undefined && { proxy }), keepalive: keepalive.describe() };
+    const { proxy, failedProxy } = this.transport ?? {};
+    return { transport, ...(proxy && { proxy }), ...(failedProxy && { failedProxy }), keepalive: keepalive.describe() };
   }
 
   get offersFiles(): boolean {

@@ -16,6 +16,8 @@ export interface Transport {
   socket: Pick<Socket, "bytesRead" | "bytesWritten">;
   /** The `host:port` of the proxy that carries the connection. */
   proxy?: string | undefined;
+  /** The same for a proxy that is set, but was left out because it failed. */
+  failedProxy?: string | undefined;
   /** The issuer of the server's certificate, if that is not the hub's own certificate. */
   proxyIssuer?: string | undefined;
   /** This is true if the hub accepts `up/file` on this connection. */
@@ -52,9 +54,9 @@ export async function openTransport(endpoint: HubEndpoint, signal: AbortSignal):
   const polled = url.startsWith("https:") ? await import("./polled-transport.ts") : null;
   const server = new URL(url.replace(/^wss:/, "https:"));
   const options = { pins, silenceMs: SILENCE_MS, ...(server.protocol === "https:" && { alpn: WEB_SOCKET_ALPN }) };
-  const { socket, proxy, inspectedBy } = await way.connect(server, { ...options, signal });
+  const { socket, inspectedBy, ...proxies } = await way.connect(server, { ...options, signal });
   endpoint.onConnected?.();
-  const transport = { stream: socket, socket, proxy, proxyIssuer: inspectedBy?.slice(0, ISSUER_MAX_LENGTH) };
+  const transport = { stream: socket, socket, ...proxies, proxyIssuer: inspectedBy?.slice(0, ISSUER_MAX_LENGTH) };
   if (ws !== null) return { ...transport, ...(await openWebSocket(ws, socket, endpoint, signal)) };
   if (polled === null) return transport;
   const connect = async (closing: AbortSignal) => (await way.connect(server, { ...options, signal: closing })).socket;

@@ -76,16 +76,18 @@ export class Way implements Connector {
    */
   async connect(url: URL, options: ConnectOptions): Promise<OpenConnection> {
     const configured = this.exactly(this.current);
-    if (url.protocol !== "https:" || configured.proxyFor(url) === null) return configured.connect(url, options);
+    const proxy = configured.proxyFor(url);
+    if (url.protocol !== "https:" || proxy === null) return configured.connect(url, options);
     const attempts = [configured, this.exactly({ ...this.current, proxy: null })].map(
       (connector) => (signal: AbortSignal) => connector.connect(url, { ...options, signal }),
     );
-    return firstToConnect(attempts, {
+    const connection = await firstToConnect(attempts, {
       headStartMs: PROXY_HEAD_START_MS,
       signal: options.signal,
       isFinal: (error) => error instanceof ProxyRefusal && error.status < 500,
       failure: failureOfBoth,
     });
+    return connection.proxy === undefined ? { ...connection, failedProxy: proxy.host } : connection;
   }
 }
 

@@ -14,6 +14,8 @@ export interface OpenConnection {
   socket: Socket;
   /** The `host:port` of the proxy that carries the connection. */
   proxy: string | undefined;
+  /** The `host:port` of a proxy that is set, but was left out because it failed. */
+  failedProxy?: string;
   /** The issuer of the server's certificate, if a trusted proxy inspects TLS. */
   inspectedBy: string | undefined;
 }

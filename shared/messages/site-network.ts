@@ -24,6 +24,8 @@ export const siteNetwork = z.strictObject({
   transport: z.enum(TRANSPORTS),
   /** The `host:port` of the proxy that the connection goes through. It never has a password. */
   proxy: z.optional(z.string().check(z.maxLength(300))),
+  /** The same for a proxy that failed, so that the site has connected without it. */
+  failedProxy: z.optional(z.string().check(z.maxLength(300))),
   keepalive: z.strictObject({
     seconds: positiveInteger,
     reason: z.enum(KEEPALIVE_REASONS),

@@ -12,6 +12,14 @@ import { digestOf, imageOf, noise } from "../support/oci-image.ts";
 import { waitFor } from "../support/wait.ts";
 
 const IMAGE = imageOf([noise("till", 60_000)]);
+const BUNDLE = `kind: BundleSource/v1
+name: pos
+version: 1.0.0
+content: { manifests: . }
+scope: [{ sites: {} }]
+health: { holdFor: 1s, deadline: 10m }
+imageMirror: { platforms: [linux/amd64] }
+`;
 
 /** Starts a lab for the tests of this file. Its hub has a bundle with an image for every site. */
 export function useLab(): () => NetworkLab {
@@ -26,12 +34,7 @@ export function useLab(): () => NetworkLab {
       return true;
     };
     lab.put("bundles/pos/app.yaml", webApp("till", `${registry.host}/till:1@${IMAGE.digest}`));
-    await lab.skerry("bundle", "init", "pos");
-    const settings = readFileSync(join(lab.internet.folder, "shops/bundles/pos/bundle.yaml"), "utf8");
-    lab.put(
-      "bundles/pos/bundle.yaml",
-      `${settings.replace(/holdFor: \w+/, "holdFor: 1s")}imageMirror: { platforms: [linux/amd64] }\n`,
-    );
+    lab.put("bundles/pos/bundle.yaml", BUNDLE);
     await lab.release("hello");
   });
   beforeEach(({ onTestFailed }) => onTestFailed(() => void process.stderr.write(lab.logs())));

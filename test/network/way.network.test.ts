@@ -35,6 +35,8 @@ test.concurrent("a proxy with a password inspects TLS, and allows only port 443 
     /^WebSocket: .*HTTPS requests instead.*network team to allow WebSockets.*$/,
   );
   await expectToWorkOnLte(shop, env);
+  const shown = `none, because ${shop.network.proxy} failed`;
+  await waitFor(async () => expect(await lab().skerry("site", "show", "strict")).toContain(shown), { everyMs: 2_000 });
 });
 
 test.concurrent("a firewall inspects TLS without a proxy setting, and `hub.caFile` names it; then LTE", async () => {

@@ -13,7 +13,9 @@ const TRANSPORT: Readonly<Record<NetworkView["transport"], string>> = {
 export function networkRows({ network, networkSettings, proxy: issuer }: SiteView): [title: string, text: string][] {
   const rows = {
     transport: network && TRANSPORT[network.transport],
-    proxy: network?.proxy,
+    proxy: network?.failedProxy
+      ? `none, because ${network.failedProxy} failed when the site connected`
+      : network?.proxy,
     "TLS inspected by": issuer,
     "keep-alive": network && keepaliveText(network.keepalive),
     "signed settings": networkSettings && settingsText(networkSettings),

@@ -125,7 +125,7 @@ test("an opened TLS connection is named by its issuer, and gets no secret", asyn
   const joining = joiningAt(machineAt({ url: hub.url, ca: createAuthority("Other CA").ca }));
   const end = joining.run();
   await waitUntil(() => joining.status().message.includes("issued by CN=Shops CA"));
-  expect(joining.status().fix).toContain("this network opens TLS");
+  expect(joining.status().fix).toContain("this network inspects TLS");
   joining.stop();
   expect([await end, hub.asked]).toEqual([null, []]);
 });

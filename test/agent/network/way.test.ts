@@ -113,7 +113,10 @@ test("each new connection follows the settings, and the environment where they s
 
 test("a proxy that is gone or has lost its line is left out, unless the settings are to be proved", async () => {
   for (const way of [new Way({ HTTPS_PROXY: `127.0.0.1:${await freePort()}` }), await proxyThatAnswers("503 No")]) {
-    expect((await reach(way, hub)).proxy).toBeUndefined();
+    expect(await reach(way, hub)).toMatchObject({
+      proxy: undefined,
+      failedProxy: expect.stringContaining("127.0.0.1:"),
+    });
     await expect(reach(way.exactly({}), hub)).rejects.toThrow("the proxy 127.0.0.1");
     await expect(reach(way, company.issue(HERE))).rejects.toMatchObject({ code: "signature" });
   }
