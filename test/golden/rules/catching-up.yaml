@@ -220,6 +220,51 @@
     - rule: A site that took a superseded stable version unreported and is still updating finishes it
       when: c begins, north names v3 soaking, c returns
       expect: { c gets: nothing, c is behind: 'no' }
+    - rule: A site waits after an upgrade before it catches up to a superseded run
+      when: north names v3, revert north, c waits after an upgrade for v2 of north-2, c returns
+      expect: { c gets: nothing, c is behind: upgrade }
+    - rule: The wait after an upgrade does not keep a site from a later release
+      when: c waits after an upgrade for v2 of north-2, c returns, north names v3
+      expect: { c gets: v3 }
+    - rule: The wait after an upgrade is named before a pause of the fleet
+      when: the fleet is paused, c waits after an upgrade for v2 of north-2, c returns
+      expect: { c is behind: upgrade }
+    - rule: The wait after an upgrade keeps no other site waiting
+      when: c waits after an upgrade for v2 of north-2, c returns, d opens
+      expect: { c gets: nothing, d gets: v2 }
+    - rule: A new site waits after an upgrade while a candidate soaks
+      when: north names v3 soaking, d waits after an upgrade for v2 of north-2, d opens
+      expect: { d gets: nothing, d is behind: upgrade }
+    - rule: A superseded run does not offer to end the wait after an upgrade
+      when: north names v3, revert north, c waits after an upgrade for v2 of north-2, c returns
+      expect: { north allows: /resume/, north-2 allows: revert }
+    - rule: A site that would catch up only to a newer record is named after an upgrade
+      when: b leaves, b has a new secret, start north, 5m pass, c returns, sites follow, north names v3, revert north,
+        b waits after an upgrade for v2 of north-3, b returns
+      expect: { b gets: nothing, b is behind: upgrade }
+    - rule: Sites that once had the stable version follow the window when they catch up again
+      when: north names v3 nightly, revert north, a installs v1 by USB, b installs v1 by USB
+      expect: { a gets: nothing, b gets: nothing }
+    - rule: Sites that once had the stable version follow the pace when they catch up again
+      when: c returns, c commits, d opens in the south, south completes v2+5, a moves south, b moves south,
+        sites follow, north names v3 one-by-one, revert north, sites follow, a moves north, b moves north
+      expect: { a gets: v2, b gets: nothing, b is behind: pace }
+    - rule: A new site gets the stable version whose run was aborted after a restore
+      when: the hub is restored, abort north, the restore ends, d opens
+      expect: { d gets: v2 }
+    - rule: A site does not catch up to a version that it gave up before another one failed there
+      when: c returns, c fails, north names v3, c fails, revert north, c accepts
+      expect: { c gets: nothing, c is behind: failed }
+    - rule: Redeploy does not retry a stable version that the site has given up
+      when: c returns, c fails, north names v3, c fails, revert north, c accepts, c has a new record, c is redeployed
+      expect: { c gets: v1#2 }
+    - rule: A site that is still installing its first version is not a new site for the window
+      when: north names v2 at-noon, 5m pass, sites follow, 3h pass, d begins an unknown v4
+      expect: { d gets: nothing }
+    - rule: A late site gets values that have passed the waves, even if the version of that time was reverted
+      when: north completes v3, c has a new secret, start north --records-only, 5m pass, sites follow, revert north-3,
+        c returns
+      expect: { c gets: v2#2 }
 
 - given: a opens, b opens, c opens, d opens, north completes v1, c leaves, d leaves, north completes v2, c returns
   rules:

@@ -84,6 +84,49 @@
     - rule: A site that moves remembers which of its earlier versions was reverted
       when: north completes v2, south completes v3, b moves south, b commits, revert north, revert south
       expect: { b gets: v1 }
+    - rule: A replaced machine gets back the higher version that its site had from another rollout
+      when: north completes v2, b moves south, b loses its disk
+      expect: { b gets: v2 }
+    - rule: A replaced machine does not get back a higher version that the other rollout has reverted
+      when: north completes v3, south completes v2, b moves south, revert north, b loses its disk
+      expect: { b gets: v2 }
+    - rule: A replaced machine is not ahead with a lower version from another rollout
+      when: south completes v2, b moves south, b loses its disk
+      expect: { b gets: v2 }
+    - rule: A file steps back at a site that got the same version from another rollout first
+      when: north completes v2, b moves south, south completes v2, south names v1
+      expect: { b is assigned by: south-3, b gets: v1 }
+    - rule: A site that has moved catches up to the values of its new rollout after a revert
+      when: south completes v1+5, south names v1+6, north completes v1+6, south completes v2, b moves south, b commits,
+        revert south, sites follow
+      expect: { b runs: v1+5 }
+    - rule: A site that moves back is no longer ahead
+      when: north completes v2, b moves south, b moves north
+      expect: { b gets: nothing, b is behind: 'no', b is: succeeded }
+    - rule: A site that has moved follows the revert of a version that it took unreported
+      when: b leaves, north names v2, b commits, b moves south, revert north, b returns
+      expect: { b gets: v1 }
+    - rule: A rollback in the new rollout does not change from which rollout a site took its version
+      when: north completes v2, south completes v3, b moves south, b commits, revert south, sites follow, revert north
+      expect: { b gets: v1 }
+    - rule: A site that has moved twice follows the revert of the rollout from which it took the version
+      when: south completes v2, north completes v2, b moves south, b accepts, b moves west, revert south
+      expect: { b gets: nothing }
+    - rule: An abort does not roll back a site that has moved away
+      when: north completes v2, b moves west, north names v2 soaking, abort north
+      expect: { b gets: nothing }
+    - rule: A step back covers a site that took a passed version and has moved since
+      when: north completes v2, b moves west, north completes v3, north names v1
+      expect: { b gets: v1 }
+    - rule: A site that has moved rolls back even if another rollout has completed the version again
+      when: north completes v2, b moves west, b is held, revert north, south completes v2, b is released
+      expect: { b gets: v1 }
+    - rule: A site that has moved gets nothing from a rollout that ignores late sites
+      when: south completes v2 ignoring-late, b moves south
+      expect: { b gets: nothing, b is behind: late }
+    - rule: A site that has moved waits for the window of its new rollout
+      when: south completes v2, south names v3 nightly, revert south, b moves south
+      expect: { b gets: nothing, b is behind: window }
 
 - given: a opens, b opens, north completes v1
   rules:

@@ -88,3 +88,6 @@
     - rule: A return to the pinned version ends the pin only when the site has seen it
       when: north names v1, b returns, pause north, b is pinned
       expect: { refusal: /already/ }
+    - rule: A pinned site is named as pinned while it gets a new record
+      when: b has a new secret, start north --records-only
+      expect: { b gets: v1#2, b is behind: pinned }

@@ -310,6 +310,30 @@
     - rule: A refusal of a newer run's record does not change the record of a rollback
       when: a has a new record, north names v3, a is blocked by record, revert north
       expect: { a is assigned: v2 back }
+    - rule: A rollback that waits after an upgrade keeps no other site waiting
+      when: b waits after an upgrade for v1 of north-2, revert north
+      expect: { a gets: v1, b is: deferred, north allows: /resume/ }
+    - rule: A site that had only accepted the version needs nobody when the rollback is aborted
+      when: north names v3, b commits, a accepts, a is held, revert north, abort north
+      expect: { a is behind: 'no', a has reason: nothing }
+    - rule: A site that is installing a version with a floor may roll back to what it has committed
+      when: v3 has the floor v3, north names v3, a verifies, revert north
+      expect: { a gets: v2 }
+    - rule: A retry of one site ignores the pace
+      when: north completes v3 one-by-one tolerant, c opens, c fails, d opens, d begins, c is retried
+      expect: { c gets: v3 }
+    - rule: A retry of one site does not wait for the sites of a hub that has just started
+      when: c opens, c fails, the hub restarts, c is retried
+      expect: { c gets: v2 }
+    - rule: Failures revert nothing until the sites of a hub that has just started are back
+      when: north names v3 revertAll, the hub restarts, a fails, b fails
+      expect: { north is: rolling }
+    - rule: A site that has rolled back and catches up counts as rolled back
+      when: b is held, north completes v3, north names v4, b is released, b commits, revert north, b commits
+      expect: { b gets: v3, b is: reverted }
+    - rule: An emergency run asks no offline site to prepare
+      when: b leaves, north names v3 emergency prepared one-by-one, approve north as bob, approve north as eve, 10m pass
+      expect: { b is: offline, b prepares: nothing }
 
 - given: a opens, b opens, north completes v1, v2 has noReturn
   rules:

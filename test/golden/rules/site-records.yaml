@@ -137,6 +137,26 @@
     - rule: A pinned site that has lost its disk waits for its pin
       when: a is pinned, a loses its disk, start north --records-only
       expect: { a gets: v1#2 }
+    - rule: A revert of new records leaves a site the record with which it got its first version
+      when: c has a record, c is held, start north --records-only, c has a new secret, c is released, c opens,
+        c commits, c accepts, revert north
+      expect: { c gets: nothing }
+    - rule: A revert of new records takes back only the last of two rotations
+      when: start north --records-only, sites follow, a has a new secret, start north --records-only, sites follow,
+        revert north
+      expect: { a gets: v2#2 }
+    - rule: A site that is redeployed after a revert of new records keeps the newest record
+      when: start north, sites follow, revert north, sites follow, a is redeployed, a commits
+      expect: { a runs: v2#2, a gets: nothing }
+    - rule: A revert of new records leaves a site alone that has installed another version since
+      when: start north --records-only, sites follow, revert north, a installs v3 by USB
+      expect: { a gets: nothing }
+    - rule: An edit of the file does not forget the records from before the run
+      when: start north, a commits, north names v2 canary, revert north
+      expect: { a gets: v2 }
+    - rule: A site that moves in with the stable version does not get untried values
+      when: c opens in the south, south completes v2, c has a new secret, north names v3, revert north, c moves north
+      expect: { c gets: nothing }
 
 - given: a opens, b opens, north completes v1
   rules:

@@ -171,6 +171,17 @@
     - rule: A step back also reverts a candidate that was only superseded
       when: north names v3, b commits, north names v4 soaking, the fleet is paused, north names v2
       expect: { b gets: v2 }
+    - rule: A step back does not revert a higher version that an earlier step back has left to another rollout
+      when: north completes v4, north completes v3, c opens in the south, south completes v1, south completes v4,
+        north names v2
+      expect: { south stable: v4 }
+    - rule: A step back that starts no run stops the values for all once it leaves their content
+      when: north completes v2+5, c opens in the south, south names v2, abort south, d opens in the west,
+        west names v2+5, north names v2, north names v1
+      expect: { refusal: /starts no run/, west is blocked by: stopped }
+    - rule: A site that cannot roll back from a passed version is named
+      when: v3 has the floor v3, north completes v3, b is held, north completes v4, b is released, north names v2
+      expect: { b is behind: no-rollback }
 
 - given: a installs v1 by USB, b installs v1 by USB, north completes v2
   rules:

@@ -94,6 +94,46 @@
     - rule: An edit of another line does not lift the stop of another rollout
       when: south names v2, north names v2, revert south, north names v2 canary
       expect: { north is blocked by: stopped }
+    - rule: A version stays stopped in the rollout that aborted it when it completes in another
+      when: north names v2, abort north, south completes v2
+      expect: { north is stopped: 'yes', a gets: nothing }
+    - rule: A site still rolls back when the reverted version completes in another rollout
+      when: north completes v2, b is held, revert north, south completes v2, b is released
+      expect: { b gets: v1 }
+    - rule: Values that were stopped in one rollout are stopped in all when the file steps back from their content
+      when: north completes v2, north completes v2+5, south names v2+5, north completes v2, north names v1
+      expect: { south is blocked by: stopped }
+    - rule: Such values stay stopped in only one rollout while the file keeps their content
+      when: north completes v1+5, north completes v1+6, south names v1+6, north completes v1+5, north names v1
+      expect: { south is blocked by: nothing }
+    - rule: Values that a step back passes do not block another rollout
+      when: north completes v1+5, north completes v1+6, south names v1+5, north names v1
+      expect: { south is blocked by: nothing }
+    - rule: Values that a person has reverted stay stopped for all when the file steps back
+      when: north completes v1+5, south names v1+5, revert north, north names v1
+      expect: { south is blocked by: stopped }
+    - rule: A step back does not renew the stop of a passed version that another rollout has lifted
+      when: north completes v2, revert north, south names v2, north completes v3, north names v1
+      expect: { south is blocked by: nothing }
+    - rule: A restarted version ends its stop for all when it completes after an edit of the file
+      when: south names v2, north names v2, abort north, start north, north completes v2 canary
+      expect: { south is blocked by: nothing }
+    - rule: A run counts as stopped if the rollout before it has reverted the content with other values
+      when: south completes v2+5, north names v2 after-south, revert south
+      expect: { north is blocked by: staging, north is stopped: 'yes' }
+    - rule: Resume does not continue a stopped run that also waits for another rollout
+      when: north names v2, kiosk names v3 only-a, south names v3, abort south, resume kiosk
+      expect: { refusal: /was reverted or aborted/ }
+    - rule: An empty machine is not said to wait for a pause that does not exist
+      when: north completes v2, south names v2, abort south, b is held, b loses its disk
+      expect: { b gets: nothing, b is behind: /stopped|held/ }
+    - rule: A run of new records does not count as a completion for after
+      when: e opens in the west, west names v2, e commits, revert west, e has a new secret, start west --records-only,
+        sites follow, south names v2 after-west
+      expect: { south is blocked by: after }
+    - rule: A step back to a stopped version is no return, even after start
+      when: north completes v2, north completes v3, south names v2, abort south, north names v2 nightly, start north
+      expect: { refusal: /starts no run/, north is a return: 'no' }
 
 - given: a opens, b opens, c opens in the south, d opens in the south, north completes v1, south completes v1,
     south completes v2, b leaves, north completes v2, revert south, b returns

@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import type { Target } from "../../../hub/common/waves/plan.ts";
 import type { Assigned } from "../../../hub/fleet/site.ts";
 import { unmetRequirementAt } from "../../../hub/rollout/requirements.ts";
+import { rolloutOf } from "../../../hub/rollout/run-id.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { ReportedState } from "../../../shared/messages/report.ts";
 import { digestOf, memberOf, NO_FACTS, reportOf, targetOf, withReport } from "./samples.ts";
@@ -13,11 +14,12 @@ const REMOVED_BASE: Target = { ...targetOf(6), bundle: "base", removes: true };
 const TILL: Target = { ...targetOf(7), bundle: "till", requires: [{ bundle: "pos", atLeast: "1.3.0" }] };
 const published = new Map([BASE, OLD_BASE, REMOVED_BASE, TILL].map((each) => [shortenDigest(each.digest), each]));
 const SENT: Assigned = { run: "till-1", digest: TILL.digest, values: "", record: 1, introduced: [1, 1], at: 0 };
+const ROLLBACK: Assigned = { ...SENT, run: "base-2", digest: OLD_BASE.digest, kind: "return" };
 
 const NEEDS_BASE = "it needs base 1.5.0 or newer, and the site has";
 const BREAKS_TILL = "till 1.7.0 requires pos 1.3.0 or newer";
 
-it.each<[rule: string, runs: (Target & { state?: ReportedState })[], why?: string | undefined, till?: Assigned]>([
+it.each<[rule: string, runs: (Target & { state?: ReportedState })[], why?: string | undefined, sent?: Assigned]>([
   ["a version may start where the required bundle is new enough", [BASE]],
   ["it waits where that bundle is too old", [OLD_BASE], `${NEEDS_BASE} 1.4.0`],
   ["it waits until that bundle is committed", [{ ...BASE, state: "verifying" }], `${NEEDS_BASE} none`],
@@ -28,13 +30,14 @@ it.each<[rule: string, runs: (Target & { state?: ReportedState })[], why?: strin
   ["an update of that bundle counts while it is under way", [BASE, { ...TILL, state: "applying" }], BREAKS_TILL],
   ["an update counts if it may begin at any moment", [BASE], BREAKS_TILL, SENT],
   ["an update that was withdrawn does not count", [BASE], undefined, { ...SENT, ended: [1, 2] }],
-])("%s", (_, runs, why, till) => {
+  ["a version waits if the required bundle is about to roll back", [BASE], `${NEEDS_BASE} 1.4.0`, ROLLBACK],
+])("%s", (_, runs, why, sent) => {
   const items = runs.flatMap(
     ({ bundle, digest, state = "committed" }) =>
       reportOf({ bundle, digest: shortenDigest(digest), state }, undefined).items,
   );
   const member = withReport(
-    memberOf("a", {}, { assigned: till ? { till } : {} }),
+    memberOf("a", {}, { assigned: sent ? { [rolloutOf(sent.run)]: sent } : {} }),
     { ...reportOf({}, undefined), items },
     0,
   );

@@ -24,6 +24,8 @@ export class TableHub extends FakeHub {
   news: string[] = [];
   decision: Decision | undefined;
   readonly archive = new Map<string, ArchivedRun>();
+  /** The store keeps the whole of each run that has left the hub's memory. */
+  readonly #stored = new Map<string, Run>();
   readonly #starts = new Map<string, Start>();
 
   constructor() {
@@ -101,6 +103,7 @@ export class TableHub extends FakeHub {
     for (const run of runs) this.runs.set(run.id, run);
     for (const seen of rollouts) this.files = new Map(this.files).set(seen.name, seen);
     for (const run of archive) {
+      this.#stored.set(run.id, this.run(run.id));
       this.runs.delete(run.id);
       this.archive.set(run.id, run);
     }
@@ -109,7 +112,17 @@ export class TableHub extends FakeHub {
       this.addSite(this.member(set.site));
     }
     this.news.push(...notices.map(({ event }) => event.words ?? ""));
-    if (archive.length > 0) this.settle();
+    const stable = this.standings().flatMap((standing) => this.archive.get(standing.stable?.run ?? "") ?? []);
+    for (const { id } of stable) this.#unarchive(id);
+    if (archive.length + stable.length > 0) this.settle();
+  }
+
+  /** Like the engine, this hub loads a run again when a revert makes its version the stable one. */
+  #unarchive(id: string): void {
+    const runs = [this.#stored.get(id) as Run, ...this.runs.values()].toSorted((a, b) => a.startedAt - b.startedAt);
+    this.archive.delete(id);
+    this.runs.clear();
+    for (const run of runs) this.runs.set(run.id, run);
   }
 
   /** A hub that starts again has no caches, and must come to the same result. */

@@ -32,6 +32,7 @@ export const SETTINGS: Readonly<Record<string, object>> = {
   "none-offline": { offlineAtMost: "0%" },
   "ignoring-late": { late: "ignore" },
   "after-south": { after: [{ rollout: "south" }] },
+  "after-west": { after: [{ rollout: "west" }] },
   "an-hour-after-south": { after: [{ rollout: "south", soak: "1h" }] },
   emergency: { lane: "emergency" },
 };
