@@ -93,8 +93,8 @@ const keys = z.strictObject({
     {},
   ),
   /**
-   * Overrides the hub's address or certificate from the root, for example behind a tunnel or a
-   * proxy that inspects TLS.
+   * Overrides the hub's address from the root, or adds to its certificates, for example behind a
+   * tunnel or a proxy that inspects TLS.
    */
   hub: z.optional(
     z

@@ -53,7 +53,7 @@ keys:
   images.perSecond: The most bytes of [images from a mirror](../bundles/image-mirror.md#limit-the-downloads) in a second.
   images.perDay: The most of them on one date, in UTC. An emergency passes both limits.
   hub.url: The address of the hub, if it is not the one in the root, as with a tunnel or a relay.
-  hub.caFile: The certificates (PEM) that must vouch for the hub, if not those of the root, as with a proxy that opens TLS.
+  hub.caFile: Certificates (PEM) that are trusted for the hub in addition to those of the root, as with a proxy that inspects TLS.
   adopt: >-
     `always`: the site has no hub and takes the newest version that its record and the scope of the bundle allow. Not
     with `hub`.
@@ -89,7 +89,7 @@ defaults:
   images.perSecond: no limit
   images.perDay: no limit
   hub.url: from the root
-  hub.caFile: from the root
+  hub.caFile: only those of the root
   adopt: the hub decides
   hold.file: "`hold` in `dataDir`"
   kube.server: "`KUBERNETES_SERVICE_HOST`"

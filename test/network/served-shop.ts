@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect } from "vitest";
 import { MIRROR_ANNOTATION } from "../../agent/images/nodes.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";
+import { DEPLOYMENT_VARIABLE } from "../../shared/kubernetes/agent-deployment.ts";
 import { startFakeRegistry } from "../cli/build/fake-registry.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { HUB_HOST } from "../lab/network/internet.ts";
@@ -43,7 +44,7 @@ export function useLab(): () => NetworkLab {
 }
 
 /** The promise is that Skerry works wherever curl does, so each network is first tried with curl. */
-export async function expectCurlToWork(shop: LabShop, env: Record<string, string> = {}): Promise<void> {
+async function expectCurlToWork(shop: LabShop, env: Record<string, string> = {}): Promise<void> {
   const curl = ["curl", "-sS", "--insecure", "--max-time", "60", `https://${HUB_HOST}/livez`];
   await waitFor(
     async () => expect(await shop.run(curl, env)).toMatchObject({ out: expect.stringMatching(/^ok/), err: "" }),
@@ -58,16 +59,8 @@ export async function expectToBeServed(
   env: Record<string, string> = {},
 ): Promise<void> {
   await expectCurlToWork(shop, env);
-  await shop.kube("POST", "/api/v1/nodes", {
-    apiVersion: "v1",
-    kind: "Node",
-    metadata: { name: "box", annotations: { [MIRROR_ANNOTATION]: "true" } },
-    status: {
-      conditions: [{ type: "Ready", status: "True" }],
-      nodeInfo: { operatingSystem: "linux", architecture: "amd64" },
-    },
-  });
-  await shop.start(env);
+  await setUpImages(shop);
+  await shop.start({ ...env, [DEPLOYMENT_VARIABLE]: "skerry-agent" });
   await shop.accept();
   await waitFor(async () => expect((await shop.status()).bundles).toMatchObject([{ state: "committed" }]), ON_ANY_LINE);
   expect(await shop.greeting()).toBe("hello");
@@ -78,4 +71,25 @@ export async function expectToBeServed(
   const { site } = await shop.status();
   const atHub = () => lab.skerry("site", "show", site, "-o", "json");
   await waitFor(async () => expect(await atHub()).toMatch(/"state": ?"committed"/), { ...ON_ANY_LINE, everyMs: 5_000 });
+}
+
+/** An agent downloads images only if it has a Deployment, and a node that asks it for them. */
+async function setUpImages(shop: LabShop): Promise<void> {
+  await shop.kube("POST", "/api/v1/nodes", {
+    apiVersion: "v1",
+    kind: "Node",
+    metadata: { name: "box", annotations: { [MIRROR_ANNOTATION]: "true" } },
+    status: {
+      conditions: [{ type: "Ready", status: "True" }],
+      nodeInfo: { operatingSystem: "linux", architecture: "amd64" },
+    },
+  });
+  const labels = { app: "skerry-agent" };
+  const containers = [{ name: "agent", image: "registry.lab.test/skerry-agent:1" }];
+  await shop.kube("POST", "/apis/apps/v1/namespaces/skerry-system/deployments", {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata: { name: "skerry-agent" },
+    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
+  });
 }
