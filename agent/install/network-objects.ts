@@ -56,11 +56,8 @@ export function namesProxy(variables: Variables): boolean {
  * apply does not remove a key that somebody has edited by hand.
  */
 export function overridden(before: Variables, given: Variables): Variables {
-  const replaced = [...Object.keys(given), ...(namesProxy(given) ? PROXY_VARIABLES : [])];
-  const kept = Object.entries(before).map(([name, value]) => [
-    name,
-    replaced.includes(name.toUpperCase()) ? "" : value,
-  ]);
+  const replaced = new Set([...Object.keys(given), ...(namesProxy(given) ? PROXY_VARIABLES : [])]);
+  const kept = Object.entries(before).map(([name, value]) => [name, replaced.has(name.toUpperCase()) ? "" : value]);
   return { ...Object.fromEntries(kept), ...given };
 }
 

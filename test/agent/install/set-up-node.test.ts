@@ -6,10 +6,22 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { installCommand } from "../../../agent/cli/install.ts";
 import { MIRROR_ANNOTATION } from "../../../agent/images/nodes.ts";
+import { splitJoinFile } from "../../../agent/install/install-source.ts";
 import { K3S_HOSTS, remindOfNodes, writeNodeFiles } from "../../../agent/install/set-up-node.ts";
 
 const AGENT = "http://10.43.0.7:9465";
 const TABLE = `[host."${AGENT}"]\ncapabilities = ["pull", "resolve"]\n`;
+const JOIN_FILE = {
+  kind: "Join/v1",
+  fleet: "shops",
+  batch: "spring",
+  root: { digest: "ab".repeat(32) },
+  hub: { url: "https://hub.example.com" },
+  secret: "s".repeat(43),
+  until: "2027-01-01T00:00:00Z",
+  bundles: ["*"],
+  agent: {},
+};
 
 function nodeWith(files: Readonly<Record<string, string>>) {
   const folder = mkdtempSync(join(tmpdir(), "skerry-node-files-"));
@@ -151,7 +163,7 @@ it("changes nothing where registries.yaml is broken", async () => {
 });
 
 it("gives the Job of `install --k3s` the folders of the node only with --images", async () => {
-  const { folder, read } = nodeWith({ "join.yaml": "" });
+  const { folder, read } = nodeWith({ "join.yaml": JSON.stringify(JOIN_FILE) });
   const output = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   onTestFinished(() => output.mockRestore());
   const podOf = async (...more: string[]) => {
@@ -178,4 +190,10 @@ it("gives the Job of `install --k3s` the folders of the node only with --images"
   expect(pod.volumeMounts.slice(1)).toMatchObject(folders.map((mountPath) => ({ mountPath })));
   expect(pod.env).toContainEqual({ name: "SKERRY_NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } });
   expect(JSON.stringify(await podOf())).not.toMatch(/--images|hostPath/);
+});
+
+it("turns the network settings of a join file into variables, so that older agents can read the file", () => {
+  const { folder } = nodeWith({ "join.yaml": JSON.stringify({ ...JOIN_FILE, network: { keepalive: "20s" } }) });
+  const { text, variables } = splitJoinFile(join(folder, "join.yaml"), { options: {}, env: {} });
+  expect([parse(text), variables]).toEqual([JOIN_FILE, { SKERRY_KEEPALIVE: "20s" }]);
 });
