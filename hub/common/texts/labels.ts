@@ -73,7 +73,7 @@ export const WARNING = {
   ahead: { text: "ahead", icon: "ahead", tone: "away" },
   behind: { text: "behind", icon: "clock", tone: "warn" },
   unproven: { text: "without proof", icon: "question", tone: "away" },
-  reconnecting: { text: "reconnects often", icon: "bang", tone: "warn" },
+  reconnecting: { text: "reconnecting often", icon: "bang", tone: "warn" },
   node: { text: "node problem", icon: "cross", tone: "bad" },
   disk: { text: "disk nearly full", icon: "bang", tone: "warn" },
   clock: { text: "wrong clock", icon: "clock", tone: "warn" },

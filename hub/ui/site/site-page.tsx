@@ -46,6 +46,7 @@ export function SitePage({ id }: { id: string }) {
         <Badge sign={CONDITION[shownCondition(site)]} />
         {site.heldSince != null && <Badge sign={WARNING.held} />}
         {site.suspended !== undefined && <Badge sign={WARNING.suspended} />}
+        {site.reconnectSeconds !== undefined && <Badge sign={WARNING.reconnecting} />}
         <Facts site={site} record={details?.record} />
       </PageTitle>
       <SiteActions site={site} />
