@@ -86,6 +86,7 @@ export function isPartOf({ parts }: OwnGuard, ref: ObjectRef): boolean {
 
 export interface Blockage {
   guard: OwnGuard;
+  of: "object" | "pods";
   /** The refused object, or the workload whose Pods are refused. */
   ref: ObjectRef;
   answer: AdmissionRefusal["answer"];
@@ -101,14 +102,16 @@ export interface Blockage {
 
 /** `respect` means that the refusal counts as that of any other guard. */
 export function remedyFor(blockage: Blockage): "exempt" | "wait" | "respect" {
-  const { guard, ref, answer, repair, isRollback, blockedForMs, deadlineMs } = blockage;
+  const { guard, of, ref, answer, repair, isRollback, blockedForMs, deadlineMs } = blockage;
   if (blockedForMs < SETTLE_MS) return "wait";
   if (guard.parts.length === 0 || isPartOf(guard, ref) || repair === "later") return "exempt";
   // A NetworkPolicy or a Role can be the reason why the server does not answer.
   if (answer === "none" && isUsedByPods(ref)) return "exempt";
   // An operator denies a change of its custom resource to protect data, as in a database downgrade.
   if (answer === "denied" && isCustomResource(ref)) return repair === "done" ? "respect" : "wait";
-  if (repair === "done") return isRollback ? "exempt" : "respect";
-  // A server that does not recover may need the refused object, such as its database.
+  if (repair === "done" && !isRollback) return "respect";
+  if (repair === "done" && of === "object") return "exempt";
+  // A server that does not recover may need the refused object, such as its database. Pods wait even
+  // after the repair, because their controller may not have tried again yet.
   return blockedForMs >= deadlineMs * LATE_SHARE ? "exempt" : "wait";
 }

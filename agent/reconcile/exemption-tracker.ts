@@ -143,7 +143,7 @@ export class ExemptionTracker {
     const repair = repairOf(guard, evaluation);
     if (repair === "done" && now - entry.repairingAt < lagMs) return "wait";
     const times = { blockedForMs: now - entry.since, deadlineMs: durationMs(evaluation.manifest.health.deadline) };
-    const remedy = remedyFor({ guard, ref: subject.ref, answer, repair, isRollback: isRollback(state), ...times });
+    const remedy = remedyFor({ guard, ...subject, answer, repair, isRollback: isRollback(state), ...times });
     if (remedy !== "exempt") return remedy;
     entry.exemptSince = now;
     this.deps.retrySoon(formatRef(subject.ref));

@@ -19,7 +19,7 @@ const KINDS = [
   "ValidatingAdmissionPolicyBinding",
   "ValidatingAdmissionPolicy",
 ].map((kind) => ({ apiVersion: ADMISSION, kind }));
-const PATIENT = { health: { holdFor: "0", deadline: "10m" }, prune: { share: "100%" } };
+const PATIENT = { health: { holdFor: "0", deadline: "10h" }, prune: { share: "100%" } };
 const REFUSED = /admission (?:webhook|policy)/;
 
 async function stage() {
@@ -42,6 +42,12 @@ async function stage() {
     namespace,
     tryOut,
     reach: (state: string) => site.until(state, () => site.state() === state),
+    /** The agent's clock runs faster meanwhile. */
+    hurryTo: (state: string) =>
+      site.until(state, () => {
+        site.skip(100);
+        return site.state() === state;
+      }),
     untilRefused: (object: KubeObject) => waitFor(() => expect(tryOut(object)).rejects.toThrow(REFUSED)),
     hasExemption: async () => JSON.stringify(await clusterWide(KINDS)).includes("exemption"),
     dryRun: (objects: KubeObject[]) =>
@@ -74,7 +80,7 @@ function policy(name: string, resource: string, expression: string): KubeObject[
 
 describe("a bundle's own webhook or policy, on a real server", { timeout: 240_000 }, () => {
   it("stays in force during a fix that removes it, and has no exemption after a kill", async () => {
-    const { site, namespace, reach, untilRefused, tryOut, hasExemption, dryRun } = await stage();
+    const { site, namespace, reach, hurryTo, untilRefused, tryOut, hasExemption, dryRun } = await stage();
     site.assign(1, [deadWebhook(namespace), map(namespace, "a")], PATIENT);
     await reach("committed 1.0.0");
     await untilRefused(map(namespace, "other"));
@@ -89,13 +95,13 @@ describe("a bundle's own webhook or policy, on a real server", { timeout: 240_00
     await site.until("no longer exempt", async () => !(await hasExemption()));
     await untilRefused(map(namespace, "a", "3"));
     site.assign(3, [map(namespace, "a", "3")], PATIENT);
-    await reach("committed 1.2.0");
+    await hurryTo("committed 1.2.0");
     expect(await site.data("a")).toEqual({ v: "3" });
     expect(await site.kube.get(refOf(deadWebhook(namespace)))).toBeNull();
   });
 
   it("lets its server's Pods start although it checks everything, and can be renamed meanwhile", async () => {
-    const { site, namespace, reach, untilRefused, hasExemption } = await stage();
+    const { site, namespace, reach, hurryTo, untilRefused, hasExemption } = await stage();
     const version = (name: string, replicas: number) => [
       webhookFor("Mutating", namespace, { name, rules: rulesFor("*/*") }),
       // The API server finds no such port in the Service, and so does not try to connect.
@@ -106,7 +112,7 @@ describe("a bundle's own webhook or policy, on a real server", { timeout: 240_00
     await reach("committed 1.0.0");
     await untilRefused(map(namespace, "other"));
     site.assign(2, version("new.example.com", 2), PATIENT);
-    await reach("committed 1.1.0");
+    await hurryTo("committed 1.1.0");
     await site.until("no longer exempt", async () => !(await hasExemption()));
     expect(await site.run()).toMatchObject({ drifted: 0 });
   });
@@ -130,14 +136,14 @@ describe("a bundle's own webhook or policy, on a real server", { timeout: 240_00
   });
 
   it("lets the Pods of an earlier phase start, if the fix removes it", async () => {
-    const { site, namespace, reach, untilRefused } = await stage();
+    const { site, namespace, reach, hurryTo, untilRefused } = await stage();
     site.assign(1, policy(namespace, "pods", "false"), PATIENT);
     await reach("committed 1.0.0");
     const spec = { containers: [{ name: "a", image: "a" }] };
     await untilRefused({ apiVersion: "v1", kind: "Pod", metadata: { name: "a", namespace }, spec });
     const phases = [{ name: "first", objects: { kind: "Deployment" } }];
     site.assign(2, [deployment("db", "ready", {}, namespace), map(namespace, "a")], { ...PATIENT, phases });
-    await reach("committed 1.1.0");
+    await hurryTo("committed 1.1.0");
   });
 
   it("is the only one that the agent changes, and an update that changed nothing rolls back", async () => {
@@ -149,7 +155,7 @@ describe("a bundle's own webhook or policy, on a real server", { timeout: 240_00
     await untilRefused(map(namespace, "other"));
     site.assign(2, [map(namespace, "a", "2")], PATIENT);
     await site.until("rolled back", () => {
-      if (site.state() === "applying 1.1.0") site.skip(30_000);
+      if (site.state() === "applying 1.1.0") site.skip(1_800_000);
       return site.state() === "reverted 1.0.0";
     });
     expect(await site.run()).toMatchObject({ drifted: 0, waitingOn: expect.not.stringMatching(REFUSED) });

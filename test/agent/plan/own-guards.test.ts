@@ -26,6 +26,7 @@ test.each<[string, string, Partial<Blockage>]>([
   ["a NetworkPolicy, which may cut the server off", "exempt", { ref: networkPolicy, repair: "done" }],
   ["an update that its own webhook denies", "respect", { answer: "denied", repair: "done" }],
   ["an update that breaks its webhook", "respect", { repair: "done", blockedForMs: 500_000 }],
+  ["Pods that were refused before the repair", "wait", { of: "pods", repair: "done", isRollback: true }],
   ["a rollback that the restored webhook refuses", "exempt", { repair: "done", isRollback: true }],
   [
     "a rollback that an operator denies",
@@ -34,5 +35,5 @@ test.each<[string, string, Partial<Blockage>]>([
   ],
 ])("the remedy for %s is to %s", (_title, remedy, changes) => {
   const usual = { guard, ref: refOf(web), isRollback: false, blockedForMs: 10_000, deadlineMs: 600_000 };
-  expect(remedyFor({ ...usual, answer: "none", repair: "under-way", ...changes })).toBe(remedy);
+  expect(remedyFor({ ...usual, of: "object", answer: "none", repair: "under-way", ...changes })).toBe(remedy);
 });
