@@ -9,7 +9,7 @@ const HOUR_SECONDS = 3600;
  */
 export function fleetChange(before: FleetView, after: FleetView): FleetChange | null {
   const { sites: _sites, runs: _runs, now, ...others } = after;
-  const fields = changedFields(before, others);
+  const fields = { ...changedFields(before, others), ...unsetFields(before, after) };
   const known = new Map(before.sites.map((site) => [site.id, site]));
   const sites = after.sites.flatMap((site) => siteChange(known.get(site.id), site) ?? []);
   for (const { id } of after.sites) known.delete(id);
@@ -23,7 +23,7 @@ function siteChange(before: SiteView | undefined, after: SiteView): SiteChange |
   if (before === undefined) return after;
   if (before === after) return null;
   const { reportAgeSeconds, ...others } = after;
-  const fields = changedFields(before, others);
+  const fields = { ...changedFields(before, others), ...unsetFields(before, after) };
   if (Object.keys(fields).length === 0 && shownAge(before) === shownAge(after)) return null;
   return { id: after.id, ...fields, reportAgeSeconds };
 }
@@ -67,4 +67,9 @@ function withoutSites(run: RunView): RunView {
 function changedFields<T extends object>(before: Readonly<Partial<T>>, after: T): Partial<T> {
   const changed = Object.entries(after).filter(([key, value]) => !equalJson(before[key as keyof T], value));
   return Object.fromEntries(changed) as Partial<T>;
+}
+
+function unsetFields(before: object, after: object): Pick<FleetChange, "unset"> {
+  const unset = Object.keys(before).filter((key) => !(key in after));
+  return unset.length === 0 ? {} : { unset };
 }

@@ -9,6 +9,9 @@ import { fleetView, runView, siteView, waveView } from "./fleet.ts";
 
 const outcomes = waveView.shape.sites;
 
+/** Names the optional fields that the view no longer has. */
+const unset = z.optional(z.array(z.string()));
+
 const runChange = z.object({
   /** The waves in this view do not list their sites. */
   run: runView,
@@ -22,8 +25,9 @@ const runChange = z.object({
 export const fleetChange = z.object({
   ...z.partial(z.omit(fleetView, { sites: true, runs: true })).shape,
   now: fleetView.shape.now,
+  unset,
   /** Each site has only the fields that changed. A new site has all fields. */
-  sites: z.array(z.extend(z.partial(siteView), { id: siteId })),
+  sites: z.array(z.extend(z.partial(siteView), { id: siteId, unset })),
   /** Lists the sites that have left the fleet. */
   removed: z.array(siteId),
   /**

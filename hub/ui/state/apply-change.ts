@@ -4,11 +4,17 @@ import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 /** Returns the view with the change applied. Unchanged parts keep their object identity. */
 export function applyChange(fleet: FleetView, { sites, removed, runs, ...fields }: FleetChange): FleetView {
   return {
-    ...fleet,
-    ...(fields as Partial<FleetView>),
+    ...withFields(fleet, fields),
     sites: changedSites(fleet.sites, sites, removed),
     runs: runs === undefined ? fleet.runs : changedRuns(fleet.runs, runs),
   };
+}
+
+function withFields<View extends object>(
+  before: View | undefined,
+  { unset = [], ...fields }: Pick<FleetChange, "unset">,
+): View {
+  return Object.fromEntries(Object.entries({ ...before, ...fields }).filter(([key]) => !unset.includes(key))) as View;
 }
 
 function changedSites(before: FleetView["sites"], changes: FleetChange["sites"], removed: readonly string[]) {
@@ -16,8 +22,7 @@ function changedSites(before: FleetView["sites"], changes: FleetChange["sites"],
   const byId = new Map(before.map((site) => [site.id, site]));
   for (const id of removed) byId.delete(id);
   const isNew = changes.some(({ id }) => !byId.has(id));
-  for (const change of changes)
-    byId.set(change.id, { ...byId.get(change.id), ...change } as FleetView["sites"][number]);
+  for (const change of changes) byId.set(change.id, withFields(byId.get(change.id), change));
   const sites = [...byId.values()];
   return isNew ? sites.toSorted((a, b) => (a.id < b.id ? -1 : 1)) : sites;
 }

@@ -121,3 +121,9 @@ it("kept views of sites are those that would be made again", () => {
     }),
   );
 });
+
+it("a page drops a field that the hub's view no longer has", () => {
+  const after = fleetView(snapshotOf({ members: [siteOf("s-1", {}, { now: NOW, assigned: 2 })] }));
+  const before = { ...after, images: {}, sites: after.sites.map((each) => ({ ...each, displayName: "Harbour" })) };
+  expect(applyChange(before, schema.parse(fleetChange(before, after)))).toEqual(after);
+});
