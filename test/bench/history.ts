@@ -27,7 +27,7 @@ export async function history(args: string[]): Promise<BenchResult> {
   const before = machine();
   const stage = await fleetStage(Number(values.sites));
   try {
-    await playThreeRuns(stage);
+    await playRuns(stage);
     cpSync(join(stage.dir, "hub"), join(stage.dir, "old"), { recursive: true });
     renameSync(join(stage.dir, "hub"), join(stage.dir, "new"));
     copyFirstRun(join(stage.dir, "old/hub.db"), Number(values.runs));
@@ -60,16 +60,18 @@ export async function history(args: string[]): Promise<BenchResult> {
   }
 }
 
-/** Leaves pos-1 in the archive, after it updated all sites, and pos-3 in progress. */
-async function playThreeRuns(stage: FleetStage): Promise<void> {
+/** Leaves pos-1 in the archive, pos-2 with the stable version, and pos-4 in progress. */
+async function playRuns(stage: FleetStage): Promise<void> {
   const hub = await stage.startHub();
   const logged = (words: string) => hub.program.line(({ msg }) => String(msg).includes(words), PATIENCE_MS);
   await stage.readRepository();
   await stage.connect();
   stage.deploy("1.0.0", "");
   await logged("pos-1 completed");
+  stage.deploy("1.0.0", "waves: [{ name: all }]\n");
+  await logged("pos-2 completed");
   stage.endSites();
-  for (const run of [2, 3]) {
+  for (const run of [3, 4]) {
     stage.deploy(
       "1.1.0",
       `waves: [{ name: all, soak: ${run}h }]\nsite: { deadline: 24h, offlineAfter: 24h }\npace: { concurrent: 10 }\n`,
