@@ -33,10 +33,12 @@ export function changedSets(input: AssignmentInput): ChangedSet[] {
   const { steps, alsoCheck, fleet } = input;
   const sites = new Set(alsoCheck ?? fleet.keys());
   for (const { desired } of steps) for (const site of desired.keys()) sites.add(site);
-  return [...sites].flatMap((site) => changedSet(site, input) ?? []);
+  const renewBefore = formatTimestamp(Math.ceil((input.now + input.lifetimeMs / 2) / 1000) * 1000);
+  return [...sites].flatMap((site) => changedSet(site, input, renewBefore) ?? []);
 }
 
-function changedSet(site: string, input: AssignmentInput): ChangedSet | null {
+/** A set is renewed if it expires before the timestamp `renewBefore`. */
+function changedSet(site: string, input: AssignmentInput, renewBefore: string): ChangedSet | null {
   const member = input.fleet.get(site);
   const stored = input.current.get(site);
   if (member === undefined) return null;
@@ -49,7 +51,8 @@ function changedSet(site: string, input: AssignmentInput): ChangedSet | null {
     if (ofSite !== undefined) after = withDesired(after, ofSite, member, facts, [term, number]);
   }
   const boot = bootToEcho(member);
-  if (after === before && (stored === undefined || !isOutdated(stored.set, boot, input))) return null;
+  const isDue = stored !== undefined && (stored.set.expires < renewBefore || isOutdated(stored.set, boot, input));
+  if (after === before && !isDue) return null;
   const set: AssignmentSet = {
     fleet: input.fleetName,
     site,
@@ -64,8 +67,7 @@ function changedSet(site: string, input: AssignmentInput): ChangedSet | null {
 }
 
 function isOutdated(set: AssignmentSet, boot: string | null, input: AssignmentInput): boolean {
-  const expiresSoon = Date.parse(set.expires) - input.now < input.lifetimeMs / 2;
-  return expiresSoon || set.term < input.term || set.root < input.rootNumber || (boot !== null && set.boot !== boot);
+  return set.term < input.term || set.root < input.rootNumber || (boot !== null && set.boot !== boot);
 }
 
 /**

@@ -87,9 +87,9 @@ function previousOf({ previous, previousValues = "" }: ReportItem): Commit | und
   return previous === undefined ? undefined : { digest: previous, values: previousValues };
 }
 
-/** `a` has the short digest of a report, and `b` may have the full digest. */
+/** Either version may have the short digest of a report, or the full digest. */
 export function isSameVersion(a: Commit | undefined, b: Commit): boolean {
-  return a?.values === b.values && b.digest.startsWith(a.digest);
+  return a?.values === b.values && shortenDigest(a.digest) === shortenDigest(b.digest);
 }
 
 function isSameCommit(a: Commit | undefined, b: Commit): boolean {

@@ -18,7 +18,7 @@ import { compareRunning, exclusion } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
-import { isRevertedAt } from "./rollback-plan.ts";
+import { lastGoodCommit } from "./rollback-plan.ts";
 import { lastOpenedWave, plannedSites, type Run, rulesOf } from "./run.ts";
 import {
   assignmentOfRun,
@@ -98,8 +98,8 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
 
 /** A replaced machine gets back the higher version that its site had from another rollout. */
 function wasAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts): boolean {
-  const { member, bundle, sent } = site;
-  const good = commitsOf(member.site, bundle).findLast((commit) => !isRevertedAt(commit, site, facts));
+  const { sent } = site;
+  const good = lastGoodCommit(site, facts);
   if (good === undefined || sent === undefined || originOf(versionKey(good), sent) === rollout) return false;
   return compareVersions(targetOf(good, sent, facts) ?? target, target) > 0;
 }
@@ -109,9 +109,7 @@ function wasAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts)
  * with a good version to get back.
  */
 export function runsNothing(site: SiteState, facts: BundleFacts): boolean {
-  const { member, item, bundle } = site;
-  if (item !== undefined || member.site.report === null) return false;
-  return commitsOf(member.site, bundle).every((commit) => isRevertedAt(commit, site, facts));
+  return site.item === undefined && site.member.site.report !== null && lastGoodCommit(site, facts) === undefined;
 }
 
 /**

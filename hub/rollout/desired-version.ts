@@ -118,11 +118,8 @@ function withNewestRecord(owner: RunFacts, site: SiteState, facts: BundleFacts, 
 
 /** Returns the run that may ask the site to prepare a version, if there is one. */
 export function preparingRun({ owner, catchUp }: Desired): RunFacts | undefined {
-  return catchUp?.stable.run.catchUp?.prepare === undefined
-    ? owner
-    : isCatchingUp(catchUp)
-      ? catchUp.stable
-      : undefined;
+  if (catchUp?.stable.run.catchUp?.prepare === undefined) return owner;
+  return isCatchingUp(catchUp) ? catchUp.stable : undefined;
 }
 
 const NO_CATCH_UP: ReadonlySet<Wait["reason"] | undefined> = new Set([

@@ -1,3 +1,4 @@
+import { parseBundleVersion } from "../../shared/semver.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
 import { versionKey } from "../fleet/commits.ts";
@@ -17,10 +18,13 @@ import { describeStop } from "./run-status.ts";
 /** A file steps back if it names a lower version number, or earlier values that had completed. */
 export function stepsBack(last: Run, target: Target, history: History): boolean {
   if (!isEarlier(last, target, history)) return false;
-  return (
-    last.target.digest !== target.digest ||
-    history.rollouts.get(last.rollout)?.completed.has(versionKey(target)) === true
-  );
+  const { completed, versions } = history.rollouts.get(last.rollout) as RolloutHistory;
+  if (last.target.digest === target.digest) return completed.has(versionKey(target));
+  if ([last.target, target].every(({ version }) => parseBundleVersion(version) !== null)) return true;
+  // Names such as Git hashes cannot show that a completed version was a hotfix. Its sites therefore
+  // keep it when the file names content that is new to the rollout.
+  const isNew = ![...versions.values()].some((run) => run.target.digest === target.digest);
+  return !(isNew && completed.has(versionKey(last.target)));
 }
 
 /** Returns true for a lower version, and for values that the file has had before the last run's. */

@@ -103,7 +103,7 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>): History {
   }
   const byRollout = [...Map.groupBy(all, ({ rollout }) => rollout)];
   const rollouts = new Map(byRollout.map(([rollout, own]) => [rollout, historyOfRollout(own)]));
-  return { stops, completions, lastRuns, rollouts, hasReverts: runs.some(({ revert }) => revert) };
+  return { stops, completions, lastRuns, rollouts, hasReverts: all.some(({ revert }) => revert) };
 }
 
 /** `runs` are sorted oldest first, and the first of them has a version of the file. */
@@ -111,12 +111,10 @@ function historyOfRollout(runs: readonly AnyRun[]): RolloutHistory {
   const [versions, completed] = [new Map<string, AnyRun>(), new Set<string>()];
   const reverted = new Map<string, Pick<Stop, "run" | "target">>();
   let newest = runs[0] as AnyRun;
-  let [highest, lastPublished, sameVersionSince, begunAt] = [
-    newest.target,
-    newest.target.pair,
-    runNumber(newest.id),
-    0,
-  ];
+  let highest = newest.target;
+  let lastPublished = newest.target.pair;
+  let sameVersionSince = runNumber(newest.id);
+  let begunAt = 0;
   let good: AnyRun[] = [];
   for (const run of runs) {
     const { target, stage, revert } = run;

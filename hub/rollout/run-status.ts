@@ -207,10 +207,14 @@ function withCode({ site, code }: Failure): string {
   return `${site} (${code})`;
 }
 
+const AWAITED: Readonly<Record<string, string>> = {
+  assignment: "a person after the upgrade of the hub",
+  busy: "another update",
+  rushed: "its signed delay",
+};
+
 function withWait({ site, code }: Failure): string {
-  if (code === null) return site;
-  if (code === "busy") return `${site} (waiting for another update)`;
-  return `${site} (waiting for ${code === "rushed" ? "its signed delay" : "another bundle"})`;
+  return code === null ? site : `${site} (waiting for ${AWAITED[code] ?? "another bundle"})`;
 }
 
 function withOutcome(progress: Failure): string {

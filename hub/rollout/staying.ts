@@ -8,7 +8,7 @@ import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, contentOf, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
-import { isRevertedAt } from "./rollback-plan.ts";
+import { lastGoodCommit } from "./rollback-plan.ts";
 import { isStopped, type Run } from "./run.ts";
 import { rolloutOf } from "./run-id.ts";
 import { holdOfBundle, isUpdating, requestFor, type SiteState } from "./sites/evidence.ts";
@@ -64,12 +64,11 @@ const OWN_PAUSES: ReadonlySet<string> = new Set(["person", "gate", "file"]);
  */
 function forEmptyMachine(site: SiteState, facts: BundleFacts): Revision | null {
   const { member, bundle, sent } = site;
-  const commits = commitsOf(member.site, bundle);
-  const good = commits.findLast((each) => !isRevertedAt(each, site, facts));
+  const good = lastGoodCommit(site, facts);
   if (good === undefined || sent === undefined) return null;
   const content = contentOf(good.digest, facts.hub);
   const isTooOld = content !== undefined && unmetRequirementAt(member, content, facts.hub)?.neededBy !== undefined;
-  const commit = (isTooOld ? commits.at(-1) : undefined) ?? good;
+  const commit = (isTooOld ? commitsOf(member.site, bundle).at(-1) : undefined) ?? good;
   const target = targetOf(commit, sent, facts);
   const isRefused = target === undefined || ineligibleReason(member, target) !== null;
   const isHeld = holdOfBundle(member.site, bundle) !== null || isFromBackup(0, rolloutOf(sent.run), facts);

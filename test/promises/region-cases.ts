@@ -336,6 +336,18 @@ export const REGION_CASES: readonly Case[] = [
     ends: { others: "v1.2.0" },
   },
   {
+    name: "a revert waits for a held shop that has lost its disk",
+    sequence: "regions, revertAll: north releases, wait, n3 is held, n3 loses its disk, north reverts",
+    ends: { others: "v1.1.0" },
+  },
+  {
+    name: "a revert in north does not change the rollback of a shop that was only ahead there",
+    sequence:
+      "regions, pause: north releases, south follows, wait, south releases, wait, s3 moves, north goes back, " +
+      "south reverts",
+    ends: { s1: "v1.2.0", s2: "v1.2.0", s3: "v1.3.0 > v1.2.0", others: "v1.1.0" },
+  },
+  {
     name: "shops open, move and return while releases soak, fail and are reverted, and none is left behind",
     sequence:
       "regions, pause: s3 leaves, north releases, n4 opens, wait, south follows, wait, north releases bad, wait, " +

@@ -138,7 +138,8 @@ function evaluate(before: SiteProgress, site: SiteState, desired: Desired, conte
     stopsReaching(context.facts.history, versionKey(run.target), run.rollout).length === 0;
   if (hasFailed || hasSucceeded) return { ...before, isAssigned: true };
   const isClosed = run.stage.kind === "planned" || (before.wave > lastOpenedWave(run) && !preparesFirst(run));
-  if (EXCLUDED.has(waits.reason) && (waits.reason !== "ahead" || !isClosed)) return verdictOfWait(waits);
+  if (EXCLUDED.has(waits.reason) && (waits.reason !== "ahead" || run.stage.kind !== "planned"))
+    return verdictOfWait(waits);
   const prepares = preparesFirst(run) && !isClosed && run.revert === undefined && before.retriedAt === undefined;
   if (!prepares || !isOwner) return isClosed && !run.back ? PENDING : verdictOfWait(waits);
   // A site that loses its assignment prepares again.
@@ -160,7 +161,8 @@ function whyNotOwner(site: SiteState, { owner }: Desired, { run, facts }: SiteCo
 
 function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
   if (reason === "pinned") return { outcome: "ineligible", code: "rollback" };
-  if (reason === "upgrade") return { outcome: "deferred", code: "busy", why: "it waits since the upgrade of the hub" };
+  if (reason === "upgrade")
+    return { outcome: "deferred", code: "assignment", why: "it has waited since the upgrade of the hub" };
   const isOutcome = ["ineligible", "ahead", "held", "deferred", "offline"].includes(reason);
   return isOutcome ? { outcome: reason as SiteOutcome, code: code ?? null, why } : PENDING;
 }
@@ -256,9 +258,12 @@ function withVerdict(before: SiteProgress, verdict: SiteVerdict, site: SiteState
   const assignedAt = verdict.isAssigned === true ? (before.assignedAt ?? now) : null;
   const isSame = outcome === before.outcome && code === before.code && notReady === before.notReady;
   if (isSame && why === before.why && dueAt === before.dueAt && assignedAt === before.assignedAt) return before;
-  const { notReady: _notReady, why: _why, ...rest } = before;
   const since = outcome === before.outcome ? before.since : now;
-  return { ...rest, outcome, code, dueAt, assignedAt, since, ...(notReady && { notReady }), ...(why && { why }) };
+  const after = { ...before, outcome, code, dueAt, assignedAt, since };
+  // Few sites have an explanation, and a copy that leaves out fields is slower than a full one.
+  if (why === before.why && notReady === before.notReady) return after;
+  const { notReady: _notReady, why: _why, ...rest } = after;
+  return { ...rest, ...(notReady && { notReady }), ...(why && { why }) };
 }
 
 /**

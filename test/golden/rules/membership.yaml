@@ -209,9 +209,9 @@
     - rule: A rollout takes a site down from a USB version below its own highest version
       when: b installs v3 by USB, north names v4, north names v2
       expect: { b gets: v2 }
-    - rule: A site of a closed wave is pending, even if it is ahead
+    - rule: A site that is ahead is shown as ahead before its wave opens
       when: b installs v3 by USB, north names v2 soaking
-      expect: { b is: pending }
+      expect: { b is: ahead }
     - rule: A rollout that has not begun leaves a new site to the other rollout
       when: north names v2 ignoring-late, kiosk names v3 everywhere after-south, c opens
       expect: { c is behind: late }

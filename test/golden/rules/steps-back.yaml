@@ -78,6 +78,18 @@
     - rule: A hotfix with a lower number is a step back, and goes through its waves
       when: north completes v3, north names v2.1 soaking
       expect: { a gets: v2.1, b gets: v2, north is a return: 'no' }
+    - rule: Without version numbers, sites keep a completed hotfix until the next release admits them
+      when: north completes hotfix, north names spring soaking
+      expect: { a is assigned: spring back, b gets: nothing, north stable: hotfix }
+    - rule: Without version numbers, a file steps back to content that the rollout had before
+      when: north completes spring, north completes hotfix, the fleet is paused, north names spring
+      expect: { b gets: spring, north stable: spring }
+    - rule: Without version numbers, a file steps back from a candidate to content that was published before it
+      when: north names hotfix soaking, a commits, the fleet is paused, north names spring
+      expect: { a gets: v2 }
+    - rule: A revert waits for a held site that has lost its disk
+      when: b is held, b loses its disk, revert north
+      expect: { b is: held, b gets: nothing }
     - rule: An edit of another line is no step back
       when: north names v2 soaking
       expect: { north is a return: 'no', north stable: v2, b gets: nothing }

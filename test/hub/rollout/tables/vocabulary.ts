@@ -68,6 +68,8 @@ export const VERSIONS: Readonly<Record<string, Target>> = Object.fromEntries(
       ...[5, 6, 7].map((value): [string, Target] => [`v${number}+${value}`, targetOf(number, { REPLICAS: value })]),
     ]),
     ["v2.1", { ...targetOf(9), version: "1.2.1" }] as const,
+    ["spring", { ...targetOf(6), version: "spring" }] as const,
+    ["hotfix", { ...targetOf(7), version: "hotfix" }] as const,
   ].map(([name, target]) => [name, { ...target, floor: [1, 1] }]),
 );
 
