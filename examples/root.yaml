@@ -126,6 +126,15 @@ bundles:
     epoch: 1
     namespaces: [node-red]
     kinds: ["*"]
+  - pattern: os-patch
+    keys: [ada, bob]
+    threshold: 2
+    epoch: 1
+    namespaces: [system-upgrade]
+    kinds:
+      - ServiceAccount
+      - Plan.upgrade.cattle.io # runs an image as root on each node
+    podSecurity: privileged # as for k3s-upgrade, which has the same namespace
   - pattern: podinfo
     keys: [ada, bob]
     threshold: 1
@@ -137,6 +146,12 @@ bundles:
     threshold: 1
     epoch: 1
     namespaces: [production]
+    kinds: ["*"]
+  - pattern: shop-checks
+    keys: [ada, bob]
+    threshold: 1
+    epoch: 1
+    namespaces: [shop-checks]
     kinds: ["*"]
   - pattern: traefik
     keys: [ada, bob]

@@ -1,0 +1,22 @@
+# There is nothing to download. The bundle k3s-upgrade installs the controller that runs the Plan.
+kind: BundleSource/v1
+name: os-patch
+version: 1.0.0
+content: { manifests: manifests }
+scope: [{ sites: {} }]
+requires: [{ bundle: k3s-upgrade, atLeast: 1.0.0 }]
+# A rollback would not remove the packages, but would run the Plan again. The Plan comes after this
+# phase, so a site that has started it does not roll back: it is `stuck`, and the rollout pauses.
+phases:
+  - { name: account, objects: { kind: ServiceAccount }, noReturn: true }
+floor: this
+health:
+  # All nodes of a site must be patched and rebooted within this time.
+  deadline: 3h
+  rules:
+    # A changed Plan is still Complete for its old version, until the controller has seen it.
+    - apiVersion: upgrade.cattle.io/v1
+      kind: Plan
+      cel: >-
+        object.status.latestVersion == object.spec.version &&
+        object.status.conditions.exists(c, c.type == 'Complete' && c.status == 'True')

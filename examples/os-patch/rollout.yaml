@@ -1,0 +1,15 @@
+# Move this file to rollouts/os-patch.yaml.
+kind: Rollout/v1
+bundle: os-patch
+version: 1.0.0
+sites: {}
+waves:
+  - { name: canary, take: 2%, soak: 1d, success: 100% }
+  - { name: early, upTo: 25%, soak: 1d }
+  - { name: rest }
+# Never revert: that would not remove the packages.
+failure: { over: 1%, then: pause }
+# Longer than health.deadline of the bundle.
+site: { deadline: 4h }
+# Sites start between 1 and 4 at night, in their own time zone.
+windows: [{ cron: "0 1 * * *", for: 3h, zone: site }]

@@ -1,0 +1,79 @@
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { dirname, join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
+import { runProcess } from "../../cli/run-process.ts";
+import { rolloutFile } from "../../shared/documents/rollout.ts";
+import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { temporaryFile } from "../support/temporary-file.ts";
+
+const read = (file: string): string => readFileSync(join(import.meta.dirname, "../../examples", file), "utf8");
+
+/** Runs the script of a container. The PATH has nothing but `programs`, which are shell scripts. */
+async function run(file: string, container: unknown[], programs: Record<string, string>, env: object = {}) {
+  const script = String(
+    parseAllDocuments(read(file))
+      .at(-1)
+      ?.getIn([...container, "args", 0]),
+  );
+  const folder = dirname(temporaryFile("programs"));
+  for (const [name, text] of Object.entries(programs))
+    writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  // Functions take precedence even in a shell that has these programs built in.
+  const functions = Object.keys(programs).map((name) => `${name}() { "$PATH/${name}" "$@"; }\n`);
+  const options = { cwd: folder, env: { ...env, PATH: folder } };
+  const { error, stdout } = await runProcess("/bin/sh", ["-ec", functions.join("") + script], options);
+  return { code: error?.code ?? 0, output: stdout.toString().trim() };
+}
+
+describe("examples/os-patch", () => {
+  // The script reaches the node only through `nsenter`, whose stand-in prints the last word and runs nothing.
+  const nsenter = 'for last; do :; done; printf "%s " "$last"; [ "$last" != "$FAILS" ]';
+
+  test.each([
+    ["succeeds if no reboot is required", "/run/reboot-required", 0, "-a update upgrade /run/reboot-required"],
+    ["does not succeed before a required reboot", "", 1, "-a update upgrade /run/reboot-required reboot"],
+    ["fails without its repository", "update", 1, "-a update"],
+    ["does not reboot after a failed upgrade", "upgrade", 1, "-a update upgrade"],
+  ])("%s", async (_title, FAILS, code, output) => {
+    const result = await run("os-patch/manifests/plan.yaml", ["spec", "upgrade"], { nsenter, sleep: ":" }, { FAILS });
+    expect(result).toEqual({ code, output });
+  });
+
+  test("has a valid rollout in waves", () => {
+    expect(readYaml(read("os-patch/rollout.yaml"), "rollout.yaml", rolloutFile).waves).toHaveLength(3);
+  });
+});
+
+describe("examples/shop-checks", () => {
+  const container = ["spec", "template", "spec", "containers", 0];
+  const busybox = Object.fromEntries(
+    ["timeout", "nc", "true", "df", "awk", "dd"].map((name) => [name, `exec /bin/busybox ${name} "$@"`]),
+  );
+  const lacksBusybox = !existsSync("/bin/busybox");
+
+  test("check-network tells an open port from a closed one", async ({ skip }) => {
+    skip(lacksBusybox, "busybox is not installed");
+    const server = createServer((socket) => socket.destroy());
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    const { port } = server.address() as AddressInfo;
+    const env = { SKERRY_PARAM_HOST: "127.0.0.1", SKERRY_PARAM_PORT: String(port) };
+    const check = () => run("shop-checks/actions/check-network.yaml", container, busybox, env);
+    const open = await check();
+    await new Promise((resolve) => server.close(resolve));
+    expect(open).toEqual({ code: 0, output: `ok: 127.0.0.1 accepts connections on port ${port}` });
+    expect(await check()).toEqual({ code: 1, output: `failed: 127.0.0.1 accepts no connection on port ${port}` });
+  });
+
+  test.for([
+    ["ok: the disk can be written", 0, "100", {}],
+    ["91% full, which is more than 85%", 1, "85", { df: "echo; echo disk 100 91 9 91% /disk" }],
+    ["cannot be written: Read-only", 1, "100", { dd: "echo Read-only >&2; exit 1" }],
+  ] as const)("check-disk says `%s`", async ([text, code, limit, programs], { skip }) => {
+    skip(lacksBusybox, "busybox is not installed");
+    const env = { SKERRY_PARAM_MAX_PERCENT: limit };
+    const result = await run("shop-checks/actions/check-disk.yaml", container, { ...busybox, ...programs }, env);
+    expect(result).toEqual({ code, output: expect.stringContaining(text) });
+  });
+});
