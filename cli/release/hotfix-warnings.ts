@@ -4,19 +4,21 @@ import { readHistory } from "../git/bundle-history.ts";
 import { findVersion } from "../inspect/versions.ts";
 import type { Checkout } from "./checkout.ts";
 import type { ReleasePlan } from "./plan-release.ts";
-import { rolloutsOf } from "./rollout-files.ts";
+import { type RolloutOfBundle, rolloutsOf } from "./rollout-files.ts";
 import { hasJobs } from "./unseen-changes.ts";
 
 /**
- * Says what a release means for the higher versions that rollout files name. The hub orders
+ * Says what a release means for the other versions that rollout files name. The hub orders
  * versions by their numbers, but floors and older agents follow the order of publication.
  */
 export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Promise<string[]> {
   const { name, version, outdated, isPublished } = plan;
   const { repository } = checkout;
-  const higher = (await rolloutsOf(checkout, name)).filter(({ deployed }) => isHigherVersion(deployed ?? "", version));
+  const rollouts = await rolloutsOf(checkout, name);
+  const higher = rollouts.filter(({ deployed }) => isHigherVersion(deployed ?? "", version));
   const back = higher.filter(({ file }) => outdated.some((each) => each.file === file));
   const warnings = back.map(({ file, deployed }) => `${file} steps back to ${version}, which reverts ${deployed}`);
+  warnings.push(...skippedVersions(plan, rollouts));
   const waiting = new Set(higher.filter((each) => !back.includes(each)).map(({ deployed }) => deployed));
   if (isPublished || waiting.size === 0) return warnings;
   for (const { manifest } of (await readHistory(repository, name)).versions) {
@@ -30,4 +32,16 @@ export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Pro
     }
   }
   return warnings;
+}
+
+/** A hotfix that simply gets the next free number is higher than the release in staging. */
+function skippedVersions({ version, outdated }: ReleasePlan, rollouts: readonly RolloutOfBundle[]): string[] {
+  const others = rollouts.filter(({ file }) => outdated.every((each) => each.file !== file));
+  return outdated.flatMap(({ file, deployed: before }) => {
+    const skipped = others.find(
+      ({ deployed }) => isHigherVersion(deployed ?? "", before ?? "") && isHigherVersion(version, deployed ?? ""),
+    );
+    if (skipped === undefined) return [];
+    return `${file} skips ${skipped.deployed} of ${skipped.file}. If it names that version later, it steps back and reverts ${version}, so release that content under a higher number instead`;
+  });
 }
