@@ -64,6 +64,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     run.phase.kind === "superseded" ? describeSuperseded(run) : describeStatus(status, detailsOf(run, health, fleet)),
     ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
     opensAt !== null && `The next window opens at ${opensAt}`,
+    describeStepBack(run, fleet),
     run.keepsVersions && "This run only brings new site records, and each site keeps its version",
     lacksValues && `The newest values are not at ${listFirst(olderValues, 3)}`,
     warningBeforeResume(run, fleet),
@@ -75,6 +76,22 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
       `To bring the newest values, run \`skerry rollout start ${run.rollout} --records-only --reason TEXT\``,
   ]);
   return { health, words, ...(opensAt !== null && { opensAt }), ...(next !== "" && { next }) };
+}
+
+/**
+ * A file that steps back moves sites even while its own run waits. Those rollbacks belong to the
+ * superseded run, whose status people no longer see.
+ */
+function describeStepBack(run: Run, { runs }: FleetFacts): string | null {
+  if (run.stage.kind === "completed" || run.revert !== undefined || isFinal(run)) return null;
+  const before = runs.find((seen) => seen.run.superseded?.by === run.id)?.run;
+  if (before?.revert?.because.kind !== "file") return null;
+  const back = [...before.sites].filter(([, { outcome, returnTo }]) => outcome === "reverted" && returnTo != null);
+  if (back.length === 0) return null;
+  const sites = back.map(([site]) => site).toSorted();
+  const versions = new Set(back.map(([, { returnTo }]) => returnTo?.version));
+  const subject = `${listFirst(sites, 3)} ${sites.length === 1 ? "has" : "have"}`;
+  return `${subject} rolled back to ${[...versions].join(" or ")}, because ${before.revert.because.words}`;
 }
 
 function detailsOf(

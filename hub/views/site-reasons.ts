@@ -5,10 +5,10 @@ import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import { CODE_TEXT } from "../common/texts/code-text.ts";
 import {
+  describePin,
   REASON_IN_RUN,
   reasonByAssignment,
   reasonDuringRollback,
-  sentBack,
   staysOnReverted,
 } from "../common/texts/site-reason.ts";
 import { versionKey } from "../fleet/commits.ts";
@@ -50,8 +50,10 @@ export function siteReasons({ runs, rollbacks, now }: Pick<ConditionContext, "ru
     if (site.condition === "retired") return null;
     const { blocked } = reported;
     const bundle = { ...reported, waitingOn: blocked === undefined ? reported.waitingOn : describeBlocked(blocked) };
-    const returning = rollbacks.map((run) => reasonInRollback(run, bundle, site)).findLast((reason) => reason !== null);
-    if (returning !== undefined) return returning;
+    const ofRollback = rollbacks
+      .map((run) => reasonInRollback(run, bundle, site))
+      .findLast((reason) => reason !== null);
+    if (ofRollback !== undefined) return ofRollback;
     const found = newestFirst.find(
       ({ run, excluded }) =>
         run.target.bundle === bundle.bundle &&
@@ -60,8 +62,8 @@ export function siteReasons({ runs, rollbacks, now }: Pick<ConditionContext, "ru
     );
     if (found === undefined || found.isRollback) return reasonByAssignment(bundle, site);
     const { run, openWave, status, excluded } = found;
-    if (wasSentBack(run.sites.get(site.id)))
-      return reasonByAssignment(bundle, site) ?? sentBack(run.target.version, site);
+    if (isPinned(run.sites.get(site.id)))
+      return reasonByAssignment(bundle, site) ?? describePin(run.target.version, site);
     const digest = shortenDigest(run.target.digest);
     const progress = run.sites.get(site.id);
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
@@ -112,11 +114,11 @@ export function revertedReasons(snapshot: Snapshot): (member: FleetMember, bundl
     const revertible = keeping.findLast(
       ({ target, sites }) => target.bundle === bundle && sites.get(id)?.outcome === "succeeded",
     );
-    return staysOnReverted(stop.run.target.version, stop.run.id, revertible?.rollout);
+    return staysOnReverted(stop.target.version, stop.run.id, revertible?.rollout);
   };
 }
 
-function wasSentBack(progress: SiteProgress | undefined): boolean {
+function isPinned(progress: SiteProgress | undefined): boolean {
   return progress?.outcome === "ineligible" && progress.code === "rollback" && progress.notReady !== true;
 }
 

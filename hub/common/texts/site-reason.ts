@@ -186,8 +186,8 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
 };
 
-export function sentBack(version: string, { id }: SiteView): string {
-  return `was sent back from ${version} by a person; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
+export function describePin(version: string, { id }: SiteView): string {
+  return `was sent back from ${version} by a person, and is pinned; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
 }
 
 /** `rollout` is given if a revert of that rollout would take the version back at this site. */

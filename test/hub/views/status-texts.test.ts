@@ -42,6 +42,22 @@ test("a rollback that does not end on the file's version says where it ends", as
   expect(lab.view("pos-3")?.words).toContain("the file went back to 1.1.0. 4 of 4 sites have rolled back to 1.0.0.");
 });
 
+test("a run that waits for its window says that the file's step back has already moved sites", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.2.0");
+  await lab.release("1.1.0", { windows: [{ cron: "0 3 1 1 *", zone: "UTC", for: "1h" }] });
+  expect(lab.site("s-1").version("pos")).toBe("1.0.0");
+  expect(lab.view("pos-3")?.words).toMatch(/s-1, s-2.* have rolled back to 1.0.0, because the file went back to 1.1.0/);
+});
+
+test("a site that keeps a version which another file has passed names that version", async () => {
+  const lab = await ShopLab.open();
+  const shops = { version: "1.1.0", sites: { ring: "shop" } };
+  for (const version of ["1.0.0", "1.1.0", "1.2.0", "1.0.0"])
+    await lab.push({ shops, staging: { version, sites: { ring: "lab" } } });
+  expect(lab.row("s-2")?.bundles[0]?.why).toMatch(/^stays on 1\.1\.0, which was reverted/);
+});
+
 test("a site that a rollout no longer selects is not said to be unable to run its version", async () => {
   const lab = await ShopLab.open();
   await lab.release("1.0.0", { sites: { ring: "shop" } });
