@@ -95,8 +95,9 @@ export class ActionRunner {
     const active = { message: record.run.message, ended };
     this.active.set(record.job.name, active);
     let isRunning = job === null || (await this.create(record, job));
-    while (isRunning && !this.isStopped) {
+    while (isRunning) {
       await sleep(this.deps.clock, POLL_MS);
+      if (this.isStopped) break;
       try {
         const { state, message } = await this.poll(record);
         active.message = message;

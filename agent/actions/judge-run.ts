@@ -27,14 +27,14 @@ export function judgeRun(
   const failure = condition(status, "Failed") ?? condition(status, "FailureTarget");
   const timeout = formatDuration(timeoutMs / 1000);
   const stopped = withoutCode("failed", `was stopped after its timeout of ${timeout}`);
+  if (failure?.["reason"] === "DeadlineExceeded") return stopped;
   const container = currentContainer(live);
   const exit = lastExitOf(container ?? {});
   if (exit["exitCode"] === 0 || condition(status, "Complete") !== undefined)
     return { state: "succeeded", exitCode: 0, message: "succeeded with exit code 0" };
-  if (failure?.["reason"] === "DeadlineExceeded") return stopped;
   const problem = pod === null ? "Kubernetes has not created its Pod" : podProblem(pod)?.message;
-  if (objectAt(pod ?? {}, "status")["reason"] !== undefined && failure !== undefined)
-    return withoutCode("failed", `was ended by its node (${problem})`);
+  const { phase, reason } = objectAt(pod ?? {}, "status");
+  if (phase === "Failed" && reason !== undefined) return withoutCode("failed", `was ended by its node (${problem})`);
   if (exit["exitCode"] !== undefined) return judgeExit(exit);
   if (failure !== undefined) return withoutCode("unknown", "has no result, because its Pod was deleted");
   const isLate = now - at >= timeoutMs;

@@ -35,6 +35,7 @@ interface Definition {
   innerType?: Schema;
   defaultValue?: unknown;
   out?: Schema;
+  getter?: () => Schema;
   shape?: Readonly<Record<string, Schema>>;
   element?: Schema;
   valueType?: Schema;
@@ -185,5 +186,6 @@ function patternOf(schema: Schema): string | null {
 }
 
 function definitionOf(schema: Schema): Definition {
-  return schema._zod.def as unknown as Definition;
+  const definition = schema._zod.def as unknown as Definition;
+  return definition.getter === undefined ? definition : definitionOf(definition.getter());
 }

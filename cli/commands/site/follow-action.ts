@@ -51,6 +51,13 @@ export async function followAction(
   if (answer instanceof AppError)
     return { site, result: "unknown", message: `${action} has no result yet (${message()})`, run: null };
   const { run = null } = answer;
+  if (run === null && "reason" in request)
+    return {
+      site,
+      result: "refused",
+      message: `${action} was not started, because the request was lost: try again`,
+      run,
+    };
   const result = run === null ? "refused" : run.state === "running" ? "unknown" : run.state;
   return { site, result, message: message(), run };
 }

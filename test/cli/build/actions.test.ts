@@ -20,7 +20,7 @@ async function build(changes: Record<string, string>) {
 }
 
 test("the manual's example signs its limits and its locked image, and needs a new agent", async () => {
-  const lock = `images: { "registry.example.com/till-tools:1.5.0": "${DIGEST}" }\n`;
+  const lock = `kind: BundleLock/v1\nimages: { "registry.example.com/till-tools:1.5.0": "${DIGEST}" }\n`;
   const { fleet, code, err } = await build({ "actions/printer-test.yaml": UNPINNED, "lock.yaml": lock });
   expect([code, err]).toEqual([0, []]);
   const { out } = await fleet.skerry("bundle", "show", "pos@1.5.0", "-o", "json");
