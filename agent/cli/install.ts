@@ -135,6 +135,7 @@ async function install(kube: Kube, options: Options, network: KnownNetwork): Pro
   // of the hub.
   const known = options.join === undefined ? present.configured : null;
   const source = await openInstallSource({ ...known, ...options }, { ...network, stored: present.network.variables });
+  if (source.distrust !== null) warn(formatError(source.distrust));
   const bundles = present.site === null ? source.bundles : await bundlesOfSite(kube, source);
   const chosen = options.rights ?? present.chosenRights;
   const plan = planInstall(present, wantedBy({ ...source, bundles }, image, chosen));

@@ -39,6 +39,8 @@ export interface InstallSource {
   /** The network settings that the installer was given. */
   variables: Variables;
   way: Connector;
+  /** Says why the agent would not trust the given proxy, unless it gets a CA from elsewhere. */
+  distrust: AppError | null;
   /** The newest root that the hub has. */
   root: TrustedRoot;
   /** The names or patterns of the bundles for which the agent gets permissions. */
@@ -96,14 +98,16 @@ async function reachHub(
   digest: string,
   variables: Variables,
   stored: Variables,
-): Promise<Pick<InstallSource, "root" | "variables" | "way">> {
+): Promise<Pick<InstallSource, "root" | "variables" | "way" | "distrust">> {
   const env = overridden(stored, variables);
   const settings = installedSettings({}, env);
   const way = namesProxy(variables) ? new Way(env).exactly(settings) : new Way(env, {}, settings);
   try {
     const root = await fetchRoot(hub, digest, way);
-    if (CA_VARIABLE in variables) await requireTrusted(hub, root, way);
-    return { root, variables, way };
+    const hasCa = CA_VARIABLE in variables;
+    const distrust = hasCa || namesProxy(variables) ? await checkTrust(hub, root, way) : null;
+    if (hasCa && distrust !== null) throw distrust;
+    return { root, variables, way, distrust };
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code !== "unreachable") throw cause;
     const { message, fix } = explainFailure(cause, new URL(hub).host, formatTimestamp(systemClock.now()));
@@ -111,13 +115,14 @@ async function reachHub(
   }
 }
 
-async function requireTrusted(hub: string, { document }: TrustedRoot, way: Connector): Promise<void> {
+async function checkTrust(hub: string, { document }: TrustedRoot, way: Connector): Promise<AppError | null> {
   const pins = document.hubs.find((each) => webAddressOf(each) === hub)?.ca;
-  if (pins === undefined) return;
+  if (pins === undefined) return null;
   try {
     (await way.connect(new URL(hub), { pins, silenceMs: SILENCE_MS })).socket.destroy();
+    return null;
   } catch (cause) {
-    throw new AppError("config", `the agent would not reach the hub with this CA: ${messageOf(cause)}`, {
+    return new AppError("config", `the agent would not trust the hub with these settings: ${messageOf(cause)}`, {
       where: hub,
       fix: "give the certificate authority of this network's proxy with --ca FILE",
       cause,
