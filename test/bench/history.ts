@@ -27,7 +27,7 @@ export async function history(args: string[]): Promise<BenchResult> {
   const before = machine();
   const stage = await fleetStage(Number(values.sites));
   try {
-    await playRuns(stage);
+    await playThreeRuns(stage);
     cpSync(join(stage.dir, "hub"), join(stage.dir, "old"), { recursive: true });
     renameSync(join(stage.dir, "hub"), join(stage.dir, "new"));
     copyFirstRun(join(stage.dir, "old/hub.db"), Number(values.runs));
@@ -60,18 +60,16 @@ export async function history(args: string[]): Promise<BenchResult> {
   }
 }
 
-/** Leaves pos-1 in the archive, pos-2 with the stable version, and pos-4 in progress. */
-async function playRuns(stage: FleetStage): Promise<void> {
+/** Leaves pos-1 with the stable version at all sites, and pos-3 in progress. */
+async function playThreeRuns(stage: FleetStage): Promise<void> {
   const hub = await stage.startHub();
   const logged = (words: string) => hub.program.line(({ msg }) => String(msg).includes(words), PATIENCE_MS);
   await stage.readRepository();
   await stage.connect();
   stage.deploy("1.0.0", "");
   await logged("pos-1 completed");
-  stage.deploy("1.0.0", "waves: [{ name: all }]\n");
-  await logged("pos-2 completed");
   stage.endSites();
-  for (const run of [3, 4]) {
+  for (const run of [2, 3]) {
     stage.deploy(
       "1.1.0",
       `waves: [{ name: all, soak: ${run}h }]\nsite: { deadline: 24h, offlineAfter: 24h }\npace: { concurrent: 10 }\n`,
@@ -84,14 +82,16 @@ async function playRuns(stage: FleetStage): Promise<void> {
 }
 
 /**
- * Each copy has a version of its own, and a row for each site. The number of a run gives its order,
- * so the copies have fractions between 0 and 1, which put them before the runs that were played.
+ * Each copy is archived, and has a version of its own and a row for each site. The number of a run
+ * gives its order, so the copies have fractions below 1, which put them before the played runs.
  */
 function copyFirstRun(file: string, copies: number): void {
   const database = new Database(file);
-  if (database.prepare("SELECT id FROM archive").pluck().get() !== "pos-1") throw new Error("pos-1 is not archived");
-  const body = `json_set(body, '$.id', name, '$.startedAt', (body ->> 'startedAt') - age,
+  const body = `json_set(json_remove(body, '$.catchUp'), '$.id', name, '$.startedAt', (body ->> 'startedAt') - age,
     '$.target.version', '0.' || n || '.0', '$.target.digest', printf('%08d%056d', n, 0))`;
+  const wave = `json_object('name', 'rest', 'soakSeconds', 0, 'success', '100%',
+    'counts', json_object('succeeded', (SELECT count(*) FROM model)))`;
+  const summary = `json_set(json_remove(${body}, '$.spec'), '$.selector', json('{}'), '$.waves', json_array(${wave}))`;
   database.exec(`
     PRAGMA journal_mode = DELETE;
     CREATE TEMP TABLE copies AS
@@ -99,7 +99,7 @@ function copyFirstRun(file: string, copies: number): void {
       SELECT n, printf('pos-0.%06d', n) AS name, (${copies} + 1 - n) * 86400000 AS age FROM numbers;
     CREATE TEMP TABLE model AS SELECT site, body FROM run_sites WHERE run = 'pos-1' ORDER BY site;
     INSERT INTO runs SELECT name, started_at - age, ${body}, plan FROM copies, runs WHERE id = 'pos-1';
-    INSERT INTO archive SELECT name, ${body} FROM copies, archive WHERE id = 'pos-1';
+    INSERT INTO archive SELECT name, ${summary} FROM copies, runs WHERE id = 'pos-1';
     INSERT INTO run_sites SELECT name, site, body FROM copies CROSS JOIN model;
     PRAGMA journal_mode = WAL;
   `);
