@@ -6,6 +6,7 @@ import { type AgeIdentity, parseAgeIdentity } from "../../shared/crypto/age-key.
 import { openValue } from "../../shared/crypto/sealed-value.ts";
 import {
   AS_INSTALLED,
+  isNetworkSetting,
   NETWORK_BUNDLE,
   NETWORK_VARIABLES,
   type NetworkSettings,
@@ -46,7 +47,8 @@ export function parseHistory(text: string | undefined): SettingsHistory {
 
 /** After the loss of a disk, a source may offer an older record, which changes nothing. */
 export function withRecord(history: SettingsHistory, record: Pick<SiteRecord, "number" | "values">): SettingsHistory {
-  const wanted = sealedValuesOf(record, NETWORK_BUNDLE);
+  const values = Object.entries(sealedValuesOf(record, NETWORK_BUNDLE));
+  const wanted = Object.fromEntries(values.filter(([name]) => isNetworkSetting(NETWORK_BUNDLE, name)));
   return record.number > history.record ? { ...history, record: record.number, wanted } : history;
 }
 

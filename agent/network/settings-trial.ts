@@ -44,7 +44,8 @@ export interface SettingsTrialDeps {
 /** The link needs several attempts until it has tried all of its transports. */
 const MAX_FAILURES = 6;
 const MAX_ANSWER_MS = 5 * 60_000;
-const POLL_MS = 250;
+/** While it waits for an answer, the agent looks at the link this often in each interval. */
+const LOOKS = 6;
 /** The longest waits, in intervals, until settings that have failed are tried again. */
 const LONGEST_WAIT = { online: 60, offline: 10 };
 
@@ -102,7 +103,7 @@ export class SettingsTrial {
     const situation = [state, settingsId(wanted), settingsId(used)].join();
     if (situation !== this.retry.situation) this.retry = { situation, count: 0, at: 0 };
     if (clock.monotonic() < this.retry.at) return;
-    if (outage !== null) await this.findAlternative();
+    if (outage !== null) await this.findAlternative(outage);
     else if (settingsId(wanted) !== settingsId(used)) await this.tryWanted();
     else this.report(wanted, "in-use", describeSettings(this.deps.unseal(wanted)));
     const { count } = this.retry;
@@ -121,8 +122,8 @@ export class SettingsTrial {
     this.report(wanted, "given-up", problem);
   }
 
-  private async findAlternative(): Promise<void> {
-    const { used } = this.history;
+  private async findAlternative(outage: string): Promise<void> {
+    const { wanted, used } = this.history;
     const others = alternatives(this.history);
     for (const other of others) {
       if ((await this.tryLink(other)) !== null) continue;
@@ -130,6 +131,7 @@ export class SettingsTrial {
       const mayWork = (await this.findLostServer(used)) === null;
       if (mayWork && (await this.tryLink(used)) === null) return;
       if (mayWork) this.deps.connectWith(this.deps.unseal(other));
+      if (settingsId(used) === settingsId(wanted)) this.report(wanted, "given-up", outage);
       return this.keep(other);
     }
     if (others.length > 0) this.connectWithUsed();
@@ -167,7 +169,7 @@ export class SettingsTrial {
   /** Returns null as soon as the hub has answered, or else the reason. Throws after `stop`. */
   private async waitForAnswer(): Promise<string | null> {
     const { clock, intervalMs } = this.deps;
-    for (let since = clock.monotonic(); ; await this.sleep(POLL_MS)) {
+    for (let since = clock.monotonic(); ; await this.sleep(intervalMs / LOOKS)) {
       this.stopping.signal.throwIfAborted();
       const link = this.deps.progress();
       if (link === null) since = clock.monotonic();

@@ -38,14 +38,14 @@ export function startSettingsTrial(
     // If the hub has moved, only a source has the root that names its new address.
     pull();
   };
-  const history = parseHistory(stored);
+  let history = parseHistory(stored);
   try {
     // The way lacks these settings if they come from the backup.
     const used = unseal(history.used);
     if (!equalJson(forWay(used), way.settings)) connectWith(used);
   } catch {
     // The values are sealed for a key that the site has lost.
-    history.used = {};
+    history = { ...history, used: {} };
   }
   return new SettingsTrial(history, {
     ...site,

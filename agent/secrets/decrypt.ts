@@ -1,7 +1,7 @@
 import { ageDecrypt } from "../../shared/crypto/age-file.ts";
 import { type AgeIdentity, parseAgeIdentity } from "../../shared/crypto/age-key.ts";
 import { openValue } from "../../shared/crypto/sealed-value.ts";
-import { NETWORK_BUNDLE } from "../../shared/documents/network-settings.ts";
+import { isNetworkSetting } from "../../shared/documents/network-settings.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { SECRETS_KEY, sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import type { DecryptedSecrets } from "../../shared/render/encrypted-secret.ts";
@@ -18,9 +18,10 @@ export function decryptSecrets(bundle: VerifiedBundle, record: SiteRecord, box: 
 
 function decryptValues({ manifest }: VerifiedBundle, record: SiteRecord, box: AgeIdentity): DecryptedSecrets {
   const { name: bundle, secretVariables = [] } = manifest;
-  // A bundle must not get the proxy's password by choosing this name.
-  if (bundle === NETWORK_BUNDLE) return new Map();
-  const declared = Object.entries(sealedValuesOf(record, bundle)).filter(([name]) => secretVariables.includes(name));
+  // A bundle must not get the proxy's password by declaring its variable.
+  const declared = Object.entries(sealedValuesOf(record, bundle)).filter(
+    ([name]) => secretVariables.includes(name) && !isNetworkSetting(bundle, name),
+  );
   return new Map(
     declared.map(([name, { sealed }]) => {
       const where = `sites/${record.id}.json /values/${SECRETS_KEY} ${name}`;

@@ -4,7 +4,7 @@ import * as z from "zod/mini";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatSelector } from "../../shared/documents/format-selector.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import { NETWORK_BUNDLE } from "../../shared/documents/network-settings.ts";
+import { isNetworkSetting } from "../../shared/documents/network-settings.ts";
 import {
   dnsLabel,
   labelSelector,
@@ -71,7 +71,7 @@ export function isOf({ bundle, name }: Variable, other: Variable): boolean {
 }
 
 export function selects(entry: Entry, { id, labels, bundles }: SelectedSite): boolean {
-  if (entry.bundle !== NETWORK_BUNDLE && !matchesAnyPattern(bundles, entry.bundle)) return false;
+  if (!isNetworkSetting(entry.bundle, entry.name) && !matchesAnyPattern(bundles, entry.bundle)) return false;
   return entry.kind === "list" ? entry.sites.includes(id) : matchesLabels(entry.selector, labels);
 }
 

@@ -339,10 +339,11 @@ function sealedFactsOf(accepted: AcceptedRecord): SealedFacts {
   if (!(SECRETS_KEY in accepted.record.values)) return {};
   const known = SEALED_FACTS.get(accepted);
   if (known !== undefined) return known;
-  const { [NETWORK_BUNDLE]: network, ...bundles } = secretsOf(accepted.record).bundles;
+  const { bundles } = secretsOf(accepted.record);
+  const network = bundles[NETWORK_BUNDLE];
   const floors = Object.entries(bundles).map(([bundle, { floor = 0 }]) => [bundle, floor]);
   const found = {
-    ...(floors.length > 0 && { recordFloors: Object.fromEntries(floors) }),
+    recordFloors: Object.fromEntries(floors),
     ...(network && { networkSettings: settingsId(network.values) }),
   };
   SEALED_FACTS.set(accepted, found);

@@ -1,5 +1,5 @@
 import { equalJson, stringifySorted } from "../../shared/documents/canonical-json.ts";
-import { NETWORK_BUNDLE } from "../../shared/documents/network-settings.ts";
+import { isNetworkSetting } from "../../shared/documents/network-settings.ts";
 import { DETAILS_KEY } from "../../shared/documents/site-details.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
@@ -42,9 +42,9 @@ function valuesByBundle(record: Values): Map<string, string> {
   const { [DETAILS_KEY]: _details, [SECRETS_KEY]: _secrets, ...plain } = record.values;
   const texts = new Map(Object.entries(plain).map(([bundle, values]) => [bundle, stringifySorted(values)]));
   for (const [bundle, { values }] of Object.entries(secretsOf(record).bundles)) {
-    const entries = Object.entries(values).map(([name, { entry }]) => `${name}=${entry}`);
+    const own = Object.entries(values).filter(([name]) => !isNetworkSetting(bundle, name));
+    const entries = own.map(([name, { entry }]) => `${name}=${entry}`);
     texts.set(bundle, `${texts.get(bundle) ?? ""} ${entries.toSorted()}`);
   }
-  texts.delete(NETWORK_BUNDLE);
   return texts;
 }

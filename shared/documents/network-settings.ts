@@ -2,17 +2,27 @@ import { duration, durationMs } from "./schema-types.ts";
 import type { SealedValue } from "./site-secrets.ts";
 
 /**
- * Signed network settings are the secret variables of a bundle with this name, which applies to all
- * sites. So they are sealed, selected and signed like other secret values, and agents and hubs
+ * Signed network settings are secret variables under this bundle name, which any site can
+ * get. So they are sealed, selected and signed like other secret values, and agents and hubs
  * before 0.6.0 ignore them.
  */
 export const NETWORK_BUNDLE = "skerry-network";
 export const NETWORK_MIN_AGENT = "0.6.0";
 
 /** Maps each setting to the name of its secret variable. */
-export const NETWORK_VARIABLES = { proxy: "PROXY", noProxy: "NO_PROXY", ca: "CA", keepalive: "KEEPALIVE" } as const;
+export const NETWORK_VARIABLES = {
+  proxy: "SKERRY_SITE_PROXY",
+  noProxy: "SKERRY_SITE_NO_PROXY",
+  ca: "SKERRY_SITE_CA",
+  keepalive: "SKERRY_SITE_KEEPALIVE",
+} as const;
 export type SettingName = keyof typeof NETWORK_VARIABLES;
 export const SETTING_NAMES = Object.keys(NETWORK_VARIABLES) as readonly SettingName[];
+
+/** A fleet may have a real bundle with the same name, whose own variables are not settings. */
+export function isNetworkSetting(bundle: string, name: string): boolean {
+  return bundle === NETWORK_BUNDLE && Object.values<string>(NETWORK_VARIABLES).includes(name);
+}
 
 /**
  * Says how a site reaches its hub. `proxy` is a URL that may contain a password, and `ca` has

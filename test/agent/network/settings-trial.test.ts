@@ -33,7 +33,10 @@ class Shop {
   }
 
   sign(proxy: string, keepalive = "60s", number = ++this.number): void {
-    const values = { PROXY: { entry: proxy, sealed: proxy }, KEEPALIVE: { entry: keepalive, sealed: keepalive } };
+    const values = {
+      SKERRY_SITE_PROXY: { entry: proxy, sealed: proxy },
+      SKERRY_SITE_KEEPALIVE: { entry: keepalive, sealed: keepalive },
+    };
     this.trial.onRecord({ number, values: withSecrets({}, { number, bundles: { [NETWORK_BUNDLE]: { values } } }) });
   }
 
@@ -53,15 +56,15 @@ class Shop {
 
   private start(): SettingsTrial {
     const { clock } = this;
-    this.proxy = this.disk.used["PROXY"]?.sealed ?? "first";
+    this.proxy = this.disk.used["SKERRY_SITE_PROXY"]?.sealed ?? "first";
     return new SettingsTrial(this.disk, {
       clock,
       random: seeded(1),
       log: quiet,
       intervalMs: 60_000,
-      unseal: ({ PROXY }) => {
-        if (PROXY?.sealed === "invalid") throw new Error("PROXY is invalid");
-        return { proxy: PROXY?.sealed ?? "first" };
+      unseal: ({ SKERRY_SITE_PROXY: value }) => {
+        if (value?.sealed === "invalid") throw new Error("PROXY is invalid");
+        return { proxy: value?.sealed ?? "first" };
       },
       connectWith: ({ proxy = "" }) => {
         this.proxy = proxy;

@@ -43,6 +43,8 @@ test("settings are sealed for the selected sites, and survive other changes of t
 
 test("mistakes are refused before anything is signed", async () => {
   const { ada } = await secretFleet();
+  // A real bundle may have this name, and its variables reach only the sites that may run it.
+  expect(await ada.refused(["secret", "set", NETWORK_BUNDLE, "PROXY", ...ADA], "x")).toContain("selects no site");
   const mistakes = {
     "--keepalive 20s": "name either sites",
     "s-1 --all --keepalive 20s": "name either sites",
