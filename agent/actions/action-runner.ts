@@ -129,7 +129,7 @@ export class ActionRunner {
     const live = await this.read(record);
     const verdict = judgeRun(live, record, tracker.update().now);
     if (verdict.state === "running") return verdict;
-    this.end(record, verdict, await readOutput(live, verdict, kube));
+    this.end(record, verdict, await readOutput(live, verdict, this.deps));
     if (live.job !== null && !this.isStopped)
       await kube
         .remove(record.job, { uid: String(live.job.metadata["uid"]), propagation: "Background" })

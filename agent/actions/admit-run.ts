@@ -42,12 +42,15 @@ export function admitRun(
   const source = sources.find((each) => each.bundle === bundle);
   if (source === undefined) return { refused: `the site does not run ${bundle}` };
   if (source.isMoving) return { refused: isMoving(source) };
-  const action = source.actions.find((each) => each.name === name);
+  const { version, actions } = source;
+  if (actions === null)
+    return { refused: `the site has not committed ${bundle} ${version}, so it runs none of its actions` };
+  const action = actions.find((each) => each.name === name);
   if (action === undefined) {
-    const names = source.actions.map((each) => each.name).join(", ") || "none";
-    return { refused: `the committed version of ${bundle} has no action ${name} for this site; it has ${names}` };
+    const names = actions.map((each) => each.name).join(", ") || "none";
+    return { refused: `${bundle} ${version} has no action ${name} for this site; it has ${names}` };
   }
-  const { declaration, version } = action;
+  const { declaration } = action;
   const parameters = { ...defaultsOf(declaration), ...request.parameters };
   const refused = parameterProblem(action, parameters) ?? runLimit(request, declaration, history);
   if (refused !== null) return { refused };

@@ -6,35 +6,40 @@ import { writeDurably } from "../../shared/files/write-durably.ts";
 import { objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { actionRun } from "../../shared/messages/action-run.ts";
 import { LOGS_MAX_BYTES, MAX_LOG_LINES } from "../../shared/messages/site-logs.ts";
-import type { Kube } from "../kube/kube.ts";
+import { plainText } from "../../shared/plain-text.ts";
+import { sleep } from "../../shared/process/sleep.ts";
 import { readLines } from "../logs/read-logs.ts";
-import { readWarnings } from "../observe/read-cause.ts";
+import { lastExitOf } from "../observe/pod-problem.ts";
+import { type CauseDeps, readWarnings } from "../observe/read-cause.ts";
 import type { RunRecord } from "../repair/repair-history.ts";
 import { currentContainer, type LiveRun, type RunVerdict } from "./judge-run.ts";
 
+/** The log is deleted with the Job, so a kubelet that is just starting is asked again. */
+const LOG_RETRIES = 4;
+const RETRY_MS = 3_000;
 const KEPT_OUTPUTS = 50;
 const FOLDER = "action-output";
 
 const runOutput = z.pick(actionRun(), { notes: true, lines: true });
 export type RunOutput = z.infer<typeof runOutput>;
 
-type OutputKube = Pick<Kube, "get" | "watch" | "readLog">;
-
-/** Reads the log. If a run has failed without one, the warnings of Kubernetes say why. */
-export async function readOutput(live: LiveRun, { state }: RunVerdict, kube: OutputKube): Promise<RunOutput> {
-  const { notes, lines } = await readLog(live, kube);
+/** Reads the log. If a run has failed without one, the notes have the reason from Kubernetes. */
+export async function readOutput(live: LiveRun, { state }: RunVerdict, deps: CauseDeps): Promise<RunOutput> {
+  const { notes, lines } = await readLog(live, deps);
   if (lines.length === MAX_LOG_LINES) notes.push(`only the last ${MAX_LOG_LINES} lines`);
   const subject = live.pod ?? live.job;
   if (state === "succeeded" || lines.length > 0 || subject === null) return { notes, lines };
+  const { message } = lastExitOf(currentContainer(live) ?? {});
+  if (typeof message === "string") return { notes: [plainText(message)], lines };
   const warnings = await readWarnings(
-    kube,
+    deps.kube,
     refOf(subject).namespace,
     (event) => objectAt(event, "involvedObject")["uid"] === subject.metadata["uid"],
   ).catch((error: unknown) => [`the site cannot read the warnings: ${messageOf(error)}`]);
   return { notes: [...notes, ...warnings], lines };
 }
 
-async function readLog(live: LiveRun, kube: OutputKube): Promise<RunOutput> {
+async function readLog(live: LiveRun, { kube, clock }: CauseDeps): Promise<RunOutput> {
   const status = currentContainer(live);
   if (live.pod === null || status === undefined || "waiting" in objectAt(status, "state"))
     return { notes: [], lines: [] };
@@ -44,10 +49,14 @@ async function readLog(live: LiveRun, kube: OutputKube): Promise<RunOutput> {
     lines: MAX_LOG_LINES,
     maxBytes: LOGS_MAX_BYTES,
   };
-  return await readLines(refOf(live.pod), options, kube).catch((error: unknown) => ({
-    notes: [`the site cannot read the output: ${messageOf(error)}`],
-    lines: [],
-  }));
+  for (let retries = 0; ; retries += 1) {
+    const output = await readLines(refOf(live.pod), options, kube).catch((error: unknown) => ({
+      notes: [`the site cannot read the output: ${messageOf(error)}`],
+      lines: [],
+    }));
+    if (output.lines.length > 0 || output.notes.length === 0 || retries === LOG_RETRIES) return output;
+    await sleep(clock, RETRY_MS);
+  }
 }
 
 /** Also deletes the output of all but the newest `runs`. */

@@ -27,18 +27,22 @@ export function repairSourceOf(
     version: state.running.version,
     workloads: refs.filter((ref) => RESTARTABLE.has(groupKindOf(ref)) && !isAgentDeployment(ref)),
     allowed: isSelected ? repair : undefined,
-    actions: actionsOf(state.committed && resolver.content(state.committed, trust), trust),
+    // A site that is stuck on a newer version may have data that the older actions would damage.
+    actions:
+      state.committed?.digest === state.running.digest
+        ? actionsOf(resolver.content(state.committed, trust), trust)
+        : null,
     isMoving: isMoving(state),
   };
 }
 
 function actionsOf(content: BundleContent | null, { record }: Trust): SiteAction[] {
   if (content === null || "renderError" in content || record === null) return [];
-  const { version, actions = {} } = content.manifest;
+  const { actions = {} } = content.manifest;
   return Object.entries(actions).flatMap(([name, declaration]) => {
     // An overlay can remove the Job at some sites.
     const template = content.rendered.actionJobs.find(({ path }) => path === declaration.job)?.object;
     const isAllowed = template !== undefined && matchesLabels(declaration.sites, record.labels);
-    return isAllowed ? [{ name, version, declaration, template }] : [];
+    return isAllowed ? [{ name, declaration, template }] : [];
   });
 }

@@ -18,14 +18,13 @@ export interface RepairSource {
   workloads: readonly ObjectRef[];
   /** The repairs that the bundle's owners have signed for this site. */
   allowed: BundleManifest["repair"];
-  /** The actions of the committed version that are signed for this site. */
-  actions: readonly SiteAction[];
+  /** The actions that are signed for this site, or null if the version is not committed. */
+  actions: readonly SiteAction[] | null;
   isMoving: boolean;
 }
 
 export interface SiteAction {
   name: string;
-  version: string;
   declaration: ActionDeclaration;
   /** The Job, rendered for this site. */
   template: KubeObject;

@@ -73,6 +73,7 @@ export const REPAIR_CHECKS: readonly Check[] = [
       assert.deepEqual(await axeViolations(page), []);
       await page.getByRole("button", { name: "Last result of printer-test" }).click();
       await page.getByText("printer-test succeeded with exit code 0.").waitFor();
+      hub.show(scene);
       const [first, ...later] = hub.repairCommands.map(({ request }) => request);
       assert.ok(first?.do === "run");
       assert.deepEqual(first.parameters, { PRINTER: "back", COPIES: "2" });

@@ -297,6 +297,7 @@ sections:
     be in [another Git repository](../bundles/repositories.md).
   variables: >-
     Values that differ between sites. `${NAME}` in an object stands for the value of the variable `NAME`.
+  actions: Jobs that [run when a person asks for them](../operate/actions.md), and not with an update.
   health: When a site accepts the version, and when it gives up.
   drift: What a site does if others change its objects.
   object selector: It selects all objects that match. A key that is left out matches everything.

@@ -1,11 +1,13 @@
 import { copyFileSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ActionRunner } from "../../../agent/actions/action-runner.ts";
+import { admitRun } from "../../../agent/actions/admit-run.ts";
 import { neededImages } from "../../../agent/images/needed-images.ts";
 import { type Kube, KubeError } from "../../../agent/kube/kube.ts";
 import { repairSourceOf } from "../../../agent/reconcile/repair-source.ts";
 import { repairFiles } from "../../../agent/repair/repair-files.ts";
+import { NO_REPAIRS } from "../../../agent/repair/repair-history.ts";
 import { RepairTracker } from "../../../agent/repair/repair-tracker.ts";
 import type { ActionDeclaration, ActionParameters } from "../../../shared/documents/action.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
@@ -158,6 +160,25 @@ test("only the committed version's actions for this site run, and none during an
   site.skip(2 * MINUTE);
   await site.until("the rollback", () => site.state() === "reverted 1.0.0");
   expect([await run("a", {}, "next"), sent]).toEqual([refusal("no action next"), []]);
+});
+
+test("a first version that has failed runs no action", async () => {
+  const site = await labSite();
+  site.assign(1, [job("ready"), deployment("till", "stuck")], { actions: { test: declared() } });
+  await site.until("the update", () => site.state() === "verifying 1.0.0");
+  site.skip(2 * MINUTE);
+  await site.until("the failure", () => site.state() === "failed 1.0.0");
+  const sources = site.cache
+    .bundleStates()
+    .map((state) => repairSourceOf(state, site.reconciler().resolver, site.trust));
+  const request = { do: "run", ...TARGET, id: "a", parameters: {} } as const;
+  expect(admitRun(request, sources, NO_REPAIRS, 0)).toEqual(refusal("has not committed pos 1.0.0"));
+});
+
+test("a kubelet that is away for a moment does not cost the output", async () => {
+  const { run, ended, site } = await shop();
+  vi.spyOn(site.kube, "readLog").mockRejectedValueOnce(new KubeError("server", "away", { status: 500, reason: "" }));
+  expect(await run("a").then(ended)).toMatchObject({ notes: [], lines: ["printed"] });
 });
 
 test("a request runs once, also at the same time, after a restart, days later and on another node", async () => {
