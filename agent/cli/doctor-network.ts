@@ -5,14 +5,22 @@ import type { Connector } from "../../shared/http/connect.ts";
 import { openTransport } from "../hub-link/transport.ts";
 import type { Way } from "../network/way.ts";
 import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
+import type { Status } from "../status/status.ts";
 
 const OPEN_TIMEOUT_MS = 60_000;
 
-/** It is enough that one hub answers, because standby hubs open no port. */
-export async function checkWayToHubs(hubs: readonly HubWebAddress[], way: Way): Promise<Finding[]> {
+/**
+ * It is enough that one hub answers, because standby hubs open no port. `link` is the connection of
+ * the running agent.
+ */
+export async function checkWayToHubs(
+  hubs: readonly HubWebAddress[],
+  way: Way,
+  link: Status["hub"],
+): Promise<Finding[]> {
   // A direct connection would hide a proxy that fails.
   const configured = way.exactly(way.settings);
-  const results = await Promise.all(hubs.map((hub) => checkWay(hub, configured)));
+  const results = await Promise.all(hubs.map((hub) => checkWay(hub, configured, link)));
   return (
     results.find((steps) => steps.every(({ isOk }) => isOk)) ??
     results.find((steps) => steps.some(isAnswer)) ??
@@ -25,11 +33,14 @@ function isAnswer({ check, isOk }: Finding): boolean {
 }
 
 /** The WebSocket is tried only if the hub answers, so that the network is not blamed for the hub. */
-async function checkWay(hub: HubWebAddress, way: Connector): Promise<Finding[]> {
+async function checkWay(hub: HubWebAddress, way: Connector, link: Status["hub"]): Promise<Finding[]> {
   const steps = await checkHub({ ...hub, path: "/roots", answer: '{"roots":' }, way);
   const answer = steps.findIndex(isAnswer);
   if (answer === -1 || !hub.url.startsWith("https:")) return steps;
-  return steps.toSpliced(answer, 0, await checkWebSocket(hub, way));
+  const webSocket = link?.transport?.startsWith("mqtt")
+    ? ok("WebSocket", "not needed, because the site is connected with MQTT alone")
+    : await checkWebSocket(hub, way);
+  return steps.toSpliced(answer, 0, webSocket);
 }
 
 async function checkWebSocket({ url, pins }: HubWebAddress, way: Connector): Promise<Finding> {

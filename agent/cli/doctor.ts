@@ -55,7 +55,7 @@ async function examine(config: AgentConfig | JoiningConfig): Promise<Finding[]> 
     ...(known === null ? [] : [await checkRights(config, known.root, known.bundles)]),
     ...(isJoining(config) ? [] : await checkImages(config, status)),
     ...(await checkFailover(config.kube, process.env)),
-    ...(await checkWayToHubs(hubs, await openWay(config, process.env))),
+    ...(await checkWayToHubs(hubs, await openWay(config, process.env), status?.hub ?? null)),
     ...(status === null ? [{ check: "agent", isOk: false, message: "does not run", fix }] : checkStatus(status, since)),
   ];
 }

@@ -4,7 +4,7 @@ import { followFiles } from "../../shared/files/follow-files.ts";
 import { type ConnectOptions, type Connector, connectThrough, type OpenConnection } from "../../shared/http/connect.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
 import { firstToConnect } from "../../shared/http/first-to-connect.ts";
-import { type ProxyEnv, ProxyRefusal, proxyFor } from "../../shared/http/proxy.ts";
+import { type ProxyEnv, ProxyRefusal, parseProxy, proxyFor } from "../../shared/http/proxy.ts";
 import type { AgentConfig } from "../config.ts";
 
 /** For each missing key, the machine's own environment and configuration apply. */
@@ -99,8 +99,11 @@ function failureOfBoth([withProxy, direct]: readonly unknown[]): unknown {
 
 function withSettings(env: ProxyEnv, { proxy, noProxy }: WaySettings): ProxyEnv {
   if (proxy === null) return {};
+  // `ALL_PROXY` may name a SOCKS proxy that is meant for other programs.
+  const forAll = parseProxy(env["all_proxy"] || env["ALL_PROXY"] || "");
   return {
     ...env,
+    HTTPS_PROXY: env["HTTPS_PROXY"] || forAll?.href,
     ...(proxy !== undefined && { https_proxy: proxy, http_proxy: proxy }),
     ...(noProxy !== undefined && { no_proxy: noProxy, NO_PROXY: noProxy }),
   };

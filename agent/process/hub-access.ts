@@ -85,7 +85,14 @@ export class HubAccess {
   status(heardAt: string | null): Status["hub"] {
     const { address, connected, problem } = this;
     if (address === null) return null;
-    return { url: this.url ?? address.hubs[0].url, connected, heardAt, ...(problem !== null && { problem }) };
+    const transport = connected && this.link?.network?.transport;
+    return {
+      url: this.url ?? address.hubs[0].url,
+      connected,
+      heardAt,
+      ...(transport && { transport }),
+      ...(problem !== null && { problem }),
+    };
   }
 
   /** Returns null while the agent knows no hub, or may not connect to it. */

@@ -90,13 +90,14 @@ function listenAt({ clock, log }: StatusServerDeps, where: string, listener: Req
 }
 
 /**
- * Parses `host:port` or `[address]:port`. For `0.0.0.0` it returns no host, so that Node also
- * listens on IPv6 where the machine has it. A Pod may have no other address for its probes.
+ * Parses `host:port` or `[address]:port`. A Pod may get its probes over IPv6, so `0.0.0.0` gives no
+ * host there. Node then listens on IPv4 and, if the Pod has it, on IPv6.
  */
 export function hostAndPort(address: string): { host?: string; port: number } {
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-  return { ...(host !== "0.0.0.0" && { host }), port: Number(address.slice(colon + 1)) };
+  const isEverywhere = host === "0.0.0.0" && process.env["KUBERNETES_SERVICE_HOST"] !== undefined;
+  return { ...(!isEverywhere && { host }), port: Number(address.slice(colon + 1)) };
 }
 
 interface Answer {

@@ -2,6 +2,7 @@ import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { BlockedVersion } from "../../shared/messages/blocked.ts";
 import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/messages/report.ts";
+import type { TransportName } from "../../shared/messages/site-network.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
 import type { SourceStatus } from "../sources/source-health.ts";
 
@@ -21,7 +22,7 @@ export interface Status {
    * This is null if the site uses no hub, or has no root yet. `heardAt` is the time of the hub's
    * last answer, and `problem` says why there is no connection.
    */
-  hub: { url: string; connected: boolean; heardAt: string | null; problem?: string } | null;
+  hub: { url: string; connected: boolean; heardAt: string | null; transport?: TransportName; problem?: string } | null;
   /** This is left out if the agent can write to its disk, and its last cycle succeeded. */
   problem?: AgentProblem;
   /**

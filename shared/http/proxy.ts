@@ -6,29 +6,31 @@ import { hostOf, portOf } from "./tcp-connection.ts";
 export type ProxyEnv = Readonly<Record<string, string | undefined>>;
 
 /**
- * Returns the proxy for a URL according to `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`,
- * or null if there is none. As in curl, the lower-case variables take precedence. `NO_PROXY`
- * accepts hosts (including their subdomains), `host:port`, IP addresses, ranges such as
- * `10.0.0.0/8`, and `*`. Only HTTP and HTTPS use a proxy. Throws `config` if the variable's value
- * is not an address.
+ * Returns the proxy for a URL according to `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, or null if
+ * there is none. As in curl, the lower-case variables take precedence. `NO_PROXY` accepts hosts
+ * (including their subdomains), `host:port`, IP addresses, ranges such as `10.0.0.0/8`, and `*`.
+ * Only HTTP and HTTPS use a proxy. Throws `config` if the variable's value is not an address.
  */
 export function proxyFor(url: URL, env: ProxyEnv): URL | null {
   if (!/^https?:$/.test(url.protocol)) return null;
   const read = (name: string) => env[name] || env[name.toUpperCase()] || "";
-  const ofProtocol = url.protocol === "https:" ? "https_proxy" : "http_proxy";
-  // `ALL_PROXY` often names a SOCKS proxy that is meant for other programs.
-  const name = read(ofProtocol) !== "" || /^socks\w*:\/\//i.test(read("all_proxy")) ? ofProtocol : "all_proxy";
+  const name = url.protocol === "https:" ? "https_proxy" : "http_proxy";
   const value = read(name);
   const exceptions = read("no_proxy").split(/[\s,]+/);
   if (value === "" || exceptions.some((entry) => bypassesProxy(entry, url))) return null;
-  const address = /^[a-z][a-z\d+.-]*:\/\//i.test(value) ? value : `http://${value}`;
-  const proxy = URL.canParse(address) ? new URL(address) : null;
-  if (proxy !== null && /^https?:$/.test(proxy.protocol) && proxy.hostname !== "") return proxy;
+  const proxy = parseProxy(value);
+  if (proxy !== null) return proxy;
   // The value is not shown: it may contain a password.
   throw new AppError("config", "this variable is not the address of an HTTP proxy", {
     where: name.toUpperCase(),
     fix: "write it as http://host:port; in a password, encode # as %23, / as %2F and ? as %3F",
   });
+}
+
+/** Returns null unless the text is the address of an HTTP proxy. */
+export function parseProxy(text: string): URL | null {
+  const proxy = URL.parse(/^[a-z][a-z\d+.-]*:\/\//i.test(text) ? text : `http://${text}`);
+  return proxy !== null && /^https?:$/.test(proxy.protocol) ? proxy : null;
 }
 
 function bypassesProxy(entry: string, url: URL): boolean {

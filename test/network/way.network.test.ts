@@ -51,7 +51,8 @@ test.concurrent("a firewall inspects TLS without a proxy setting, and `hub.caFil
 test.concurrent("a shop has only IPv6", async () => {
   const shop = await lab().addShop("ipv6", { families: [6] });
   await shop.prepare();
-  await expectToBeServed(lab(), shop);
+  // The kubelet sets this variable, and would send its probes over IPv6.
+  await expectToBeServed(lab(), shop, { KUBERNETES_SERVICE_HOST: "::1" });
   expect(await doctor(shop)).toMatchObject(STEPS.map((check) => ({ check, isOk: true })));
   expect(await shop.run(["curl", "--fail", "http://[::1]:9464/readyz"])).toMatchObject({ code: 0 });
 });
@@ -60,6 +61,8 @@ test.concurrent("the IPv6 route of a shop swallows all packets", async () => {
   const shop = await lab().addShop("broken", { families: [4, 6], firewall: "broken IPv6" });
   await shop.prepare();
   await expectToBeServed(lab(), shop);
+  // Outside of a Pod, the site page stays off the machine's public IPv6 address.
+  expect((await shop.run(["ss", "-ltn"])).out).toContain("0.0.0.0:9464");
 });
 
 test.concurrent("a shop has only IPv4 and a slow line, and the hub also has an IPv6 address", async () => {

@@ -131,3 +131,12 @@ test.each([
     fix: expect.stringContaining(advice),
   });
 });
+
+test.each([
+  [{ ALL_PROXY: "all:1" }, "all:1"],
+  [{ all_proxy: "http://all:1", HTTPS_PROXY: "http://own:1" }, "own:1"],
+  [{ ALL_PROXY: "socks5h://all:1" }, undefined],
+  [{ ALL_PROXY: "no address" }, undefined],
+])("with %j, the proxy is %s", (env, host) => {
+  expect(new Way(env).proxyFor(new URL("https://hub.test"))?.host).toBe(host);
+});

@@ -11,10 +11,8 @@ test.each([
   ["https://a.example/x", { https_proxy: "http://low:1", HTTPS_PROXY: "http://up:1" }, "low:1"],
   ["https://a.example/x", { https_proxy: "", HTTPS_PROXY: "http://up:1" }, "up:1"],
   ["https://a.example/x", { HTTPS_PROXY: "p:3128" }, "p:3128"],
-  ["https://a.example/x", { ALL_PROXY: "http://all:1" }, "all:1"],
-  ["https://a.example/x", { all_proxy: "http://all:1", HTTPS_PROXY: "http://p:1" }, "p:1"],
-  ["https://a.example/x", { ALL_PROXY: "socks5h://all:1" }, null],
-  ["mqtts://a.example", { ALL_PROXY: "http://all:1" }, null],
+  ["https://a.example/x", { ALL_PROXY: "http://all:1" }, null],
+  ["mqtts://a.example", { HTTP_PROXY: "http://p:1", HTTPS_PROXY: "http://p:1" }, null],
   ["https://a.example/x", {}, null],
 ])("%s with %j", (url, env, expected) => {
   expect(host(url, env)).toBe(expected);

@@ -1,0 +1,46 @@
+import { once } from "node:events";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { checkWayToHubs } from "../../../agent/cli/doctor-network.ts";
+import { Way } from "../../../agent/network/way.ts";
+import type { Status } from "../../../agent/status/status.ts";
+import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
+import type { Finding } from "../../../shared/finding.ts";
+import { createAuthority } from "../../lab/git/certificates.ts";
+
+const company = createAuthority("Company");
+const valid = company.issue(["127.0.0.1"]);
+
+/** The server is an inspecting proxy without WebSockets, which answers `/roots` with this status. */
+async function failures(shown: KeyAndCertificate, status: number, link: Status["hub"] = null): Promise<Finding[]> {
+  const server = createServer(shown, ({ url }, response) =>
+    response.writeHead(url === "/roots" ? status : 404).end('{"roots":[]}'),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  const hub = { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, pins: createAuthority().ca };
+  return (await checkWayToHubs([hub], new Way({}, {}, { ca: company.ca }), link)).filter(({ isOk }) => !isOk);
+}
+
+test.each([2001, 2045])("a certificate of the company from %d points to the machine's clock", async (year) => {
+  const shown = company.issue(["127.0.0.1"], { from: new Date(year, 0), until: new Date(year, 1) });
+  expect(await failures(shown, 200)).toMatchObject([{ check: "TLS", fix: expect.stringContaining("set the clock") }]);
+});
+
+test.each([
+  [302, "login page"],
+  [403, "port 443"],
+  [503, "trust the hub's certificate"],
+])("the status %d in place of the hub's answer has its own advice", async (status, advice) => {
+  expect(await failures(valid, status)).toMatchObject([{ check: "hub", fix: expect.stringContaining(advice) }]);
+});
+
+test("a missing WebSocket is a failure, unless the site is connected with MQTT alone", async () => {
+  expect(await failures(valid, 200)).toMatchObject([
+    { check: "WebSocket", message: expect.stringContaining("cannot replace") },
+  ]);
+  expect(
+    await failures(valid, 200, { url: "mqtts://broker.test", connected: true, heardAt: null, transport: "mqtts" }),
+  ).toEqual([]);
+});
