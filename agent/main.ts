@@ -15,7 +15,6 @@ import { systemClock } from "../shared/process/system-clock.ts";
 import { directorySource } from "../shared/source/directory.ts";
 import { parseRoot } from "../shared/verify/root.ts";
 import { VERSION } from "../shared/version.ts";
-import { commandsOf } from "./cli/commands.ts";
 import type { AgentConfig } from "./config.ts";
 import type { Failover, FailoverDeps } from "./failover/open-failover.ts";
 import { hubAddress, hubWebAddresses } from "./hub-link/open-connection.ts";
@@ -195,7 +194,8 @@ export async function main(): Promise<void> {
     description: "installs signed bundles in one Kubernetes cluster, and keeps them as they are signed",
     version: VERSION,
     readConfig: readSiteConfig,
-    commands: commandsOf(start),
+    // The other commands would stay in the memory of a running agent.
+    commands: process.argv[2] === "run" ? [] : (await import("./cli/commands.ts")).commandsOf(start),
     start: async (config) => {
       const log = stdoutLog("skerry-agent", config.log);
       const own = process.env[DEPLOYMENT_VARIABLE];

@@ -20,6 +20,7 @@ import { readOnlySqliteStore } from "../store/sqlite.ts";
 import { checkApiServer, checkCredentials, checkRights, checkStatus, hasPolled } from "./doctor-checks.ts";
 import { checkFailover } from "./doctor-failover.ts";
 import { checkImages } from "./doctor-images.ts";
+import { checkWayToHubs } from "./doctor-network.ts";
 import { configOption } from "./options.ts";
 
 const POLL_WAIT_MS = 30_000;
@@ -42,8 +43,6 @@ async function examine(config: AgentConfig | JoiningConfig): Promise<Finding[]> 
   const known = isJoining(config) ? null : readKnown(config);
   const address = known === null ? undefined : hubAddress(config, known.root.hubs);
   const hubs = isJoining(config) ? [joinAccess(config)] : hubWebAddresses(address);
-  // A running agent loads this file too, but does not need these checks in its memory.
-  const { checkWayToHubs } = await import("./doctor-network.ts");
   const since = Date.now();
   const status = await statusAfterPoll(config.dataDir, since);
   const fix = "start it with `skerry-agent run`; in a cluster, see `kubectl -n skerry-system get pods`";
