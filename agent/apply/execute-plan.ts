@@ -199,8 +199,8 @@ async function executeStep(
 
 /**
  * A rollback applies every object that the failed version has tried to change. If a webhook refused
- * that change, it refuses the rollback too, although there is nothing to undo. Throws `error` unless
- * the object is still as its last successful apply left it.
+ * that change, it refuses the rollback too, although there is nothing to undo. Throws `error`
+ * unless the object is still as its last successful apply left it.
  */
 async function keepIfUnchanged(
   error: unknown,

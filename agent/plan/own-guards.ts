@@ -111,7 +111,7 @@ export function remedyFor(blockage: Blockage): "exempt" | "wait" | "respect" {
   if (answer === "denied" && isCustomResource(ref)) return repair === "done" ? "respect" : "wait";
   if (repair === "done" && !isRollback) return "respect";
   if (repair === "done" && of === "object") return "exempt";
-  // A server that does not recover may need the refused object, such as its database. Pods wait even
-  // after the repair, because their controller may not have tried again yet.
+  // A server that does not recover may need the refused object, such as its database. Pods wait
+  // even after the repair, because their controller may not have tried again yet.
   return blockedForMs >= deadlineMs * LATE_SHARE ? "exempt" : "wait";
 }

@@ -75,7 +75,7 @@ export class ExemptionTracker {
     this.searchAt = 0;
   }
 
-  /** Writes the exemptions that are needed now, and removes all others. Call it before each plan. */
+  /** Writes the exemptions that are needed now, and removes all others, before each plan. */
   async sync(state: BundleState, evaluation: Evaluation): Promise<void> {
     const now = this.deps.clock.monotonic();
     for (const [key, entry] of this.refused) {

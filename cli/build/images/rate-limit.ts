@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../../shared/errors.ts";
 import type { HttpResponse } from "../../../shared/http/http-client.ts";
-import { retryAfterOf } from "../../../shared/http/retry-after.ts";
+import { retryAfterMs } from "../../../shared/http/retry-after.ts";
 
 /** A command fails rather than wait longer than this for one answer. */
 const MAX_WAIT_MS = 120_000;
@@ -39,7 +39,7 @@ export class RateLimit {
   async #repeat<T extends Answer>(request: () => Promise<T>, first: T, queuedMs: number): Promise<T> {
     let answer = first;
     for (let retries = 0, totalMs = 0; asksToWait(answer); retries += 1) {
-      const waitMs = retryAfterOf(answer).ms || FIRST_WAIT_MS * 2 ** retries;
+      const waitMs = requestedMs(answer) || FIRST_WAIT_MS * 2 ** retries;
       totalMs += waitMs;
       if (retries === MAX_RETRIES || totalMs > MAX_WAIT_MS) throw limitError(this.#host, answer);
       await this.#wait(Math.ceil(Math.max(0, waitMs - (retries === 0 ? queuedMs : 0))));
@@ -53,8 +53,12 @@ function asksToWait({ status, headers }: Answer): boolean {
   return status === 429 || (status === 503 && headers["retry-after"] !== undefined);
 }
 
+function requestedMs({ headers }: Answer): number {
+  return retryAfterMs(headers["retry-after"], Date.parse(headers.date ?? ""));
+}
+
 function limitError(host: string, answer: Answer): AppError {
-  const seconds = Math.ceil(retryAfterOf(answer).ms / 1000);
+  const seconds = Math.ceil(requestedMs(answer) / 1000);
   const problem = answer.status === 429 ? "limits the rate of requests" : "is not available";
   return new AppError("unreachable", `${host} ${problem} (HTTP ${answer.status})`, {
     fix: seconds === 0 ? "run the command again later" : `wait at least ${seconds} s, and run the command again`,
