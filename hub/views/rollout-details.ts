@@ -41,11 +41,13 @@ function runSummary(run: AnyRun, view: RunView): RunSummary {
 }
 
 /** A run can fail, be resumed and then complete, so the latest milestone decides the result. */
-export function resultOf({ phase, milestones = {} }: AnyRun): Pick<RunSummary, "result"> {
+export function resultOf({ phase, revert, milestones = {} }: AnyRun): Pick<RunSummary, "result"> {
   const [result] = (["reverted", "completed", "failed"] as const)
     .filter((name) => milestones[name] !== undefined)
     .toSorted((a, b) => (milestones[b] ?? 0) - (milestones[a] ?? 0));
-  return phase.kind === "superseded" && result !== undefined ? { result } : {};
+  if (phase.kind !== "superseded" || result === undefined) return {};
+  // A file that steps back reverts and supersedes a run at once, which leaves no milestone.
+  return { result: result === "completed" && revert !== undefined ? "reverted" : result };
 }
 
 function originOf({ commit, startedBy, reason, approvals = [] }: AnyRun, { waves }: RunView) {

@@ -138,6 +138,9 @@ export function nextStep(
     case "reverted":
     case "aborted":
       if (run.keepsVersions) return "Correct the site records before you roll them out again";
+      // `start` would try the version in the file, which is no longer this run's.
+      if (run.revert?.because.kind === "file")
+        return `Release a fix. \`skerry rollout ls\` says why rollouts/${rollout}.yaml starts no run`;
       return `Release a fix, or try this version again with \`skerry rollout start ${rollout} --reason TEXT\``;
     case "paused": {
       const kind = blockers.find((blocker) => "because" in blocker)?.kind;

@@ -149,5 +149,6 @@ function stateOf(run: AnyRun, open: number | null, index: number, counts: WaveVi
   if (phase.kind === "superseded" && run.milestones?.completed !== undefined) return "passed";
   if (open !== null) return index < open ? "passed" : index === open ? "open" : "waiting";
   if (phase.kind === "preparing") return "waiting";
+  if (run.stage.kind === "completed") return "open";
   return Object.keys(counts).some((outcome) => outcome !== "pending" && outcome !== "ineligible") ? "open" : "waiting";
 }

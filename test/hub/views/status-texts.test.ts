@@ -3,6 +3,7 @@ import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { ZONE_LABEL } from "../../../hub/common/waves/time-zone.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { resultOf } from "../../../hub/views/rollout-details.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";
@@ -23,6 +24,7 @@ test("a `git revert` does not call the file unusable", async () => {
   for (const version of ["1.1.0", "1.0.0"]) await lab.release(version);
   expect(lab.view("pos-2")?.words).toBe("Reverted because the file went back to 1.0.0. Superseded by pos-3.");
   expect((await lab.notices()).join()).not.toContain("cannot be used");
+  expect(resultOf(lab.run("pos-2").run)).toEqual({ result: "reverted" });
 });
 
 test("sites that a floor keeps above the file's version are not counted as rolled back", async () => {
@@ -32,6 +34,8 @@ test("sites that a floor keeps above the file's version are not counted as rolle
   expect(lab.site("s-1").version("pos")).toBe("1.1.0");
   expect(lab.view("pos-3")?.words).toMatch(/ 0 of 4 sites have rolled back\. .* cannot roll back\.$/);
   expect(lab.row("s-1")?.cause?.message).toMatch(/^cannot roll back from pos 1\.1\.0, .*floor/);
+  expect(lab.view("pos-3")?.next).toBe("Release a fix. `skerry rollout ls` says why rollouts/pos.yaml starts no run.");
+  expect(lab.view("pos-3")?.waves.map(({ state }) => state)).not.toContain("waiting");
 });
 
 test("a rollback that does not end on the file's version says where it ends", async () => {
