@@ -1,6 +1,7 @@
 import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { type Difference, differences } from "../../../shared/kubernetes/json-differences.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { actionOfFile } from "../../../shared/render/action-jobs.ts";
 import { redactSecret } from "../../../shared/render/encrypted-secret.ts";
 import type { CompleteVersion } from "./deltas.ts";
 
@@ -76,7 +77,9 @@ function objectsByName({ manifest, files }: VersionContent): Map<string, JsonObj
   const objects = files.map(({ path, bytes }): [string, JsonObject] => {
     const content = JSON.parse(Buffer.from(bytes).toString()) as KubeObject;
     const object = manifest.secrets?.includes(path) === true ? redactSecret(content, path) : content;
-    return [patches.has(path) ? `patch ${path}` : formatRef(refOf(object)), object];
+    // A reviewer must see whether a Job runs with the update, or only on request.
+    const role = actionOfFile(manifest.actions, path) === undefined ? "" : "action ";
+    return [patches.has(path) ? `patch ${path}` : role + formatRef(refOf(object)), object];
   });
   return new Map([["bundle.json", Object.fromEntries(settings) as JsonObject], ...objects]);
 }

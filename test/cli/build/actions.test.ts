@@ -31,6 +31,18 @@ test("the manual's example signs its limits and its locked image, and needs a ne
   });
 });
 
+test("a diff shows that the Job of an action has become an ordinary Job", async () => {
+  const { fleet } = await build({});
+  await fleet.write("bundles/pos/bundle.yaml", SOURCE.replace("1.5.0", "1.6.0").replace(/actions:.*/s, ""));
+  await fleet.write("bundles/pos/manifests/job.yaml", JOB);
+  fleet.commit("an ordinary Job");
+  await fleet.skerry("bundle", "build", "bundles/pos");
+  const { out, err } = await fleet.skerry("bundle", "diff", "pos@1.5.0", "pos@1.6.0");
+  expect([...out, ...err].join("\n")).toContain(
+    "- action batch/v1 Job shop/printer-test\n+ batch/v1 Job shop/printer-test",
+  );
+});
+
 const PATCH = `apiVersion: batch/v1
 kind: Job
 metadata: { name: printer-test, namespace: shop }

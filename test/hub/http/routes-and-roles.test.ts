@@ -233,7 +233,8 @@ it.each(cases)("$route: $path", async ({ route, path, body, answers }) => {
     const api = await apiServer(hubOptions());
     try {
       const sent = { ...body, ...(caller === "shared" && "reason" in (body ?? {}) && { who: "ann" }) };
-      const claims = caller === "shared" && /^POST .*\/(?:joins|logs)$/.test(route) ? { ...sent, who: "ann" } : sent;
+      const claims =
+        caller === "shared" && /^POST .*\/(?:joins|logs|result)$/.test(route) ? { ...sent, who: "ann" } : sent;
       const headers = caller === "nobody" ? {} : { authorization: `Bearer ${tokenOf(caller)}` };
       const url = api.url + (caller === "shared" ? path : path?.replace("?who=ann", ""));
       const response = await fetch(url, {
