@@ -60,7 +60,7 @@ test("a waiting command gets the result of an action that ended while hub and ag
 
   const command = [
     SKERRY,
-    ..."site run s-1 pos test --reason why --id a".split(" "),
+    ..."site run s-1 pos test --reason why --who bob --id a".split(" "),
     "--hub",
     hub.url,
     "--token-file",
