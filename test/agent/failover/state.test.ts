@@ -8,6 +8,7 @@ import { holdFiles, readHoldRequests, releaseHold } from "../../../agent/hold/ho
 import { imageStoreIn } from "../../../agent/images/image-store.ts";
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
+import { readHistoryText } from "../../../agent/network/history-file.ts";
 import { openStore } from "../../../agent/store/open-store.ts";
 import type { AgentStore, BundleState, Revision } from "../../../agent/store/store.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
@@ -118,6 +119,7 @@ it("a successor knows all that the dead agent has acted on", async () => {
   const row = { object: JOB, uid: null, desired: "x", fields: null, live: null, state: "intended" } as const;
   first.store.saveInventory("till", [row]);
   writeFileSync(join(here, "hold"), "sale");
+  writeFileSync(join(here, "network.json"), "[7]");
   await first.kube.apply(MARKER, APPLY);
 
   putCopy(there, FILE);
@@ -127,6 +129,7 @@ it("a successor knows all that the dead agent has acted on", async () => {
   expect(store.roots()).toEqual([DOCUMENT]);
   expect(store.manifest("d1")).toEqual(DOCUMENT);
   expect(Buffer.from(store.blob(sha256Hex(FILE)) ?? [])).toEqual(FILE);
+  expect(readHistoryText(there)).toBe("[7]");
   // Nobody would delete a file `hold` on this node, so the hold has an end.
   const holds = readHoldRequests(holdFiles({ dataDir: there }));
   expect(holds).toMatchObject([{ by: "file", reason: "from node box1: sale", forMs: 3_600_000 }]);
