@@ -55,7 +55,7 @@ function podRequests(workload: KubeObject): string {
     ([key, value]) => `object.metadata.?labels[?${JSON.stringify(key)}] == optional.of(${JSON.stringify(value)})`,
   );
   // The old Pods that must make room can have other labels.
-  const ownPods = `request.kind.kind == "Pod" && (request.operation == "DELETE" || ${hasLabels.join(" && ")})`;
+  const ownPods = `request.kind.kind == "Pod" && (request.operation == "DELETE" || ${hasLabels.join(" && ") || "false"})`;
   return `${NAMESPACE} == ${JSON.stringify(ref.namespace)} && (${[...FOR_PODS, ownPods].join(" || ")})`;
 }
 

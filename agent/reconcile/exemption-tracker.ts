@@ -1,4 +1,4 @@
-import { compareVersionOrder, durationMs } from "../../shared/documents/schema-types.ts";
+import { durationMs } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
@@ -201,7 +201,7 @@ function repairOf({ parts }: OwnGuard, evaluation: Evaluation): Blockage["repair
 }
 
 /** A revert from the hub counts too, although the site runs it as an update. */
-function isRollback({ running, committed }: BundleState): boolean {
+function isRollback({ running, committed, up }: BundleState): boolean {
   if (committed === null) return false;
-  return isSameRevision(running, committed) || compareVersionOrder(running.pair, committed.pair) < 0;
+  return isSameRevision(running, committed) || (up !== true && running.digest !== committed.digest);
 }
