@@ -15,7 +15,7 @@ import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { type RepairHistory, type RunRecord, rateLimit, runsOfLastDay } from "../repair/repair-history.ts";
 import { isMoving, type RepairSource, type SiteAction } from "../repair/repair-site.ts";
 
-/** This label replaces the bundle's label, so that the Job is no part of health, drift or pruning. */
+/** This replaces the bundle's label, so that health, drift and pruning ignore the Job. */
 const ACTION_LABEL = "skerry.dev/action";
 /** The agent deletes a Job when it has ended. If the agent cannot, Kubernetes does so later. */
 const JOB_TTL_SECONDS = 86_400;
