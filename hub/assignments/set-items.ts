@@ -88,7 +88,7 @@ function toRun(
 const CHANGING = ["record", "ended", "reportEvery", "emergency", "notAfter"] as const;
 
 function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"] {
-  if (reason === "pinned" || reason === "going-back") return "return";
+  if (reason === "pinned" || reason === "rolling-back") return "return";
   if (reason === "admitted" || reason === "catching-up") return undefined;
   // An update that the site started without reporting it counts for the run that wants the update.
   return reason === "finishing" && run === owner?.run.id ? undefined : "repeat";
@@ -100,7 +100,7 @@ function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"]
 function isIntroduced(desired: Desired, revision: Revision, before: Assignment, site: SiteState): boolean {
   const { target, record, retry = 0 } = revision;
   if (desired.reason === "admitted" || desired.reason === "catching-up") return isSent(revision, undefined, site);
-  if (desired.reason === "pinned" || desired.reason === "going-back") {
+  if (desired.reason === "pinned" || desired.reason === "rolling-back") {
     return isSent(revision, "return", site) && (before.back === true) === revision.mayGoDown;
   }
   const { sent } = site;

@@ -192,7 +192,7 @@ function signedWait(target: Target, { member }: SiteState, { hub, now }: BundleF
 
 /**
  * Returns null if the site has a slot in the run's pace, or can take one. A site that falls silent
- * before it has accepted its assignment gives up its slot, and needs a new slot when it returns.
+ * before it has accepted its assignment gives up its slot, and needs a new one when it reconnects.
  */
 export function waitForPace(
   run: Run | undefined,

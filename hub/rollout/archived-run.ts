@@ -36,7 +36,7 @@ export function runsToArchive(runs: readonly Run[], counts: ReadonlyMap<string, 
   const isLastOfBundle = (run: Run) => runs.findLast(({ target }) => target.bundle === run.target.bundle) === run;
   const isOfFile = (run: Run) => runs.findLast((each) => each.rollout === run.rollout && !each.keepsVersions) === run;
   return old.flatMap((run) =>
-    run.catchUp || isOfFile(run) || isLastOfBundle(run) || isSendingBack(run, runs, counts.get(run.id))
+    run.catchUp || isOfFile(run) || isLastOfBundle(run) || mayStillRollBack(run, runs, counts.get(run.id))
       ? []
       : (summarize(run) ?? []),
   );
@@ -46,7 +46,7 @@ export function runsToArchive(runs: readonly Run[], counts: ReadonlyMap<string, 
  * A reverted run stays in memory until a later run has reached all sites, because a site may have
  * the reverted version without having reported it.
  */
-function isSendingBack(run: Run, runs: readonly Run[], counts: SiteCounts | undefined): boolean {
+function mayStillRollBack(run: Run, runs: readonly Run[], counts: SiteCounts | undefined): boolean {
   if (run.revert === undefined || counts === undefined) return run.revert !== undefined;
   const isOwed = counts.ofRoles(["back", "stays"]) > counts.count(null, ["reverted"], ["back"]);
   const isLater = ({ id, rollout }: Run) => rollout === run.rollout && runNumber(id) > runNumber(run.id);

@@ -13,7 +13,7 @@ import type { Wait } from "./wait.ts";
 
 /** Says which version and site record a site should run for one bundle, and why. */
 export interface Desired {
-  reason: "admitted" | "pinned" | "going-back" | "finishing" | "catching-up" | "staying";
+  reason: "admitted" | "pinned" | "rolling-back" | "finishing" | "catching-up" | "staying";
   /** This is null if the site should start nothing and the hub cannot name what the site runs. */
   revision: Revision | null;
   /** This is the newest run of the rollout to which the site belongs. */
@@ -55,7 +55,7 @@ function unlessAdmitted(
 
   // A site that only waits for a slot in its run's pace need not roll back first.
   const rollback = waits?.reason === "pace" && site.sent?.kind !== "return" ? null : rollbackPlan(site, facts);
-  if (rollback !== null) return goingBack(desired, rollback, site, facts, takeSlot);
+  if (rollback !== null) return rollingBack(desired, rollback, site, facts, takeSlot);
 
   const stable = owner && missedRun(owner.run.rollout, site, facts);
   if (stable === undefined) return staying(desired, site, facts);
@@ -64,7 +64,7 @@ function unlessAdmitted(
   return { ...desired, reason: "catching-up", revision: admitted, catchUp: { stable, waits: null } };
 }
 
-function goingBack(
+function rollingBack(
   desired: Desired,
   plan: RollbackPlan,
   site: SiteState,
@@ -77,7 +77,7 @@ function goingBack(
   const revision = { target, record, run: run.id, mayStart: true, mayGoDown, retry };
   const waits = plan.waits ?? waitForPace(facts.runs.get(run.id)?.run, "return", revision, site, facts, takeSlot);
   if (waits !== null) return staying({ ...desired, rollbackPlan: { ...plan, waits } }, site, facts);
-  return { ...desired, reason: "going-back", revision, rollbackPlan: plan };
+  return { ...desired, reason: "rolling-back", revision, rollbackPlan: plan };
 }
 
 /** The site may finish an update that it has begun, and otherwise keeps what it runs. */

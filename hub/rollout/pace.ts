@@ -19,7 +19,7 @@ export interface CountedRun {
 /**
  * Returns how many more sites of a run may start. `others` are the runs of the same rollout that
  * also move sites, such as an earlier rollback, and they use up slots too. Offline sites use no
- * slot, so a power cut in one region does not stop the rollout.
+ * slot, so a power cut in one region does not hold up the rollout.
  */
 export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: number): number {
   const { run, counts } = own;

@@ -63,8 +63,8 @@ export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContex
   // Failures count during a pause too, but not after a restore, when the reports may be outdated.
   const isJudged = stage.kind === "rolling" && reconnecting === null && !hasPause(run, "restore");
   const verdict = isJudged ? judgeWaves(seen, stage.wave, counts) : null;
-  const stopped = verdict?.kind === "pause" ? afterFailures(run, verdict.because, context) : run;
-  if (stopped !== run) return { run: stopped };
+  const judged = verdict?.kind === "pause" ? afterFailures(run, verdict.because, context) : run;
+  if (judged !== run) return { run: judged };
   if (blockers.length > 0) return { status: blockedStatus(seen, counts, facts) };
   if (reconnecting !== null) return { status: waitingForSites(reconnecting, run) };
   if (stage.kind === "preparing") return leavePreparing(run, counts, facts.now);
@@ -82,7 +82,7 @@ function leavePreparing(run: Run, counts: SiteCounts, now: number): Transition {
   };
 }
 
-/** Failures in earlier waves also stop the run. For a blocked run, only failures matter. */
+/** Failures in earlier waves count too. For a blocked run, only failures matter. */
 function judgeWaves({ run, blockers }: RunFacts, current: number, counts: SiteCounts): GateVerdict | null {
   const isBlocked = blockers.length > 0;
   const offline = isBlocked ? null : tooManyOffline(run, counts);

@@ -83,10 +83,10 @@ export function describeRevert(why: PauseReason, options?: Parameters<typeof des
   return why.kind === "file" ? `because ${why.words}` : describePause(why, options);
 }
 
-/** Names the sites that caused the pause. With `partial`, `why` has only the person's own sites. */
-export function pauseDetails(why: PauseReason, partial?: true): string[] {
+/** Names the sites that caused the pause. For a limited role, `why` may have none of them. */
+export function pauseDetails(why: PauseReason): string[] {
   const sentences = textOf(why).sites?.(why);
-  return partial && sentences?.length === 0 ? ["None of your sites is among them"] : (sentences ?? []);
+  return sentences?.length === 0 ? ["None of your sites is among them"] : (sentences ?? []);
 }
 
 export function stepAfterPause(why: PauseReason, rollout: string): string {

@@ -54,5 +54,5 @@ function pinnedRecord(pin: Pin, site: SiteState, facts: BundleFacts): number {
  * A pin that only takes back a site record is never reached, so that no newer record replaces it.
  */
 export function hasReachedPin({ from, target }: Pin, { item }: SiteState): boolean {
-  return item !== undefined && isSameVersion(item, target) && versionKey(target) !== from;
+  return isSameVersion(item, target) && versionKey(target) !== from;
 }

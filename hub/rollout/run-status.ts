@@ -27,7 +27,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
     partial && "Too few sites are ready for the first wave to open",
     `${partial ? "In your part of the fleet, " : ""}${sitesOf(ready, of)} ${isOrAre(ready)} ready${partial ? "" : gateNeeds(needed, of)}`,
     waitingFor(sites.waitingFor),
-    named(sites.notReady, withCode, "not ready"),
+    sitesAre(sites.notReady, withCode, "not ready"),
     ...notCounted(sites),
   ],
   moving: (status, details) => [
@@ -43,7 +43,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
       return [
         "The hub has just started, and waits up to 1 min for the sites that were connected before",
         !partial && `${sitesOf(counted, of)} ${isOrAre(counted)} back`,
-        !partial && named(sites.offline, withNote, "missing"),
+        !partial && sitesAre(sites.offline, withNote, "missing"),
       ];
     }
     const counts = `${sitesOf(counted, of)} ${isOrAre(counted)} available, and the gate needs ${needed}`;
@@ -68,7 +68,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   ],
   paused: ({ why, also = [], finishing, keeping, partial }, { version }) => [
     `Paused ${describePause(why, { version, partial })}`,
-    ...pauseDetails(why, partial),
+    ...pauseDetails(why),
     ...also.map((other) => `It is also paused ${describePause(other, { version, partial })}`),
     keepingIt(keeping),
     finishing !== undefined && finishing.count > 0 && `${namesOf(finishing, withOutcome)} may still finish`,
@@ -81,7 +81,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
     waitingFor(behind),
     fleetPaused && "The fleet is paused",
     stopped && `The version is stopped ${describePause(stopped, { version, partial })}`,
-    stopped && keepingIt(keeping),
+    keepingIt(keeping),
     partial && ONLY_OWN,
   ],
   aborted: ({ who, reason }) => [`Aborted by ${who}: ${reason}`],
@@ -128,7 +128,7 @@ function rollback(
   const to = rolledBackTo.length === 0 ? "" : ` to ${rolledBackTo.join(" or ")}`;
   return [
     `${phase} ${describeRevert(why, { version, partial })}`,
-    ...pauseDetails(why, partial),
+    ...pauseDetails(why),
     of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${back === 1 ? "has" : "have"} ${done}${to}`,
     waitingFor(behind),
     left.length > 0 && `${firstOf(left)} cannot roll back`,
@@ -184,14 +184,18 @@ function waitingFor(sites: SiteSample): Sentence {
 }
 
 function keepingIt(sites: SiteSample | undefined): Sentence {
-  return sites && named(sites, withNote, "still on the reverted version");
+  return sites && sitesAre(sites, withNote, "still on the reverted version");
 }
 
 function notCounted({ offline, held, deferred }: NotCounted): Sentence[] {
-  return [named(offline, withNote, "offline"), named(held, withNote, "held"), named(deferred, withWait, "deferred")];
+  return [
+    sitesAre(offline, withNote, "offline"),
+    sitesAre(held, withNote, "held"),
+    sitesAre(deferred, withWait, "deferred"),
+  ];
 }
 
-function named(sites: SiteSample, describe: (site: Failure) => string, state: string): Sentence {
+function sitesAre(sites: SiteSample, describe: (site: Failure) => string, state: string): Sentence {
   return sites.count > 0 && `${namesOf(sites, describe)} ${isOrAre(sites.count)} ${state}`;
 }
 

@@ -30,7 +30,7 @@ export interface Run {
    * This time orders the run among rollouts that update the same sites. It defaults to `startedAt`.
    */
   place?: number;
-  /** Is true if the run is a return, in which the file went back to a proven version. */
+  /** Is true if the run is a return, in which the file stepped back to a proven version. */
   back: boolean;
   /** In a return, the version has proved itself for all sites from the wave with this index on. */
   provenFrom?: number;
@@ -110,7 +110,7 @@ export interface Pause {
 }
 
 export interface Revert {
-  /** The cause is a person, a file that went back, or the failures behind an automatic rollback. */
+  /** The cause is a person, a file that stepped back, or the failures in a wave. */
   because: PauseReason;
   /**
    * Says which sites roll back. `rollout` covers all sites that have the version from this rollout,

@@ -42,10 +42,9 @@ export function startRun(
   const members = new Map(fleet.map((member) => [member.id, member]));
   const isProven = (site: string) =>
     hasProved(order, siteState(members.get(site) as FleetMember, target.bundle), history);
-  const stops = stopsReaching(history, version, rollout);
-  const isBack = continued?.back ?? (last !== undefined && stepsBack(last, target, history));
-  const provenFrom = isBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : undefined;
-  const back = isBack && stops.length === 0 && (hasCompleted(order, history) || provenFrom === 0);
+  const isStepBack = continued?.back ?? (last !== undefined && stepsBack(last, target, history));
+  const provenFrom = isStepBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : undefined;
+  const back = isStepBack && (hasCompleted(order, history) || provenFrom === 0);
   const had = continued === undefined ? sitesWith(order, facts, fleet) : continued.plan.had;
   const repeats = continued === undefined ? repeatedFor(order, history, had, members) : continued.repeats;
   const ran = back ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];

@@ -1,8 +1,8 @@
 /** This file says what the hub assigns to a site that gets no other version. */
 import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
-import { isReportOf } from "../../shared/messages/report.ts";
+import { isReportOf, type ReportItem } from "../../shared/messages/report.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
-import { commitsOf, versionKey } from "../fleet/commits.ts";
+import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Commit } from "../fleet/site.ts";
 import { isOfFleet } from "./blockers.ts";
 import { type BundleFacts, contentOf, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
@@ -33,7 +33,7 @@ export function presentRevision(site: SiteState, serving: RunFacts | undefined, 
   if (request !== undefined && request.record >= item.record && whyNoRedeploy(site, serving, facts) === null) {
     return knownRevision(item, { record: request.record, mayStart: true, retry: request.retry }, site, facts);
   }
-  return knownRevision(item, { record: item.record, mayStart: isConfirmed(site, facts) }, site, facts);
+  return knownRevision(item, { record: item.record, mayStart: isConfirmed(item, site, facts) }, site, facts);
 }
 
 function hasFailedIn(run: Run, { member }: SiteState): boolean {
@@ -48,7 +48,7 @@ function hasFailedIn(run: Run, { member }: SiteState): boolean {
 function whyNoRedeploy(site: SiteState, owner: RunFacts | undefined, { hub }: BundleFacts): Wait | null {
   if (holdOfBundle(site.member.site, site.bundle) !== null) return { reason: "held" };
   if (owner === undefined) return hub.fleetPauses.length > 0 || hub.restored !== null ? { reason: "blocked" } : null;
-  const isItsVersion = site.item !== undefined && versionKey(site.item) === owner.version;
+  const isItsVersion = isSameVersion(site.item, owner.run.target);
   const isBlocked = owner.blockers.some(
     (blocker) => isOfFleet(blocker) || blocker.kind === "restore" || (isItsVersion && OWN_PAUSES.has(blocker.kind)),
   );
@@ -80,9 +80,9 @@ function forEmptyMachine(site: SiteState, facts: BundleFacts): Revision | null {
  * the site may have started that version without a report, and assigning the old version would then
  * roll it back.
  */
-function isConfirmed({ member, item, sent }: SiteState, { hub }: BundleFacts): boolean {
+function isConfirmed(item: ReportItem, { member, sent }: SiteState, { hub }: BundleFacts): boolean {
   const acknowledged: VersionOrder = member.site.report?.body.assignment ?? [1, 0];
-  if (item === undefined || sent === undefined || !isReportOf(item, sent) || acknowledged[0] < hub.term) return false;
+  if (sent === undefined || !isReportOf(item, sent) || acknowledged[0] < hub.term) return false;
   const isOver = item.state === "failed" || item.state === "stuck";
   return !isOver && (sent.ended === undefined || compareVersionOrder(acknowledged, sent.ended) >= 0);
 }

@@ -113,7 +113,7 @@ function afterRestore(run: Run, { restored }: HubFacts): Run {
 }
 
 /**
- * If newer site records change the values of sites that the run has reached, the run returns to the
+ * If newer site records change the values of sites that the run has reached, the run reopens the
  * first wave with such a site. New values therefore pass the same gates as a new version.
  */
 function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undefined, now: number): Run {

@@ -67,7 +67,7 @@ export const BEHIND_TEXT: Readonly<Record<BehindReason, BehindText>> = {
   skipped: { cause: () => "a person has skipped it", next: () => "The site gets the next version that you release." },
   late: { cause: () => "it joined late, and the rollout file has `late: ignore`", next: newRun },
   ahead: {
-    cause: () => "it is ahead, and a site never goes back to catch up",
+    cause: () => "it keeps a later version, and a site never goes down to catch up",
     next: ({ rollout }) => `Release a higher version in rollout ${rollout}.`,
   },
   ineligible: {

@@ -67,7 +67,7 @@ const versions = () => ["s-1", "s-3"].map((site) => fleet.lab.site(site).version
 
 test("one site goes back, and stays there through an edit, until a retry", async () => {
   const { lab } = fleet;
-  const out = ["s-3: pos goes back from 1.1.0 to 1.0.0 with site record 1"];
+  const out = ["s-3: pos rolls back from 1.1.0 to 1.0.0 with site record 1"];
   expect(await onSite("revert", "s-3", "pos")).toEqual({ code: 0, out, err: [] });
   await lab.pass(5);
   expect(versions()).toEqual(["1.1.0", "1.0.0"]);

@@ -267,7 +267,7 @@ function withVerdict(before: SiteProgress, verdict: SiteVerdict, site: SiteState
 }
 
 /**
- * The deadline starts with the assignment. It starts again when an offline site returns, when the
+ * The deadline starts with the assignment. It starts again when a site reconnects, when the
  * site acknowledges, and at the last report of a site that was healthy but may not be any more.
  * There is no deadline while the site downloads images or waits for a node.
  */

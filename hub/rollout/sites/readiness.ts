@@ -7,7 +7,7 @@ import { holdOfBundle, isDownloading, refusalCode, type SiteState } from "./evid
 import type { SiteContext } from "./site-context.ts";
 import type { SiteProgress, SiteVerdict } from "./site-progress.ts";
 
-/** Returns to an older version and emergency runs skip the preparation. */
+/** A run skips the preparation if it is a return or an emergency. */
 export function preparesFirst(run: Pick<Run, "spec" | "catchUp" | "back">): boolean {
   const { prepare, lane } = rulesOf(run);
   return prepare !== undefined && !run.back && lane !== "emergency";

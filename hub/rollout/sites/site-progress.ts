@@ -24,9 +24,7 @@ export interface SiteProgress {
   askedAgain?: number;
   /** Is set if the site is ineligible because it cannot run the version, or did not answer. */
   notReady?: true;
-  /**
-   * In a rollback, this is the version to which the site returns, or null if it cannot roll back.
-   */
+  /** This is the version to which the site rolls back, or null if it cannot roll back. */
   returnTo?: Pick<Target, "version" | "digest" | "values"> | null;
 }
 

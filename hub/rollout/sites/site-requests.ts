@@ -31,10 +31,10 @@ export type Answer = { asked: Asked; message: string } | { refusal: string };
  */
 export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const { member, bundle, item, sent } = site;
-  const refuse = (why: string) => new AppError("usage", `${member.id} cannot go back with ${bundle}: ${why}`);
+  const refuse = (why: string) => new AppError("usage", `${member.id} cannot roll back ${bundle}: ${why}`);
   if (item === undefined) throw refuse("it does not run this bundle");
   const owner = ownerOf(site, facts);
-  if (activePin(site) !== undefined) throw refuse("it was sent back already");
+  if (activePin(site) !== undefined) throw refuse("it is pinned already");
   if (sent !== undefined && versionKey(sent) !== versionKey(item)) {
     throw refuse("it does not run the version that it is assigned");
   }
@@ -57,7 +57,7 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const warning = found.isMigrated ? "; warning: old programs now run on data that noReturn has migrated" : "";
   return {
     asked: { pin: { run: run.id, from: versionKey(from), target, record, at: facts.now, term: facts.hub.term } },
-    message: `${bundle} goes back from ${from.version} to ${target.version} with site record ${record}${warning}`,
+    message: `${bundle} rolls back from ${from.version} to ${target.version} with site record ${record}${warning}`,
   };
 }
 

@@ -32,7 +32,7 @@ export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label
             {asBars ? (
               <StateBar sites={members} find={find} />
             ) : (
-              <Cells sites={members} named={sites.length <= MAX_NAMED} />
+              <Cells sites={members} showsNames={sites.length <= MAX_NAMED} />
             )}
           </li>
         );
@@ -42,9 +42,9 @@ export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label
   );
 }
 
-function Cells({ sites, named }: { sites: readonly SiteView[]; named: boolean }) {
+function Cells({ sites, showsNames }: { sites: readonly SiteView[]; showsNames: boolean }) {
   return (
-    <div class={named ? "cells cells-named" : "cells"}>
+    <div class={showsNames ? "cells cells-named" : "cells"}>
       {sites.map((site) => {
         const { id } = site;
         const { tone, icon, text } = CONDITION[shownCondition(site)];
@@ -52,7 +52,7 @@ function Cells({ sites, named }: { sites: readonly SiteView[]; named: boolean })
         return (
           <a key={id} class={`cell tone-${tone}`} href={siteHref(id)} title={title} aria-label={title}>
             <Icon name={icon} />
-            {named && id}
+            {showsNames && id}
           </a>
         );
       })}

@@ -10,7 +10,7 @@
         a gets: nothing
         b is: ineligible
         b has code: rollback
-        news: pos goes back from 1.2.0 to 1.1.0 with site record 1
+        news: pos rolls back from 1.2.0 to 1.1.0 with site record 1
     - rule: A site that no rollout selects can be pinned
       when: b moves west, b is pinned
       expect: { b gets: v1 }
@@ -31,7 +31,7 @@
       expect: { refusal: /no rollout selects/ }
     - rule: A site with an unknown version cannot be pinned
       when: c installs an unknown v3 by USB, c is pinned
-      expect: { refusal: /cannot go back/ }
+      expect: { refusal: /cannot roll back/ }
     - rule: A hold delays the rollback to a pin
       when: b is pinned, b is held
       expect: { b gets: nothing, b is assigned: /^v2/ }

@@ -40,10 +40,10 @@ test("a run that brought only a newer record takes back only that", () => {
   expect(scenario.hub.itemOf("s-1")).toMatchObject({ version: "1.2.0", record: 1 });
 });
 
-test("a rotation that forbids the return cannot be reverted, and the preview says so", () => {
+test("a rotation that forbids a rollback cannot be reverted, and the preview says so", () => {
   const scenario = withSecondRecord("v2", { recordFloors: { pos: 2 } });
   expect(scenario.run("show-rollback")).toBe(
-    "0 go back\ncannot go back s-1: a rotation of secrets forbids the return to its older values\n",
+    "0 go back\ncannot go back s-1: a rotation of secrets forbids a rollback to its older values\n",
   );
 });
 
