@@ -30,7 +30,7 @@ export interface MqttConnectionEvents extends ConnectionEvents {
 
 /**
  * This timeout runs from the open connection to the SUBACK. HTTPS requests get twice as long,
- * because they need a second connection.
+ * because they need more round trips.
  */
 const CONNECT_TIMEOUT_MS = 30_000;
 /**
@@ -190,7 +190,8 @@ export class MqttConnection implements Connection {
     if (this.endReason !== null) return;
     if (packet.cmd === "connack") this.progress = "broker";
     if (packet.cmd === "suback") this.onSubscribed(packet);
-    this.pinger?.onPacket(packet.cmd);
+    // The site does not acknowledge a message with QoS 0, so the broker still waits for a ping.
+    if (packet.cmd !== "publish" || packet.qos > 0) this.pinger?.onPacket(packet.cmd);
   }
 
   private onSubscribed(packet: Extract<Packet, { cmd: "suback" }>): void {

@@ -1,10 +1,7 @@
 import type { Keepalive } from "./keepalive.ts";
 
 export interface Pinger {
-  /**
-   * Call this for each packet from the broker. Every such packet is an answer or gets one, so the
-   * broker hears from the site just as often.
-   */
+  /** Call this for each packet from the broker that is an answer, or that gets one. */
   onPacket(command: string): void;
   stop(): void;
 }

@@ -2,6 +2,7 @@ import { Agent, type ClientRequest, type IncomingMessage, request } from "node:h
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { AppError } from "../../shared/errors.ts";
+import type { OpenConnection } from "../../shared/http/connect.ts";
 import { USER_AGENT } from "../../shared/http/user-agent.ts";
 import {
   CHUNK_MAX_BYTES,
@@ -10,10 +11,16 @@ import {
   type PollHead,
   type PollStep,
   STREAM_GONE,
+  UNUSED_CONNECTION_MS,
 } from "../../shared/messages/polled-stream.ts";
+import type { Keepalive } from "./keepalive.ts";
 
-/** An unused connection is closed before the hub closes it, and before a NAT can forget it. */
-const UNUSED_MS = 4_000;
+export interface PolledEndpoint {
+  url: string;
+  /** These verified connections to the hub are used first. */
+  opened: readonly OpenConnection[];
+  connectAgain: (signal: AbortSignal) => Promise<OpenConnection>;
+}
 
 interface PollRequest extends PollHead {
   step: PollStep;
@@ -25,18 +32,19 @@ interface PollRequest extends PollHead {
 /** Sends the requests of one stream, and reuses their connections. */
 export class PollRequests extends Agent {
   readonly #url: URL;
-  readonly #connect: (signal: AbortSignal) => Promise<Socket>;
+  readonly #connect: PolledEndpoint["connectAgain"];
+  readonly #keepalive: Keepalive;
   readonly #closing = new AbortController();
   readonly #open = new Set<Socket>();
   readonly #closed = { bytesRead: 0, bytesWritten: 0 };
-  #first: Socket | null;
+  readonly #neverUsed: Socket[];
 
-  /** `first` is a verified connection to the hub, and `connect` opens further ones. */
-  constructor(url: URL, first: Socket, connect: (signal: AbortSignal) => Promise<Socket>) {
+  constructor({ url, opened, connectAgain }: PolledEndpoint, keepalive: Keepalive) {
     super({ keepAlive: true });
-    this.#url = url;
-    this.#first = this.#track(first);
-    this.#connect = connect;
+    this.#url = new URL(url);
+    this.#neverUsed = opened.map(({ socket }) => this.#track(socket));
+    this.#connect = connectAgain;
+    this.#keepalive = keepalive;
   }
 
   get bytesRead(): number {
@@ -60,16 +68,17 @@ export class PollRequests extends Agent {
   }
 
   override createConnection(_options: unknown, connected?: (error: Error | null, socket: Duplex) => void) {
-    const first = this.#first;
-    this.#first = null;
+    const ready = this.#neverUsed.shift();
+    if (ready?.destroyed === false) return ready;
     const done = connected as (error: Error | null, socket?: Duplex) => void;
-    if (first === null) this.#connect(this.#closing.signal).then((socket) => done(null, this.#track(socket)), done);
-    return first;
+    this.#connect(this.#closing.signal).then(({ socket }) => done(null, this.#track(socket)), done);
+    return undefined;
   }
 
   /** Node would also turn on TCP keep-alive, with a probe every second of each held request. */
   override keepSocketAlive(socket: Socket): boolean {
-    socket.setTimeout(UNUSED_MS);
+    // An unused connection is closed before a NAT can forget it.
+    socket.setTimeout(Math.min(UNUSED_CONNECTION_MS, this.#keepalive.describe().seconds * 1000));
     return true;
   }
 

@@ -1,28 +1,34 @@
 import { randomBytes } from "node:crypto";
-import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
+import type { OpenConnection } from "../../shared/http/connect.ts";
 import { CHUNK_MAX_BYTES, TOKEN_BYTES } from "../../shared/messages/polled-stream.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { Keepalive } from "./keepalive.ts";
-import { PollRequests } from "./poll-requests.ts";
+import { type PolledEndpoint, PollRequests } from "./poll-requests.ts";
 
 /** The hub delays its answer to a `send` while it stores earlier messages. */
 const SILENCE_MS = 120_000;
 
-interface PolledEndpoint {
-  url: string;
-  /** This is a verified connection to the hub, and `connect` opens further ones. */
-  socket: Socket;
-  connect(signal: AbortSignal): Promise<Socket>;
-  keepalive?: Keepalive;
+/**
+ * A login needs one connection for each direction. They are opened together, because at a busy hub
+ * the login would time out while the second one waits behind all other sites.
+ */
+export async function connectTwice(connect: () => Promise<OpenConnection>): Promise<[OpenConnection, OpenConnection]> {
+  const attempts = [connect(), connect()] as const;
+  try {
+    return await Promise.all(attempts);
+  } catch (error) {
+    for (const attempt of attempts) attempt.then(({ socket }) => socket.destroy()).catch(() => {});
+    throw error;
+  }
 }
 
 /** Opens a byte stream that plain HTTPS requests carry. Resolves only if a hub has answered. */
 export async function openPolledStream(
-  { url, socket, connect, keepalive = new Keepalive({}, systemClock) }: PolledEndpoint,
+  { keepalive = new Keepalive({}, systemClock), ...endpoint }: PolledEndpoint & { keepalive?: Keepalive },
   signal: AbortSignal,
 ): Promise<{ stream: Duplex; socket: PollRequests }> {
-  const requests = new PollRequests(new URL(url), socket, connect);
+  const requests = new PollRequests(endpoint, keepalive);
   const abort = (): void => requests.destroy();
   signal.addEventListener("abort", abort);
   try {

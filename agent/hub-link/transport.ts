@@ -54,13 +54,16 @@ export async function openTransport(endpoint: HubEndpoint, signal: AbortSignal):
   const polled = url.startsWith("https:") ? await import("./polled-transport.ts") : null;
   const server = new URL(url.replace(/^wss:/, "https:"));
   const options = { pins, silenceMs: SILENCE_MS, ...(server.protocol === "https:" && { alpn: WEB_SOCKET_ALPN }) };
-  const { socket, inspectedBy, ...proxies } = await way.connect(server, { ...options, signal });
+  const connect = () => way.connect(server, { ...options, signal });
+  const opened = polled === null ? ([await connect()] as const) : await polled.connectTwice(connect);
+  const [{ socket, inspectedBy, ...proxies }] = opened;
   endpoint.onConnected?.();
   const transport = { stream: socket, socket, ...proxies, proxyIssuer: inspectedBy?.slice(0, ISSUER_MAX_LENGTH) };
   if (ws !== null) return { ...transport, ...(await openWebSocket(ws, socket, endpoint, signal)) };
   if (polled === null) return transport;
-  const connect = async (closing: AbortSignal) => (await way.connect(server, { ...options, signal: closing })).socket;
-  const carried = await polled.openPolledStream({ ...endpoint, socket, connect }, signal);
+  // Later connections offer no ALPN, because a site that is logged in must not queue at a busy hub.
+  const connectAgain = (closing: AbortSignal) => way.connect(server, { pins, silenceMs: SILENCE_MS, signal: closing });
+  const carried = await polled.openPolledStream({ ...endpoint, opened, connectAgain }, signal);
   return { ...transport, ...carried, offersFiles: true };
 }
 

@@ -1,4 +1,4 @@
-import type { Server } from "node:http";
+import type { Server, ServerResponse } from "node:http";
 
 /**
  * This is longer than proxies keep an idle connection: 60 s at AWS and nginx, and 600 s at Google
@@ -13,11 +13,16 @@ const PROXY_HEADERS = ["x-forwarded-for", "forwarded", "via"];
  * opens one.
  */
 export function keepProxyConnections(server: Server): void {
-  server.prependListener("request", ({ headers, socket }, response) => {
-    if (!PROXY_HEADERS.some((name) => name in headers)) return;
-    // Node sets its own timeout in an earlier listener, and clears it with the next request.
-    response.once("finish", () => {
-      if (socket.timeout) socket.setTimeout(PROXY_IDLE_MS);
-    });
+  server.prependListener("request", ({ headers }, response) => {
+    if (PROXY_HEADERS.some((name) => name in headers)) keepConnection(response, PROXY_IDLE_MS);
+  });
+}
+
+/** Keeps the connection open for at least this long after the response. */
+export function keepConnection(response: ServerResponse, idleMs: number): void {
+  const { socket } = response.req;
+  // Node sets its own timeout in an earlier listener, and clears it with the next request.
+  response.once("finish", () => {
+    if (socket.timeout) socket.setTimeout(Math.max(socket.timeout, idleMs));
   });
 }

@@ -8,10 +8,12 @@ import {
   type PollStep,
   STREAM_GONE,
   TOKEN_BYTES,
+  UNUSED_CONNECTION_MS,
 } from "../../shared/messages/polled-stream.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { PolledSocket, type Reply } from "../broker/polled-socket.ts";
 import { remoteAddressOf } from "../tls/remote-address.ts";
+import { keepConnection } from "./keep-alive.ts";
 import type { SecureOptions } from "./options.ts";
 
 /**
@@ -36,6 +38,8 @@ export class PollingSites {
   handle(request: IncomingMessage, response: ServerResponse): boolean {
     const step = request.method === "POST" ? POLL_STEPS.find((each) => request.url === `/mqtt/${each}`) : undefined;
     if (step === undefined) return false;
+    // A slow hub would get even slower if each step of a login needed a new TLS handshake.
+    keepConnection(response, 2 * UNUSED_CONNECTION_MS);
     readBody(request, response, (body) => this.serve(step, body, response));
     return true;
   }

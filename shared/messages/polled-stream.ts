@@ -11,6 +11,8 @@ const OFFSET_BYTES = 6;
 export const HEAD_BYTES = TOKEN_BYTES + OFFSET_BYTES + 2;
 /** A request or an answer carries at most this much of the stream. */
 export const CHUNK_MAX_BYTES = 16 * 1024;
+/** A site closes a connection after this time without a request, and the hub waits for that. */
+export const UNUSED_CONNECTION_MS = 25_000;
 /** The hub answers with this status if it does not know the stream, as after a restart. */
 export const STREAM_GONE = 410;
 

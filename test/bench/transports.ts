@@ -1,16 +1,17 @@
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { USUAL_SECONDS } from "../../agent/hub-link/keepalive-rules.ts";
+import { UNUSED_CONNECTION_MS } from "../../shared/messages/polled-stream.ts";
 import { openLine } from "../lab/git/line.ts";
 import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";
-import { cpuOf } from "./fleet/measure.ts";
+import { atRest, cpuOf } from "./fleet/measure.ts";
 import { fleetStage } from "./fleet/stage.ts";
 import { memoryOf } from "./solo-site.ts";
 
 const INTERVALS = 2;
 const INTERVALS_A_DAY = 86_400 / USUAL_SECONDS;
 /** After this time, a site has closed the connection that it has used for sending. */
-const SETTLE_MS = 6_000;
+const SETTLE_MS = UNUSED_CONNECTION_MS + 5_000;
 
 export const TRANSPORTS_HELP = `npm run bench -- transports [--sites N] [--json]    N: 1000 by default
 
@@ -36,14 +37,15 @@ async function measure(transport: "websocket" | "https", count: number): Promise
   const stage = await fleetStage(count, "joined");
   const line = await openLine({ port: stage.port });
   try {
-    const { pid } = (await stage.startHub()).program;
+    const hub = await stage.startHub();
+    const { pid } = hub.program;
     await stage.readRepository();
     const costOf = async (work: () => Promise<unknown>) => {
       const [ms, bytes] = [cpuOf(pid), line.counted.up + line.counted.down];
       await work();
       return { ms: (cpuOf(pid) - ms) / count, bytes: (line.counted.up + line.counted.down - bytes) / count };
     };
-    await setTimeout(SETTLE_MS);
+    await atRest(hub);
     const emptyMb = memoryOf(pid).now;
     const url = `${transport === "https" ? "https" : "wss"}://127.0.0.1:${line.port}/mqtt`;
     const connect = await costOf(async () => {

@@ -132,6 +132,17 @@ describe("MQTT link", () => {
     expect(heard.ends()[0]).toMatch(/keepalive/i);
   });
 
+  it("still pings a broker that keeps sending messages with QoS 0", async () => {
+    const message = Buffer.concat([Buffer.from([0x30, 2 + TOPIC.length, 0, TOPIC.length]), TOPIC]);
+    const received: Buffer[] = [];
+    const talkative = greeting((socket) => {
+      const timer = setInterval(() => socket.write(message), 50);
+      socket.on("data", (packet: Buffer) => received.push(packet)).on("close", () => clearInterval(timer));
+    });
+    dial(await port(talkative), { keepaliveSeconds: 1 });
+    await waitFor(() => expect(received).toContainEqual(Buffer.from([0xc0, 0])));
+  });
+
   it("connects again if the broker does not acknowledge a message", async () => {
     // It answers pings.
     const forgetful = greeting((socket) =>
