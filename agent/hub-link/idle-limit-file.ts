@@ -5,7 +5,9 @@ import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Log } from "../../shared/ports.ts";
 import type { IdleLimit } from "./keepalive-rules.ts";
 
-/** The limit is not in the database, so that an older agent can still open that after a rollback. */
+/**
+ * The limit is not in the database, so that an older agent can still open that after a rollback.
+ */
 const FILE = "keepalive.json";
 
 /** Returns null if the file is missing or damaged. The site then learns its limit again. */

@@ -1,6 +1,6 @@
 /**
- * NATs and proxies cut connections that are idle for too long. These rules find the longest interval
- * between pings that the site's network allows, up to the interval that the site wants.
+ * NATs and proxies cut connections that are idle for too long. These rules find the longest
+ * interval between pings that the site's network allows, up to the interval that the site wants.
  */
 
 export interface IdleLimit {
@@ -32,7 +32,9 @@ const TOLERANCE_SECONDS = 3;
 /** A test that fails costs a new connection, which is as much traffic as a hundred pings. */
 const TEST_EVERY_MS = 86_400_000;
 
-/** Returns how long the connection may be idle next. Once a day, that is one step above the limit. */
+/**
+ * Returns how long the connection may be idle next. Once a day, that is one step above the limit.
+ */
 export function nextInterval({ limit }: KeepaliveState, wantedSeconds: number, now: number): number {
   if (limit === null) return wantedSeconds;
   // The comparison is absolute because the clock may have gone back.
@@ -64,6 +66,7 @@ function limitBelow([first, second]: readonly number[], now: number): IdleLimit 
   if (first === undefined || second === undefined || Math.abs(first - second) > TOLERANCE_SECONDS) return null;
   const seconds = STEPS.findLast((step) => step < Math.min(first, second));
   if (seconds === undefined) return null;
-  // Each step down would leave the site unreachable for two long intervals, so it climbs from below.
+  // Each step down would leave the site unreachable for two long intervals, so it climbs from
+  // below.
   return seconds > USUAL_SECONDS ? { seconds: USUAL_SECONDS, testedAt: 0 } : { seconds, testedAt: now };
 }

@@ -27,7 +27,9 @@ export interface KeepaliveOptions {
   onIdleLimit?(limit: IdleLimit): void;
 }
 
-/** Times the idle periods of all connections of a link, and applies `keepalive-rules.ts` to them. */
+/**
+ * Times the idle periods of all connections of a link, and applies `keepalive-rules.ts` to them.
+ */
 export class Keepalive {
   readonly clock: Clock;
   private readonly options: KeepaliveOptions;

@@ -30,7 +30,9 @@ export class WebSocketProbe {
     this.cancel();
   }
 
-  /** The delays start anew only after a login over a WebSocket, which can fail where a probe works. */
+  /**
+   * The delays start anew only after a login over a WebSocket, which can fail where a probe works.
+   */
   reset(): void {
     this.probes = 0;
   }

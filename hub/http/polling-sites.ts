@@ -11,10 +11,10 @@ import {
   UNUSED_CONNECTION_MS,
 } from "../../shared/messages/polled-stream.ts";
 import type { Clock } from "../../shared/ports.ts";
-import { PolledSocket, type Reply } from "../broker/polled-socket.ts";
 import { remoteAddressOf } from "../tls/remote-address.ts";
 import { keepConnection } from "./keep-alive.ts";
 import type { SecureOptions } from "./options.ts";
+import { PolledSocket, type Reply } from "./polled-socket.ts";
 
 /**
  * Anybody can open streams, and needs no connection to keep them. Above this number, the oldest
@@ -22,7 +22,9 @@ import type { SecureOptions } from "./options.ts";
  */
 const MAX_STREAMS_BEFORE_LOGIN = 2_000;
 
-/** Serves the sites whose network lets no WebSocket through, and hands their streams to the broker. */
+/**
+ * Serves the sites whose network lets no WebSocket through, and hands their streams to the broker.
+ */
 export class PollingSites {
   private readonly clock: Clock;
   private readonly onSite: SecureOptions["onSite"];

@@ -176,7 +176,9 @@ export const report = z.strictObject({
    * report that the hub acknowledged.
    */
   facts: z.optional(siteFacts),
-  /** Only hubs from 0.6.0 on get this field. Like `facts`, it is absent while it does not change. */
+  /**
+   * Only hubs from 0.6.0 on get this field. Like `facts`, it is absent while it does not change.
+   */
   network: z.optional(siteNetwork),
   /** Prepared versions, at most one for each bundle. */
   prepared: z.optional(

@@ -39,6 +39,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "agent/identity/kube-backup.ts": "port backup: backup-sync.ts",
   "agent/hub-link/file-requests.ts": "requests a file of the mirror, which changes nothing",
   "agent/hub-link/mqtt-connection.ts": "port link: hub-session.ts",
+  "agent/hub-link/poll-requests.ts": "port link: hub-session.ts",
   "agent/hub-link/reconnect.ts": "port link: hub-session.ts",
   "agent/store/open-store.ts": "a file without content, which keeps some disk space for the next start",
   "agent/status/server.ts": "the socket of this process; the next process makes its own",

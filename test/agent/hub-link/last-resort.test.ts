@@ -123,8 +123,10 @@ test("a site learns why the hub refuses it", async () => {
 });
 
 test("the hub learns at once that a site has left, although the proxy keeps its request open", async () => {
-  const { link, stored, count } = await siteBehind(passOn);
+  const { link, clock, stored, count } = await siteBehind(passOn);
   await waitUntil(() => link.connected);
+  // A site that leaves waits only for a second, which a busy machine could exceed.
+  clock.after = () => () => {};
   await link.close();
   await waitFor(() => expect(stored).toEqual(["offline"]));
   expect(count("/mqtt/close")).toBe(1);

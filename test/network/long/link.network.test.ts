@@ -28,7 +28,9 @@ async function expectAtHub(id: string, expected: object): Promise<void> {
   await waitFor(async () => expect(await shown()).toMatchObject(expected), { withinMs: 900_000, everyMs: 20_000 });
 }
 
-/** Waits for a period without a new connection, in which the site has only kept its connection open. */
+/**
+ * Waits for a period without a new connection, in which the site has only kept its connection open.
+ */
 async function expectIdleBytes({ network }: LabShop, atMost: number): Promise<void> {
   await waitFor(async () => {
     const before = await network.traffic();

@@ -96,7 +96,8 @@ export class PolledSocket extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.#waitingSend?.(null);
     this.#waitingSend = null;
-    // The site can still fetch the last bytes, which may be the CONNACK that says why it is refused.
+    // The site can still fetch the last bytes, which may be the CONNACK that says why it is
+    // refused.
     if (this.#unconfirmed.length === 0) this.abandon();
     done(error);
   }
