@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
-import { Answers } from "../../../agent/hub-link/answers.ts";
+import { Answers, type Repairs } from "../../../agent/hub-link/answers.ts";
 import type { RepairRequest } from "../../../shared/messages/site-repair.ts";
 import { runAnswer } from "../../support/action-run.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
@@ -8,7 +8,11 @@ import { FakeClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
 
 test("many questions for a result neither block a run nor allow its replay, and no output is logged", async () => {
-  const [boot, info, carryOut] = ["0".repeat(16), vi.fn<() => void>(), vi.fn(async (_: RepairRequest) => runAnswer())];
+  const [boot, info, carryOut] = [
+    "0".repeat(16),
+    vi.fn<() => void>(),
+    vi.fn<Repairs["carryOut"]>(async () => runAnswer()),
+  ];
   const unused = { store: inMemoryAgentStore(), siteObjects: async () => [], siteLogs: async () => ({ missing: "" }) };
   const repairs = { carryOut, syncedTime: () => null };
   const answers = new Answers({ ...unused, clock: new FakeClock(0), log: { ...quiet, info }, boot, repairs }, () => {});

@@ -29,6 +29,7 @@ export function* places(
   context: { union?: number; nullable?: boolean } = {},
 ): Generator<Place> {
   if (schema instanceof z.core.$ZodOptional) return yield* places(schema._zod.def.innerType, value, path, context);
+  if (schema instanceof z.core.$ZodLazy) return yield* places(schema._zod.innerType, value, path, context);
   if (schema instanceof z.core.$ZodNullable) {
     return yield* places(schema._zod.def.innerType, value, path, { ...context, nullable: true });
   }
