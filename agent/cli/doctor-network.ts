@@ -32,7 +32,7 @@ function isAnswer({ check, isOk }: Finding): boolean {
   return check === "hub" && isOk;
 }
 
-/** The WebSocket is tried only if the hub answers, so that the network is not blamed for the hub. */
+/** The WebSocket is tried only if the hub answers, so that a dead hub is named as the cause. */
 async function checkWay(hub: HubWebAddress, way: Connector, link: Status["hub"]): Promise<Finding[]> {
   const steps = await checkHub({ ...hub, path: "/roots", answer: '{"roots":' }, way);
   const answer = steps.findIndex(isAnswer);

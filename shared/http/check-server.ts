@@ -24,7 +24,7 @@ const OF_OTHER_SERVERS = [301, 302, 303, 307, 308, 401, 403];
 const SILENCE_MS = 30_000;
 const ANSWER_MAX_BYTES = 32 * 1024 * 1024;
 
-/** Checks DNS, TCP, the proxy, TLS, and the answer and clock of a hub. Stops at the first failure. */
+/** Checks DNS, TCP, the proxy, TLS, and the hub's answer and clock. Stops at the first failure. */
 export async function checkHub(hub: CheckedHub, way: Connector): Promise<Finding[]> {
   const url = new URL(hub.url);
   const results = new Map<ConnectionStep, string>();

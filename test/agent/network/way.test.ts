@@ -13,7 +13,7 @@ import { freePort } from "../../support/free-port.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { PATIENCE_MS } from "../../support/wait.ts";
 
-const HERE = ["127.0.0.1"];
+const HERE = ["127.0.0.1"] as const;
 const LONG_AGO = { from: new Date("2001-01-01"), until: new Date("2002-01-01") };
 const hub = selfSigned(HERE, Date.now());
 const company = createAuthority("Company");
