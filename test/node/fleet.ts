@@ -130,10 +130,17 @@ export class Fleet {
     });
   }
 
-  /** The same for a version of the agent. */
-  async releaseAgent(version: string, image: string, release: Release = {}): Promise<void> {
+  /** The same for a version of the agent. `edit` changes the YAML of its Deployment. */
+  async releaseAgent(
+    version: string,
+    image: string,
+    release: Release = {},
+    edit = (yaml: string): string => yaml,
+  ): Promise<void> {
     await this.inTurn(async () => {
       await this.skerry("agent", "bundle", "--version", version, "--image", image);
+      const manifest = "bundles/agent/manifests/agent.yaml";
+      this.put(manifest, edit(readFileSync(join(this.folder, manifest), "utf8")));
       const source = parse(readFileSync(join(this.folder, "bundles/agent/bundle.yaml"), "utf8")) as object;
       await this.publish({ ...source, name: "agent", version }, ["ada", "bob"], release);
     });

@@ -102,3 +102,10 @@ test("when all known proxies are dead, `install` gives a new one to the agent of
   );
   expect(objects + (await shop.diagnose("hub"))).not.toContain("sesame");
 });
+
+test("an upgrade whose Deployment does not read the Secret fails its trial, and the site stays connected", async () => {
+  const image = await pushAgent(registry, "9.0.1", { version: "9.0.1" });
+  await fleet.releaseAgent("9.0.1", image, {}, (yaml) => yaml.replace(/ *- secretRef:\n.*\n.*\n/, ""));
+  await eventually(async () => expect(JSON.stringify(await shop.status())).toContain("but the old one does"));
+  await untilConnectedThrough(THIRD, { agent: "9.0.0" });
+});
