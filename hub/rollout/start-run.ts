@@ -43,7 +43,7 @@ export function startRun(
   const isProven = (site: string) =>
     hasProved(order, siteState(members.get(site) as FleetMember, target.bundle), history);
   const isStepBack = continued?.back ?? (last !== undefined && stepsBack(last, target, history));
-  const provenFrom = isStepBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : undefined;
+  const provenFrom = isStepBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : 0;
   const back = isStepBack && (hasCompleted(order, history) || provenFrom === 0);
   const had = continued === undefined ? sitesWith(order, facts, fleet) : continued.plan.had;
   const repeats = continued === undefined ? repeatedFor(order, history, had, members) : continued.repeats;
@@ -55,7 +55,7 @@ export function startRun(
   return {
     ...order,
     back,
-    ...(back && provenFrom !== undefined && { provenFrom }),
+    ...(back && { provenFrom }),
     ...(ran.length > 0 && { ran }),
     ...(repeats && { repeats }),
     ...(lifts.length > 0 && { lifts }),

@@ -265,6 +265,12 @@
       when: north completes v3, c has a new secret, start north --records-only, 5m pass, sites follow, revert north-3,
         c returns
       expect: { c gets: v2#2 }
+    - rule: The stable run keeps the result of a site that has moved on to the candidate
+      when: north names v3 soaking, a commits
+      expect: { a is in north-2: succeeded }
+    - rule: A site that is catching up when a candidate comes is still counted in the stable run
+      when: c returns, c begins, north names v3 soaking, c commits
+      expect: { c is in north-2: succeeded }
 
 - given: a opens, b opens, c opens, d opens, north completes v1, c leaves, d leaves, north completes v2, c returns
   rules:

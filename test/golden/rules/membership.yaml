@@ -127,6 +127,18 @@
     - rule: A site that has moved waits for the window of its new rollout
       when: south completes v2, south names v3 nightly, revert south, b moves south
       expect: { b gets: nothing, b is behind: window }
+    - rule: A revert does not cover a site that was only ahead of its run
+      when: north completes v2, north completes v3, south completes v2, b moves south, revert south, revert north
+      expect: { b gets: v2 }
+    - rule: A site that moves back gets the values of its rollout, although it has had them before
+      when: south completes v1+5, b moves south, b commits, b moves north
+      expect: { b gets: v1 }
+    - rule: A site that leaves a planned run is ineligible
+      when: north names v2 after-south, b moves west
+      expect: { b is: ineligible }
+    - rule: A site that has moved is not rolled back by the abort of a run that it was never in
+      when: north completes v2, b moves west, south names v3, revert south, north names v2 soaking, abort north
+      expect: { b gets: nothing }
 
 - given: a opens, b opens, north completes v1
   rules:

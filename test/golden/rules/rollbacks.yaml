@@ -334,6 +334,21 @@
     - rule: An emergency run asks no offline site to prepare
       when: b leaves, north names v3 emergency prepared one-by-one, approve north as bob, approve north as eve, 10m pass
       expect: { b is: offline, b prepares: nothing }
+    - rule: An empty machine gets its last known good version after a revert
+      when: revert north, b loses its disk
+      expect: { b gets: v1 }
+    - rule: A held, empty machine still has to roll back
+      when: b is held, b loses its disk, revert north, a commits
+      expect: { b gets: nothing, b rolls back to: v1, b is: held }
+    - rule: A held, empty machine whose site never had the reverted version need not roll back
+      when: b is held, b loses its disk, north names v3, revert north
+      expect: { b rolls back to: nothing }
+    - rule: No rollback starts until the sites of a hub that has just started are back
+      when: the hub restarts, revert north
+      expect: { a gets: nothing }
+    - rule: A site that is redeployed ignores the pace
+      when: north completes v3 one-by-one, c opens, c begins, a has a new secret, the hub restarts, a is redeployed
+      expect: { a gets: v3#2 }
 
 - given: a opens, b opens, north completes v1, v2 has noReturn
   rules:

@@ -157,6 +157,10 @@
     - rule: A site that moves in with the stable version does not get untried values
       when: c opens in the south, south completes v2, c has a new secret, north names v3, revert north, c moves north
       expect: { c gets: nothing }
+    - rule: A revert of new records keeps the record with which a site has caught up meanwhile
+      when: b is held, north completes v3, b has a new secret with --no-return, start north --records-only,
+        b is released, sites follow, revert north
+      expect: { b runs: v3#2, b gets: nothing, b has reason: nothing }
 
 - given: a opens, b opens, north completes v1
   rules:

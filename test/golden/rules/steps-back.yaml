@@ -194,6 +194,13 @@
     - rule: A site that cannot roll back from a passed version is named
       when: v3 has the floor v3, north completes v3, b is held, north completes v4, b is released, north names v2
       expect: { b is behind: no-rollback }
+    - rule: Earlier values that were aborted and never completed revert nothing
+      when: north names v2+5, abort north, north completes v2+6, north names v2+5
+      expect: { refusal: /starts no run/, north stable: v2+6, a gets: nothing }
+    - rule: A second step back among values stays local after a file that started no run
+      when: north completes v2+5, north completes v2+6, c opens in the south, south names v2+5, abort south,
+        d opens in the west, west names v2+6, north names v2+5, north names v2
+      expect: { refusal: /starts no run/, west is blocked by: nothing }
 
 - given: a installs v1 by USB, b installs v1 by USB, north completes v2
   rules:
