@@ -20,8 +20,8 @@ const builtAt = epoch === undefined ? Date.now() : Number(epoch) * 1000;
  * This plugin keeps unused code out of memory. It loads Node's built-in modules without their ES
  * module facade, because the facade reads every export, which makes `node:http` load fetch,
  * WebSocket and HTTP/2. It also leaves out pino's worker threads, and the parts of mqtt.js that
- * open connections or serve only browsers. The optional native addons of ssh2 fail to load, so
- * ssh2 uses Node's own cryptography.
+ * open connections or serve only browsers or MQTT 5. The optional native addons of ssh2 fail to
+ * load, so ssh2 uses Node's own cryptography.
  */
 const lean: Plugin = {
   name: "lean",
@@ -32,7 +32,8 @@ const lean: Plugin = {
       if (path === "thread-stream") return { path, namespace: "left-out" };
       if (path === "cpu-features" || path.endsWith("/sshcrypto.node")) return { path, namespace: "missing" };
       const isOfMqtt = /node_modules\/mqtt\//.test(importer);
-      if (isOfMqtt && ["ws", "socks", "worker-timers"].includes(path)) return { path, namespace: "left-out" };
+      if (isOfMqtt && ["ws", "socks", "worker-timers", "lru-cache"].includes(path))
+        return { path, namespace: "left-out" };
       if (!builtins.has(path)) return undefined;
       // A bundled `import()` of such a module would have only a default export.
       if (kind === "dynamic-import") return { path, external: true };
@@ -58,7 +59,6 @@ const servers = {
 const cli = only === undefined ? { skerry: "cli/main.ts" } : {};
 
 const programs: BuildOptions = {
-  entryPoints: { ...servers, "skerry-git": "shared/source/git-child.ts" },
   outdir: "dist",
   bundle: true,
   platform: "node",
@@ -104,10 +104,11 @@ const page: BuildOptions = {
 };
 
 const builds = await Promise.all([
-  build(programs),
-  // Each command of `skerry` is loaded separately. If `skerry` were built together with the agent
-  // and the hub, the code that they share would be split into many small files.
-  ...(only === undefined ? [build({ ...programs, entryPoints: cli })] : []),
+  // If the programs were built together, the code that they share would be split into many small
+  // files, and each file costs memory and time at the start.
+  ...Object.entries({ ...servers, ...cli, "skerry-git": "shared/source/git-child.ts" }).map(([name, file]) =>
+    build({ ...programs, entryPoints: { [name]: file } }),
+  ),
   ...(only === "agent" ? [] : [build(page)]),
 ]);
 // npm makes these files executable only once, when it installs the commands from this checkout.
