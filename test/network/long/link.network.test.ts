@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { expect, test } from "vitest";
 import type { SiteDetails } from "../../../hub/common/contract/site.ts";
-import { type LabShop, ON_ANY_LINE } from "../../lab/network/lab.ts";
+import type { LabShop } from "../../lab/network/lab.ts";
 import type { NetworkOptions } from "../../lab/network/shop-network.ts";
 import { waitFor } from "../../support/wait.ts";
 import { expectToBeServed, useLab } from "../served-shop.ts";
@@ -9,7 +9,8 @@ import { expectToBeServed, useLab } from "../served-shop.ts";
 const lab = useLab();
 /** With its default settings, Squid passes no WebSocket when it inspects TLS. */
 const SQUID = { inspects: true } as const;
-const IDLE_SECONDS = 150;
+/** This is a multiple of the learned interval, so it does not matter when the count begins. */
+const IDLE_SECONDS = 140;
 /** A ping is 56 bytes in three TCP packets. */
 const PING_BYTES = 56 + 3 * 52;
 
@@ -32,13 +33,16 @@ async function expectAtHub(id: string, expected: object): Promise<void> {
  * Waits for a period without a new connection, in which the site has only kept its connection open.
  */
 async function expectIdleBytes({ network }: LabShop, atMost: number): Promise<void> {
-  await waitFor(async () => {
-    const before = await network.traffic();
-    await setTimeout(IDLE_SECONDS * 1000);
-    const after = await network.traffic();
-    expect(after.connections).toBe(before.connections);
-    expect(after.bytes - before.bytes).toBeLessThanOrEqual(atMost);
-  }, ON_ANY_LINE);
+  await waitFor(
+    async () => {
+      const before = await network.traffic();
+      await setTimeout(IDLE_SECONDS * 1000);
+      const after = await network.traffic();
+      expect(after.connections).toBe(before.connections);
+      expect(after.bytes - before.bytes).toBeLessThanOrEqual(atMost);
+    },
+    { withinMs: 5 * IDLE_SECONDS * 1000 },
+  );
 }
 
 test.concurrent("behind Squid a site uses HTTPS requests, and on LTE it returns to a WebSocket", async () => {
