@@ -59,7 +59,7 @@ export function planFleetCommand(command: FleetCommand, state: State, now: numbe
   const result = () => ({
     ...changedRuns(before, state.runs),
     ...(changed?.cancelled && { cancelled: changed.cancelled }),
-    ...(changed?.allowed ? { allowed: changed.allowed } : waits.length > 0 && { waiting: waits }),
+    ...(changed?.allowed ? { allowed: changed.allowed } : waits.length > 0 && remainingWaits(state, now)),
   });
   if (changed === null) return { change: null, result };
   const { meta, runs = [], what, allowed = [] } = changed;
@@ -117,6 +117,12 @@ function afterPause(command: FleetCommand, meta: Meta, now: number): Change | nu
     meta: withPauses(meta, pausesAt(now, { ...meta, freezes }), freezes, now),
     what: `freeze ${describeDates(freeze)} set`,
   };
+}
+
+/** A run that continues may admit the waiting sites, so the list is made after the decision. */
+function remainingWaits(state: State, now: number): { waiting?: SiteChange[] } {
+  const waiting = upgradeWaits(state.hubFacts(), now);
+  return waiting.length === 0 ? {} : { waiting };
 }
 
 function afterResume({ freeze: time }: FleetCommand, state: State, waits: SiteChange[], now: number): Change {

@@ -1,14 +1,17 @@
 import { parseBundleVersion } from "../../shared/semver.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
-import { versionKey } from "../fleet/commits.ts";
+import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { completedAt, completionsOf, type History, type RolloutHistory, stopsOf, stopsReaching } from "./history.ts";
+import { selects } from "./membership.ts";
 import { withRevert } from "./revert.ts";
 import { isAutomatic, isStopped, type Run } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 import { describeStop } from "./run-status.ts";
+import { siteState } from "./sites/evidence.ts";
+import { pendingProgress } from "./sites/site-progress.ts";
 
 /**
  * This file decides what it means when a rollout file names another target than the rollout's last
@@ -59,7 +62,7 @@ function repeatsStopped(last: Run, target: Target, history: History): boolean {
  */
 export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts, fleet: Fleet): Run {
   const passed = passedVersions(replaced, target, facts.history);
-  const last = passed.length === 0 ? replaced : { ...replaced, passed: [...(replaced.passed ?? []), ...passed] };
+  const last = passed.length === 0 ? replaced : withPassed(replaced, passed, fleet, facts.now);
   const { revert } = last;
   const isSameContent = target.digest === last.target.digest;
   // A version that a person or a failure has stopped stays stopped for all rollouts.
@@ -70,6 +73,17 @@ export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts
   const message = `the file went back to ${isSameContent ? "earlier values" : target.version}`;
   const because = { kind: "file", words: message } as const;
   return withRevert(last, { because, covers: "rollout", ...(isLocal && { isLocal }) }, facts, fleet);
+}
+
+/** A site that has moved here with a passed version joins the run, so that the revert covers it. */
+function withPassed(run: Run, passed: NonNullable<Run["passed"]>, fleet: Fleet, now: number): Run {
+  const joining = [...fleet.values()]
+    .filter(({ id }) => run.spec.late !== "ignore" && !run.sites.has(id))
+    .map((member) => siteState(member, run.target.bundle))
+    .filter((site) => selects(run, site) && passed.some(({ target }) => isSameVersion(site.item, target)));
+  const progress = pendingProgress(run.plan.waves.length - 1, now);
+  const sites = run.sites.with(joining.map(({ member }) => [member.id, progress]));
+  return { ...run, sites, passed: [...(run.passed ?? []), ...passed] };
 }
 
 /** Lists the versions between the target and the last run that are not reverted yet. */

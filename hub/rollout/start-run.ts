@@ -5,7 +5,7 @@ import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { hasProved } from "./admission.ts";
 import { precedingOf } from "./blockers.ts";
-import { type BundleFacts, runOfFile } from "./bundle-facts.ts";
+import { type BundleFacts, lastRunOf, runOfFile } from "./bundle-facts.ts";
 import { stepsBack } from "./file-change.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
 import { isFinal, type Pause, type Run, withoutPauses } from "./run.ts";
@@ -51,7 +51,9 @@ export function startRun(
   const lifts = liftsStops
     ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
     : (continued?.lifts ?? []);
-  const pauses = last === undefined || order.reason !== undefined ? [] : inheritedPauses(last, target);
+  // The pauses are in the newest run, even if that run only brings site records.
+  const newest = last && { ...(lastRunOf(facts, rollout) as Run), target: last.target };
+  const pauses = newest === undefined || order.reason !== undefined ? [] : inheritedPauses(newest, target);
   return {
     ...order,
     back,

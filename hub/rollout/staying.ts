@@ -11,7 +11,7 @@ import type { Revision } from "./revision.ts";
 import { lastGoodCommit } from "./rollback-plan.ts";
 import { isStopped, type Run } from "./run.ts";
 import { rolloutOf } from "./run-id.ts";
-import { holdOfBundle, isUpdating, requestFor, type SiteState } from "./sites/evidence.ts";
+import { holdOfBundle, isUpdating, originOf, requestFor, type SiteState } from "./sites/evidence.ts";
 import type { Wait } from "./wait.ts";
 
 /**
@@ -101,7 +101,10 @@ function knownRevision(
   const key = versionKey(version);
   const runOf = (rollout: string) => facts.history.rollouts.get(rollout)?.versions.get(key)?.id;
   const ofOthers = () => facts.current.find(({ run }) => run.sites.has(member.id) && runOf(run.rollout))?.run.rollout;
-  const run = versionKey(sent) === key ? sent.run : (runOf(rolloutOf(sent.run)) ?? runOf(ofOthers() ?? ""));
+  const run =
+    versionKey(sent) === key
+      ? sent.run
+      : (runOf(rolloutOf(sent.run)) ?? runOf(originOf(key, sent)) ?? runOf(ofOthers() ?? ""));
   const target = targetOf(version, sent, facts);
   if (run === undefined || target === undefined) return null;
   const latest = facts.history.rollouts.get(rolloutOf(sent.run))?.lastPublished ?? target.pair;

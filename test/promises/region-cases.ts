@@ -348,6 +348,26 @@ export const REGION_CASES: readonly Case[] = [
     ends: { s1: "v1.2.0", s2: "v1.2.0", s3: "v1.3.0 > v1.2.0", others: "v1.1.0" },
   },
   {
+    name: "a moved shop that has lost its disk gets its version back while its new rollout is paused",
+    sequence:
+      "regions, pause: north releases, south follows, wait, both raise a value, north aborts, wait, north goes back" +
+      " two, south releases a hotfix, wait, s3 leaves, wait, s3 moves, wait, south releases, wait, s3 loses its " +
+      "disk, wait, north releases bad, north releases bad, wait, south soaks longer",
+    ends: { n2: "v1.1.0", s1: "v1.3.0+1", s2: "v1.3.0+1", s3: "v1.2.1+1@2", others: "v1.5.0" },
+  },
+  {
+    name: "new values keep the pause of a run that only brings site records",
+    sequence: "regions, pause: secret set, north starts records, north pauses, north raises a value",
+    ends: { n1: "v1.1.0@2", others: "v1.1.0" },
+  },
+  {
+    name: "a step back covers a shop that has moved in with a passed version",
+    sequence:
+      "regions, pause: north releases, south follows, wait, south raises a value, south reverts, n3 moves, south " +
+      "goes back two",
+    ends: { n1: "v1.2.0", n2: "v1.2.0", n3: "v1.1.0@2", others: "v1.1.0" },
+  },
+  {
     name: "shops open, move and return while releases soak, fail and are reverted, and none is left behind",
     sequence:
       "regions, pause: s3 leaves, north releases, n4 opens, wait, south follows, wait, north releases bad, wait, " +

@@ -104,7 +104,7 @@ function commit(past: Past, { rollout, file, refusal }: Commit): void {
   const replaced = files.at(-1);
   intent.files.set(rollout, [...files, file]);
   // Taking back values that started no run asks for nothing new.
-  const isOther = replaced?.version !== file.version;
+  const isOther = replaced?.version !== file.version && !undoesRefusedCommit(past, before, file);
   const isDown = replaced !== undefined && stepsBack(past, rollout, replaced, file);
   if (before !== undefined && isDown) goDown(past, before, file);
   intent.unpassed.set(rollout, [...(intent.unpassed.get(rollout) ?? []), file]);
@@ -112,6 +112,12 @@ function commit(past: Past, { rollout, file, refusal }: Commit): void {
     if (before !== undefined) before.badFile = { refused: file };
   } else if (before === undefined || isOther || !isSame(before.file, file)) ask(past, rollout, file, isDown);
   else edit(past, before, file);
+}
+
+/** Undoing a commit that started no run does not ask for a version that a person had reverted. */
+function undoesRefusedCommit(past: Past, before: Wish | undefined, file: RolloutFile): boolean {
+  if (before?.end !== "revert" || JSON.stringify(before.file) !== JSON.stringify(file)) return false;
+  return past.deeds("revert").some(({ rollout, at }) => rollout === before.rollout && at >= before.plannedAt);
 }
 
 /** A file steps back to a lower number, or to earlier values that had completed in its rollout. */
@@ -133,7 +139,7 @@ function goDown(past: Past, wish: Wish, file: RolloutFile): void {
   for (const each of past.intent.stops.filter(
     ({ onlyIn, release }) => onlyIn === rollout && contents.has(release.version),
   ))
-    stop(past, wish, { ...each, onlyIn: null, at: past.now, isSure: false });
+    stop(past, wish, { ...each, onlyIn: null, liftedIn: [], at: past.now, isSure: false });
   for (const release of passed) {
     const sites = new Set([...release.sites, ...(isSame(release, wish.file) ? wish.listed : [])]);
     takeBack(past, wish, { release, sites }, release.version === file.version ? rollout : null);
@@ -168,6 +174,8 @@ function ask(past: Past, rollout: string, file: RolloutFile, isDown: boolean): W
   intent.wishes.set(rollout, wish);
   if (isDown) return wish;
   for (const each of intent.stopsOf(file)) each.isLifted = true;
+  for (const each of before === undefined ? [] : intent.stopsOf(file, rollout))
+    each.liftedIn = [...(each.liftedIn ?? []), rollout];
   for (const rollback of intent.rollbacks)
     if (isSame(rollback.release, file) && rollback.rollout === rollout)
       Object.assign(rollback, { force: "allowed", liftedAt: rollback.liftedAt ?? now });

@@ -57,6 +57,8 @@ export interface Stop {
   by: "revert" | "abort";
   /** A person has asked for the release again, in some rollout. */
   isLifted?: true;
+  /** In these rollouts, the stop stays lifted for later runs. */
+  liftedIn?: readonly string[];
   at: number;
   /** False where the manual leaves open whether the release is stopped. */
   isSure: boolean;
@@ -143,7 +145,9 @@ export class Intent {
 
   /** The stops that hold for this run. */
   stopsFor({ rollout, file, liftedAt, beneath }: Wish): Stop[] {
-    return beneath === null ? this.stopsOf(file, rollout).filter(({ at }) => at > liftedAt) : [];
+    return beneath === null
+      ? this.stopsOf(file, rollout).filter(({ at, liftedIn }) => at > liftedAt && !liftedIn?.includes(rollout))
+      : [];
   }
 
   /** The stable version of a rollout. There are several if it is open which of them it is. */
