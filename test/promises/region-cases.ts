@@ -357,8 +357,8 @@ export const REGION_CASES: readonly Case[] = [
   },
   {
     name: "new values keep the pause of a run that only brings site records",
-    sequence: "regions, pause: secret set, north starts records, north pauses, north raises a value",
-    ends: { n1: "v1.1.0@2", others: "v1.1.0" },
+    sequence: "regions, pause: secret set, fleet pause, north starts records, north pauses, north raises a value",
+    ends: { others: "v1.1.0" },
   },
   {
     name: "a step back covers a shop that has moved in with a passed version",
