@@ -13,6 +13,9 @@ import { addressProblem, looksLikeAddress } from "../shared/http/source-address.
 import { LOG_LEVELS } from "../shared/process/stdout-log.ts";
 import { readConfigFile } from "../shared/yaml/config-file.ts";
 
+/** With this value, each transport uses its usual interval, which can be shorter. */
+export const DEFAULT_KEEPALIVE = "60s";
+
 const hostPort = textPattern(
   "must be an address and a port as in 127.0.0.1:9464, or 0.0.0.0:9464 for all addresses of this machine",
   /^(?:[^\s:/]+|\[[0-9a-fA-F:]+\]):\d{1,5}$/,
@@ -125,7 +128,7 @@ const keys = z.strictObject({
     }),
     { within: "10s", atMost: "1m" },
   ),
-  keepalive: z.optional(duration),
+  keepalive: z._default(duration, DEFAULT_KEEPALIVE),
   clock: z._default(
     z.strictObject({
       /**

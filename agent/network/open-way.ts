@@ -11,7 +11,7 @@ export const CA_VARIABLE = "SKERRY_PROXY_CA";
 export const KEEPALIVE_VARIABLE = "SKERRY_KEEPALIVE";
 export const PROXY_VARIABLES: readonly string[] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY"];
 
-type WayConfig = Pick<AgentConfig, "dataDir" | "hub" | "keepalive" | "network"> & { site?: string };
+type WayConfig = Pick<AgentConfig, "dataDir" | "hub" | "network"> & Partial<Pick<AgentConfig, "site" | "keepalive">>;
 
 /** Returns the way with the settings that reached the hub last. Throws what `Way` throws. */
 export async function openWay(config: WayConfig, env: ProxyEnv): Promise<Way> {

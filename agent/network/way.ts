@@ -5,7 +5,7 @@ import { type ConnectOptions, type Connector, connectThrough, type OpenConnectio
 import { readCredentials } from "../../shared/http/credential-files.ts";
 import { firstToConnect } from "../../shared/http/first-to-connect.ts";
 import { type ProxyEnv, ProxyRefusal, parseProxy, proxyFor } from "../../shared/http/proxy.ts";
-import type { AgentConfig } from "../config.ts";
+import { type AgentConfig, DEFAULT_KEEPALIVE } from "../config.ts";
 
 /** For each missing key, the machine's own environment and configuration apply. */
 export interface WaySettings {
@@ -45,7 +45,8 @@ export class Way implements Connector {
 
   /** The keep-alive that people have chosen for the link to the hub, as a duration. */
   get keepalive(): string | undefined {
-    return this.current.keepalive ?? this.config.keepalive;
+    const { keepalive } = this.config;
+    return this.current.keepalive ?? (keepalive === DEFAULT_KEEPALIVE ? undefined : keepalive);
   }
 
   /** Replaces the settings. Connections that are open stay open. */

@@ -44,6 +44,7 @@ describe("the configuration of the agent", () => {
       kube: {},
       page: { listen: "127.0.0.1:9464" },
       reconnect: { within: "10s", atMost: "1m" },
+      keepalive: "60s",
       clock: { syncedFile: "/run/systemd/timesync/synchronized" },
       wire: "deflate",
       log: "info",

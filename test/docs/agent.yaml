@@ -63,8 +63,8 @@ keys:
   reconnect.within: After a lost connection, the agent waits a random time up to this long before it tries again.
   reconnect.atMost: The longest wait between two further attempts.
   keepalive: >-
-    The time between pings on an idle connection to the hub, up to 18 hours. The default is `45s`,
-    or `60s` for MQTT at a port of its own. The site uses a
+    The time between pings on an idle connection to the hub, up to 18 hours. With `60s`, a
+    WebSocket gets 45 s, because many proxies cut it after a minute. The site uses a
     [shorter time](../sites/network.md#keep-alive) only if its network cuts idle connections.
   clock.syncedFile: A file that exists while the clock of the host is synchronised. The agent also asks the kernel.
   wire: "`plain` sends messages uncompressed, so that `mosquitto_sub` shows them. Both forms are signed."
