@@ -66,8 +66,10 @@ export const REPAIR_CHECKS: readonly Check[] = [
       await dialog.getByLabel("Token", { exact: true }).fill("operator");
       await stage.shot(page, "site-action");
       assert.deepEqual(await axeViolations(page), []);
-      await dialog.getByRole("button", { name: "Run" }).click();
-      await page.getByText("printer-test failed with exit code 3.").waitFor();
+      await stage.expecting(/status of 503/, async () => {
+        await dialog.getByRole("button", { name: "Run" }).click();
+        await page.getByText("printer-test failed with exit code 3.").waitFor();
+      });
       await page.getByText("no paper").waitFor();
       await stage.shot(page, "site-action-result");
       assert.deepEqual(await axeViolations(page), []);
