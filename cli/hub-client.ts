@@ -32,6 +32,7 @@ import { validate } from "../shared/documents/validate.ts";
 import { AppError, messageOf } from "../shared/errors.ts";
 import { HttpClient, type HttpRequest, type HttpResponse, readBody } from "../shared/http/http-client.ts";
 import type { FleetVerb, SiteVerb } from "../shared/run-verbs.ts";
+import { shellLine } from "../shared/shell-line.ts";
 import type { CliContext } from "./context.ts";
 import { withDetails } from "./error-details.ts";
 import { gitTextOrNull } from "./git/run-git.ts";
@@ -286,7 +287,7 @@ export class HubClient {
 
   #loginError(login: Connection["login"], code: AppError["code"]): AppError {
     const { hub } = this.#options;
-    const command = `\`skerry login${hub === undefined ? "" : ` --hub ${hub}`}\``;
+    const command = `\`skerry login${hub === undefined ? "" : ` --hub ${shellLine(hub)}`}\``;
     if (login === "session") return new AppError(code, "your session has ended", { fix: `run ${command}` });
     return new AppError(code, "you are not signed in", {
       fix: `run ${command}, or set SKERRY_TOKEN_FILE or SKERRY_TOKEN`,

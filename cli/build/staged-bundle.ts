@@ -6,6 +6,7 @@ import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { readBytes, readBytesOrNull, readSignedDocument, writeWhole } from "../sign/signed-files.ts";
 import type { BuiltBundle } from "./build-bundle.ts";
 
@@ -51,7 +52,7 @@ export async function readStagedBundle(repository: string, name: string, version
   if (document === null) {
     throw new AppError("not-found", `${name}@${version} is not built`, {
       where: file,
-      fix: `run \`skerry bundle build bundles/${name}\``,
+      fix: `run \`skerry bundle build bundles/${shellLine(name)}\``,
     });
   }
   const manifest = validate(bundleManifest, parseCanonicalJson(document.body, file, BUNDLE_MAX_BYTES), file);

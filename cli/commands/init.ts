@@ -3,13 +3,14 @@ import { Command, Option } from "commander";
 import { AGENT_RIGHTS } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { parseSshAddress, readDeployKey } from "../../shared/source/ssh-access.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
 import { commitFiles } from "../git/commit-files.ts";
 import { fetchOrigin, openWorkTree } from "../git/repository.ts";
 import { gitTextOrNull, runGit } from "../git/run-git.ts";
-import { isSetUp, requireFreshStart } from "../init/check-start.ts";
+import { isSetUp, publishedRoot, requireFreshStart } from "../init/check-start.ts";
 import {
   DEPLOY_KEY,
   type FleetSetup,
@@ -100,16 +101,20 @@ async function startFleet(
   if (isEmpty) await runGit(repository, ["symbolic-ref", "HEAD", "refs/heads/main"]);
   const commit = await commitFiles({ folder: repository }, FLEET_FILES, `Start the fleet ${setup.fleet}`);
   if (commit !== null) context.print(`committed ${commit}`);
-  await publishAndPrint(context, null, undefined);
+  // Some servers, such as Gitea, make the first branch that they receive the default branch.
   await pushMain(context, repository);
+  context.print("pushed main");
+  await publishFirstRoot(context);
   context.print(
-    "pushed main",
-    "",
-    "Back up the private keys: without the key `root`, the root can never change.",
     setup.rights === "fixed" ? ["Release your bundles before you install an agent, so that it gets their rights."] : [],
     await deployKeyStep(join(secrets, "hub")),
     nextSteps(join(secrets, "hub/hub.yaml")),
   );
+}
+
+async function publishFirstRoot(context: CliContext): Promise<void> {
+  await publishAndPrint(context, null);
+  context.print("", "Back up the private keys: without the key `root`, the root can never change.");
 }
 
 async function replaceHub(context: CliContext, options: InitOptions): Promise<void> {
@@ -122,7 +127,7 @@ async function replaceHub(context: CliContext, options: InitOptions): Promise<vo
     "",
     await deployKeyStep(join(secrets, "hub")),
     "Start the hub, here or with a copy of its folder. It starts no rollout until you resume:",
-    `  skerry-hub run --config ${join(secrets, "hub/hub.yaml")}`,
+    `  skerry-hub run --config ${shellLine(join(secrets, "hub/hub.yaml"))}`,
     "  skerry rollout ls",
     '  skerry fleet resume --reason "..."',
   );
@@ -143,7 +148,7 @@ async function pushMain({ journal }: CliContext, repository: string): Promise<vo
   const args = ["push", "--quiet", "--set-upstream", "origin", "main"];
   await runGit(repository, args, { failure: "unreachable" }).catch((cause: unknown) => {
     throw withDetails(cause, {
-      fix: "run this command again; if main is protected, merge the commit by a pull request",
+      fix: "run this command again; if main is protected, first merge the commit by a pull request",
     });
   });
   journal("publish.push", "after");
@@ -176,6 +181,8 @@ async function confirmSetUp(context: CliContext, repository: string, options: In
       fix: "edit root.yaml and run `skerry root rotate --from root.yaml`, or edit hub.yaml; for a hub that is lost, add --new-hub",
     });
   }
+  // The first run on this machine may have ended after it had pushed main.
+  if (config !== "" && !options.dryRun && (await publishedRoot(repository)) === null) await publishFirstRoot(context);
   // Somebody who adds a pipeline does not need the first steps again.
   if (options.pipeline !== undefined) return;
   const hasKeys = (await localKeys(context.env, fleet, keys)).length > 0;
@@ -218,7 +225,7 @@ function stepsWithoutKeys(folder: string): string[] {
 function nextSteps(hubConfig: string): string[] {
   return [
     "Start the hub, here or with a copy of its folder. Then add the first site:",
-    `  skerry-hub run --config ${hubConfig}`,
+    `  skerry-hub run --config ${shellLine(hubConfig)}`,
     "  skerry join create shop-1",
   ];
 }

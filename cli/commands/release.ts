@@ -3,6 +3,7 @@ import { Command, Option } from "commander";
 import { dnsLabel, version as versionSchema } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
@@ -131,7 +132,9 @@ async function releasedFolders({ context, checkout }: SigningContext, errors: Er
     const file = `bundles/${name}/bundle.yaml`;
     const text = await readTextOrEmpty(join(folder, file));
     if (text !== "" && (await rolloutsOf(checkout, readBundleSource(text, file).name)).length > 0) return true;
-    context.printNotes("left out", [`bundles/${name} has no rollout file; run \`skerry release ${name}\` once`]);
+    context.printNotes("left out", [
+      `bundles/${name} has no rollout file; run \`skerry release ${shellLine(name)}\` once`,
+    ]);
     return false;
   };
   const found: string[] = [];

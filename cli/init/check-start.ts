@@ -7,13 +7,16 @@ import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";
 import { type FleetSetup, rootYaml } from "./fleet-setup.ts";
 import { FLEET_FILES, type FleetFolders } from "./write-fleet.ts";
 
-/**
- * Returns true if origin's `main` has a root as of the last fetch. Pushing the root is the last
- * step of the set-up.
- */
+/** Returns true if origin's `main` has a root as of the last fetch. */
 export async function isSetUp(repository: string): Promise<boolean> {
   const [root = null] = await findBlobs(repository, ["refs/remotes/origin/main:root/1.json"]);
   return root !== null;
+}
+
+/** Returns the first root as sites read it. Publishing it is the last step of the set-up. */
+export async function publishedRoot(repository: string): Promise<Buffer | null> {
+  const [root = null] = await findBlobs(repository, ["refs/remotes/origin/trust:root/1.json"]);
+  return root;
 }
 
 /**
@@ -22,7 +25,7 @@ export async function isSetUp(repository: string): Promise<boolean> {
  */
 export async function requireFreshStart({ repository, secrets }: FleetFolders, setup: FleetSetup): Promise<void> {
   const root = await readBytesOrNull(join(repository, "root/1.json"));
-  const [published = null] = await findBlobs(repository, ["refs/remotes/origin/trust:root/1.json"]);
+  const published = await publishedRoot(repository);
   if (published !== null && root?.equals(published) !== true) {
     throw new AppError("usage", "origin has published a root that this checkout does not have", {
       where: "trust root/1.json",

@@ -4,6 +4,7 @@ import { parseDocument } from "yaml";
 import * as z from "zod/mini";
 import { fingerprint, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { AppError } from "../../shared/errors.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { formatSshAddress, isHostKey, parseSshAddress, type SshAddress } from "../../shared/source/ssh-access.ts";
 import type { CliContext } from "../context.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
@@ -32,7 +33,10 @@ export async function sshAccess(repository: string, given: SshAddress): Promise<
   const git = formatSshAddress(address);
   if (error !== null || parseSshAddress(git)?.user === undefined) {
     const why = inOneLine(stderr) || "it prints no usable host and user";
-    return refuse(`\`ssh -G ${given.host}\` failed: ${why}`, "install OpenSSH, or correct its configuration");
+    return refuse(
+      `\`ssh -G ${shellLine(given.host)}\` failed: ${why}`,
+      "install OpenSSH, or correct its configuration",
+    );
   }
   const files = `${setting("userknownhostsfile")} ${setting("globalknownhostsfile")}`.split(" ");
   const alias = setting("hostkeyalias");
@@ -42,7 +46,7 @@ export async function sshAccess(repository: string, given: SshAddress): Promise<
     const hostKeys = await knownKeys(name, files, repository);
     if (hostKeys.length > 0) return { git, hostKeys, warning };
   }
-  const step = `connect once with \`ssh ${[...target, given.host].join(" ")}\`, and compare the fingerprint before you accept it`;
+  const step = `connect once with \`ssh ${shellLine(...target, given.host)}\`, and compare the fingerprint before you accept it`;
   return refuse(`your known_hosts has no host key of ${host} that the hub can pin`, step);
 }
 

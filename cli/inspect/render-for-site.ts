@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { render } from "../../shared/render/render.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { verifyFiles, verifyForSite } from "../../shared/verify/bundle.ts";
 import { type VerifiedFile, verifyStoredFile } from "../../shared/verify/bundle-file.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
@@ -23,7 +24,7 @@ export async function renderForSite(
   const where = `sites/${site}.json`;
   const signed = await readSignedDocument(join(folder, where));
   if (signed === null) {
-    const fix = `correct the site id, or sign a record: \`skerry site sign ${site}.yaml --key FILE\``;
+    const fix = `correct the site id, or sign a record: \`skerry site sign ${shellLine(site)}.yaml --key FILE\``;
     throw new AppError("not-found", `site ${site} has no record`, { where, fix });
   }
   const record = verifySiteRecord(signed, site, root);

@@ -1,4 +1,5 @@
 import { AppError } from "../../shared/errors.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import type { CliContext } from "../context.ts";
 import { commitFiles } from "../git/commit-files.ts";
 import { pushToOrigin } from "../git/push.ts";
@@ -40,7 +41,7 @@ export async function openCheckout(context: CliContext, options: CheckoutOptions
   const current = await gitText(folder, ["branch", "--show-current"]);
   if (branch === undefined && current !== "" && !NAMES_OF_MAIN.has(current)) {
     throw new AppError("usage", `this checkout is on the branch ${current}, and the command pushes to main`, {
-      fix: `run \`git switch main\`, or add --branch ${current}`,
+      fix: `run \`git switch main\`, or add --branch ${shellLine(current)}`,
     });
   }
   const behind = Number(await gitText(folder, ["rev-list", "--count", `HEAD..${main}`]));
@@ -87,12 +88,14 @@ export class Checkout {
   /** Returns the command line with which another person gets the commits. */
   get pullLine(): string {
     const { review } = this;
-    return review === undefined ? "git pull" : `git fetch && git switch -C ${review} origin/${review}`;
+    return review === undefined
+      ? "git pull"
+      : `git fetch && git switch -C ${shellLine(review)} origin/${shellLine(review)}`;
   }
 
   /** Returns the command line that another person runs to continue `command`. */
   continuation(command: string): string {
-    return `${this.pullLine} && ${command}${this.review === undefined ? "" : ` --branch ${this.review}`}`;
+    return `${this.pullLine} && ${command}${this.review === undefined ? "" : ` --branch ${shellLine(this.review)}`}`;
   }
 
   /** Returns the files below these paths that differ from the last commit. */
@@ -136,7 +139,7 @@ export class Checkout {
     const lease = review === undefined ? [] : [`--force-with-lease=refs/heads/${review}:${remote ?? ""}`];
     const head = await gitText(folder, ["rev-parse", "HEAD"]);
     await pushToOrigin(repository, [...lease, "origin", `HEAD:refs/heads/${branch}`], this.#context.journal, {
-      busy: `run \`git pull --rebase --autostash origin ${branch}\`, and this command again`,
+      busy: `run \`git pull --rebase --autostash origin ${shellLine(branch)}\`, and this command again`,
       config: `if ${branch} is protected, run this command again with --branch NAME`,
     }).catch(async (error: unknown) => {
       const isRefused = error instanceof AppError && (error.code === "busy" || error.code === "config");

@@ -3,6 +3,7 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { AGENT_NAMESPACE, type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { refuseFutureEpoch } from "../../shared/verify/bundle.ts";
 import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
 import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
@@ -181,7 +182,7 @@ async function updateSources(
   const waits = follows && (await isHalfSigned(checkout, root, source));
   if (waits)
     context.print(
-      `${source.name}@${source.version} waits for a signature, so it keeps its locked commits; to take newer ones, run \`skerry bundle lock ${named.path}\``,
+      `${source.name}@${source.version} waits for a signature, so it keeps its locked commits; to take newer ones, run \`skerry bundle lock ${shellLine(named.path)}\``,
     );
   const { draft, ...locked } = await lockSources(named, waits ? "none" : "ranges", context.env);
   context.print(locked.charts);

@@ -2,10 +2,10 @@
 import { join } from "node:path";
 import { Document } from "yaml";
 import type { Delegation } from "../../shared/documents/root.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import type { MissingRights } from "../build/checks/missing-rights.ts";
 import type { CliContext } from "../context.ts";
 import { fleetFolder } from "../private-folder.ts";
-import { shellLine } from "./change-records.ts";
 
 /** Returns the lines that are printed below the error. Commands begin with `$`. */
 export function rightsSteps(missing: MissingRights, env: CliContext["env"]): string[] {
@@ -33,16 +33,16 @@ function commands({ where = "", lacksKey, root }: MissingRights, second: string,
     const key = lacksKey ? `Add a public key with the name ${second} to \`keys\` there. ` : "";
     return [`${key}Then sign the next root:`, "  $ skerry root rotate --from root.yaml", "  $ skerry root sign"];
   }
-  const release = shellLine(["skerry", "release", folder, "--delegate"]);
+  const release = shellLine("skerry", "release", folder, "--delegate");
   const effect = "writes the delegation, signs the next root with your root key, and releases";
   if (!lacksKey) return [`This command ${effect}:`, `  $ ${release}`];
   // Later releases find the key in this folder.
   const keys = join(fleetFolder(env, root.fleet) ?? "..", "keys");
-  const file = shellLine([join(keys, second)]);
+  const file = shellLine(join(keys, second));
   return [
     "That needs a second key. If you have none, the first command makes one.",
     `The second command ${effect}:`,
-    `  $ mkdir -p ${shellLine([keys])} && ssh-keygen -q -t ed25519 -N '' -f ${file}`,
+    `  $ mkdir -p ${shellLine(keys)} && ssh-keygen -q -t ed25519 -N '' -f ${file}`,
     `  $ ${release} --second-key ${file}`,
     "Two keys on one machine protect no more than one. It is safer to name the .pub file of",
     "another person with --second-key: the command then says what this person must run.",

@@ -6,6 +6,7 @@ import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { buildBundle } from "../build/build-bundle.ts";
 import { commitChanges } from "../build/content/locked-git.ts";
@@ -94,7 +95,7 @@ export async function release(
   if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
   else if (!plan.isPublished) await keys.require(bundleRule(root, name), `${name}@${version}`);
   await requireRolloutsForOthers(signing, plan);
-  const command = `skerry release ${request.folder}`;
+  const command = `skerry release ${shellLine(request.folder)}`;
   const author = await authorOfChange(checkout, plan);
   await saveDraft(draft, context.journal);
   await checkout.commit([draft.path], `${request.remove ? "Remove" : "Release"} ${name} ${version}`, author);
@@ -200,7 +201,7 @@ async function countSites(
     context.print(`the scope includes ${count} of ${listing.length} sites: a rollout leaves out the others`);
   if (listing.length > 0 || files.length === 0) return count;
   throw new AppError("record", `no site record lists the bundle ${name}`, {
-    fix: `run \`skerry bundle add ${draft.path.slice("bundles/".length)}\` first; --selector chooses the sites`,
+    fix: `run \`skerry bundle add ${shellLine(draft.path.slice("bundles/".length))}\` first; --selector chooses the sites`,
   });
 }
 

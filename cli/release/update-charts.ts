@@ -1,6 +1,7 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { parseJsonPointer } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { chartVersion, type RepositoryChart } from "../build/content/chart-source.ts";
 import {
@@ -116,7 +117,7 @@ async function resolve(
   if (digestOf(pulled.archive) === digest) return pulled;
   throw new AppError("digest", `the repository has other content for ${chart.name} ${version} than the lock`, {
     where,
-    fix: `restore the archive from Git; to accept the new content, run \`skerry bundle lock ${draft.path}\``,
+    fix: `restore the archive from Git; to accept the new content, run \`skerry bundle lock ${shellLine(draft.path)}\``,
   });
 }
 

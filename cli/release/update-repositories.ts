@@ -2,6 +2,7 @@
 import { join, posix } from "node:path";
 import { parseJsonPointer } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { type GitSource, gitFolder, LOCKED_GIT } from "../build/content/git-source.ts";
 import { type CopiedFiles, commitChanges, inputOf, readCopy } from "../build/content/locked-git.ts";
@@ -41,7 +42,7 @@ export async function setRefs(draft: Draft, named: readonly string[]): Promise<D
       const [, name, value = ""] = /^(?:(.*):)?(.*)$/.exec(each) ?? [];
       const [repository, other] = all.filter((one) => name === undefined || `/${one}`.endsWith(`/${name}`));
       if (repository === undefined || other !== undefined) {
-        const choices = all.map((one) => `--ref ${posix.basename(one)}:${value}`).join(" or ");
+        const choices = all.map((one) => shellLine("--ref", `${posix.basename(one)}:${value}`)).join(" or ");
         const count = repository === undefined ? "none" : "several";
         throw new AppError("usage", `--ref ${each} matches ${count} of the bundle's Git repositories`, {
           where: file,

@@ -1,5 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import { compareSemver, parseBundleVersion } from "../../shared/semver.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { formatGitRef, type GitSource } from "../build/content/git-source.ts";
 import { type CopiedFiles, copyOf, digestOfCopy, locksRefOf, originOf, readCopy } from "../build/content/locked-git.ts";
 import type { LockedCommit } from "../build/images/lock-file.ts";
@@ -33,7 +34,7 @@ export async function lockCommit(
   const copy = copyOf(bundle, source);
   const kept = await readCopy(copy);
   if (digestOfCopy(kept) === expected) return { entry: { ...entry, digest: expected }, files: kept };
-  const fix = `restore ${copy.path} from Git; to accept the new content, run \`skerry bundle lock ${bundle.path}\``;
+  const fix = `restore ${copy.path} from Git; to accept the new content, run \`skerry bundle lock ${shellLine(bundle.path)}\``;
   const tree = await remotes.tree(url, commit);
   if (tree === null) {
     throw new AppError("not-found", `${url} has no commit ${commit}`, {
@@ -63,7 +64,7 @@ async function wantedCommit(source: GitSource, locking: Locking): Promise<Chosen
   if (found.commit !== before.commit) {
     warn(
       `the highest tag of ${url} in the range is now ${found.tag} at ${found.commit}, but the bundle keeps ` +
-        `${before.tag} at ${before.commit}; to accept the change, run \`skerry bundle lock ${bundle.path}\``,
+        `${before.tag} at ${before.commit}; to accept the change, run \`skerry bundle lock ${shellLine(bundle.path)}\``,
     );
   }
   return before;

@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { findBlobs } from "../git/repository.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import type { RemoteRefs } from "./choose-commit.ts";
@@ -96,7 +97,7 @@ function unreadable(url: string): (cause: unknown) => never {
   return (cause) => {
     if (!(cause instanceof AppError) || cause.code !== "storage") throw cause;
     throw new AppError("unreachable", `cannot read ${url}: ${cause.message}`, {
-      fix: `check the address and your login with \`git ls-remote ${url}\``,
+      fix: `check the address and your login with \`git ls-remote ${shellLine(url)}\``,
       cause,
     });
   };

@@ -3,6 +3,7 @@ import { siteOfPath } from "../../hub/common/repository/document-files.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { rootPath, type TrustedRoot, verifyNextRoot } from "../../shared/verify/root.ts";
 import { parseVerifiedRecord, verifySiteRecord } from "../../shared/verify/site-record.ts";
@@ -56,7 +57,7 @@ async function refuseForkedRoot(folder: string, { chain, documents }: RootChain)
     if (document === null || !isValid(() => verifyNextRoot(previous, document))) continue;
     throw new AppError("root-chain", `root ${index + 1} was published with other content than this checkout has`, {
       where: path,
-      fix: `compare it with \`git show ${commit.slice(0, 12)}:${path}\`, and find out who signed each. Restore the right one; a false one on the branch trust must be removed from its history`,
+      fix: `compare it with \`git show ${commit.slice(0, 12)}:${shellLine(path)}\`, and find out who signed each. Restore the right one; a false one on the branch trust must be removed from its history`,
     });
   }
 }

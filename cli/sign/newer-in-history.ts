@@ -7,6 +7,7 @@ import * as z from "zod/mini";
 import { textPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import {
   commitsOf,
@@ -162,6 +163,6 @@ export function isValid(verify: () => unknown): boolean {
 /** Tells the user what to do about a document that the checkout lacks. */
 export function howToRestore({ path, commit }: NewerDocument): string {
   const files = path.replace(/\.json$/, ".*");
-  const restore = `git checkout ${commit.slice(0, 12)} -- '${files}'`;
-  return `run \`git pull\`. If the error stays, see who changed the file with \`git log -- ${path}\`. Revert that commit, or run \`${restore}\` and commit. Then run \`skerry publish\``;
+  const restore = `git checkout ${commit.slice(0, 12)} -- ${shellLine(files)}`;
+  return `run \`git pull\`. If the error stays, see who changed the file with \`git log -- ${shellLine(path)}\`. Revert that commit, or run \`${restore}\` and commit. Then run \`skerry publish\``;
 }

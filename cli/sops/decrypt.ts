@@ -6,6 +6,7 @@ import { isUtf8 } from "node:buffer";
 import { parseAllDocuments } from "yaml";
 import { AppError } from "../../shared/errors.ts";
 import { isJsonObject } from "../../shared/kubernetes/kube-object.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { findTool } from "../build/content/run-tool.ts";
 import type { CliContext } from "../context.ts";
 import { inOneLine, runProcess } from "../run-process.ts";
@@ -51,7 +52,7 @@ export async function decrypt({ path, format }: SopsFile, output: SopsFormat, en
   if (error === null) return asText(stdout, path);
   // The message of sops is left out here, because it has a hash of the plaintext.
   if (error.code === MAC_MISMATCH) {
-    const repair = `sops --rotate --ignore-mac --in-place --input-type ${format} --output-type ${format} ${path}`;
+    const repair = `sops --rotate --ignore-mac --in-place --input-type ${format} --output-type ${format} ${shellLine(path)}`;
     throw new AppError("signature", "the MAC does not match, so the file was edited without sops; Flux ignores this", {
       where: path,
       fix: `review the edits with \`git log -p\`, and accept them with \`${repair}\``,

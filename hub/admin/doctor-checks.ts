@@ -8,6 +8,7 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, ok } from "../../shared/finding.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
 import { certificatesIn, pinProblem } from "../../shared/http/pinned-certificate.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import type { Source } from "../../shared/source/source.ts";
 import { readDeployKey } from "../../shared/source/ssh-access.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
@@ -125,7 +126,7 @@ export function checkCertificate(config: HubConfig, root: TrustedRoot | null, no
     // `broker`, the root does not have to name the hub's certificate.
     const isSeenBySites = !isLoopback(tls.https.host) || tls.names.some(isLoopback);
     const problems = root !== null && isSeenBySites ? pinProblems(chain, tls, root, broker === undefined) : [];
-    const fix = `write it to a file with \`openssl x509 -in ${file} -out hub.crt\`, and publish a root with \`hubs: [{ url: "mqtts://${tls.names[0]}:${tls.https.port}", ca: hub.crt }]\``;
+    const fix = `write it to a file with \`openssl x509 -in ${shellLine(file)} -out hub.crt\`, and publish a root with \`hubs: [{ url: "mqtts://${tls.names[0]}:${tls.https.port}", ca: hub.crt }]\``;
     const findings = problems.map((problem) => bad("TLS", problem, fix));
     if (until - now <= ENDS_SOON_MS) {
       findings.push(bad("TLS", message, "renew it; if the root pins it, publish a root with the new one first"));

@@ -184,12 +184,26 @@ test("it goes on after stops all along its way, and never replaces a key", async
   await expectWholeFleet();
 });
 
+test("it pushes main first, and goes on after origin has refused the published root", async () => {
+  const hook = join(origin, "hooks/update");
+  mkdirSync(join(origin, "hooks"), { recursive: true });
+  writeFileSync(hook, '#!/bin/sh\n[ "$1" = refs/heads/main ]\n', { mode: 0o755 });
+  expect((await skerry(INIT)).text).toContain("allow pushes to trust");
+  rmSync(hook);
+  await skerry([...INIT, "--dry-run"]);
+  expect(git(origin, "for-each-ref", "--format=%(refname)")).toBe("refs/heads/main");
+  expect(await skerry(INIT)).toEqual({ code: 0, text: expect.stringContaining("Back up the private keys") });
+  await expectWholeFleet();
+});
+
 test("it goes on after origin has refused main", async () => {
   const hook = join(origin, "hooks/update");
   mkdirSync(join(origin, "hooks"), { recursive: true });
   writeFileSync(hook, '#!/bin/sh\n[ "$1" != refs/heads/main ] || { echo protected >&2; exit 1; }\n', { mode: 0o755 });
   expect(await skerry(INIT)).toEqual({ code: 1, text: expect.stringMatching(/protected.*pull request/s) });
   expect((await skerry([...INIT, "--rights", "fixed"])).text).toContain("or with other options");
+  expect(git(origin, "for-each-ref")).toBe("");
+  await skerry(["publish"]);
   expect((await skerry(INIT, newClone(origin, "second"))).text).toContain("origin has published a root");
   rmSync(hook);
   expect((await skerry(INIT)).code).toBe(0);

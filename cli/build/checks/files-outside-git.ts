@@ -3,6 +3,7 @@
  * reference to each of them.
  */
 import { AppError, allErrorsIn } from "../../../shared/errors.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { type BundleFolder, readFiles } from "../../git/repository.ts";
 import { gitText, runGit } from "../../git/run-git.ts";
 import type { BundleSource } from "../bundle-source.ts";
@@ -124,6 +125,6 @@ function submoduleError(where: string): AppError {
 function pointerError({ path }: Pointer): AppError {
   return new AppError("unsupported", "the file is in Git LFS, so the commit has only a pointer to it", {
     where: path,
-    fix: `run \`git lfs pull\`, take the file out of LFS in .gitattributes, and run \`git add --renormalize ${path}\``,
+    fix: `run \`git lfs pull\`, take the file out of LFS in .gitattributes, and run \`git add --renormalize ${shellLine(path)}\``,
   });
 }

@@ -1,6 +1,7 @@
 /** A chart from a repository is committed as an archive, so that a build needs no network. */
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { type BundleFolder, findBlobs } from "../../git/repository.ts";
 import { readLock } from "../images/lock-file.ts";
 import type { RepositoryChart } from "./chart-source.ts";
@@ -46,7 +47,7 @@ export async function findLockedChart(
 ): Promise<{ path: string; version: string; digest: string }> {
   const lock = await readLock(bundle);
   const locked = lock.charts[lockKeyOf(chart)];
-  const fix = `run \`skerry bundle lock ${bundle.path}\`, and commit what it writes`;
+  const fix = `run \`skerry bundle lock ${shellLine(bundle.path)}\`, and commit what it writes`;
   if (locked === undefined) {
     throw new AppError("config", `${lock.file} does not have the chart ${lockKeyOf(chart)}`, { where, fix });
   }

@@ -1,6 +1,7 @@
 /** Files from another repository are committed as a copy, so that a build needs no network. */
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { type BundleFolder, filesAt, readFiles, repositoryName } from "../../git/repository.ts";
 import { type BundleSource, gitSourcesOf } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
@@ -80,7 +81,7 @@ export async function verifyCopies(
 async function findLockedCommit(bundle: BundleFolder, source: GitSource, where: string): Promise<LockedCommit> {
   const lock = await readLock(bundle);
   const locked = lock.git?.[source.name];
-  const fix = `run \`skerry bundle lock ${bundle.path}\`, and commit what it writes`;
+  const fix = `run \`skerry bundle lock ${shellLine(bundle.path)}\`, and commit what it writes`;
   if (locked === undefined || !locksRefOf(locked, source) || locked.path !== source.path) {
     const message = `${lock.file} does not have the folder ${source.path} of ${source.url} at ${formatGitRef(source)}`;
     throw new AppError("config", message, { where, fix });

@@ -6,6 +6,7 @@ import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { HttpClient, type HttpResponse, readBody } from "../../../shared/http/http-client.ts";
 import { authorizationHeader } from "../../../shared/http/source-address.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { withDetails } from "../../error-details.ts";
 import { RateLimit } from "./rate-limit.ts";
 import { findRegistryLogin, type RegistryLogin } from "./registry-login.ts";
@@ -127,7 +128,9 @@ export class RegistryClient {
     if (response.body !== undefined) return response.body;
     const code = response.status >= 500 ? "unreachable" : "not-found";
     const remedy =
-      code === "unreachable" ? "try later" : `push the image again, or run \`docker login ${response.host}\``;
+      code === "unreachable"
+        ? "try later"
+        : `push the image again, or run \`docker login ${shellLine(response.host)}\``;
     const fix = `${remedy}; the same command then goes on`;
     throw new AppError(code, `the registry answers HTTP ${response.status} for a part of ${image}`, {
       where: url,
@@ -219,7 +222,7 @@ export class RegistryClient {
     if (login !== null && [400, 401, 403].includes(response.status)) {
       throw new AppError("config", `the registry ${host} rejects the login that Docker has stored`, {
         where: url.origin,
-        fix: `run \`docker login ${host}\` again`,
+        fix: `run \`docker login ${shellLine(host)}\` again`,
       });
     }
     if (response.status >= 500) {
@@ -303,7 +306,7 @@ function requireFound({ status, host, loggedIn }: RegistryResponse, image: strin
       : `the registry requires a login for ${image}`;
     throw new AppError("not-found", `${reason} (HTTP ${status})`, {
       where: url,
-      fix: `correct the tag, run \`docker login ${host}\`, or write the digest in the manifest`,
+      fix: `correct the tag, run \`docker login ${shellLine(host)}\`, or write the digest in the manifest`,
     });
   }
   throw new AppError("unreachable", `the registry answers HTTP ${status} for ${image}`, {

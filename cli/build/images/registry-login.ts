@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { AppError } from "../../../shared/errors.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { inOneLine, runProcess } from "../../run-process.ts";
 
 /** A login is a password, or the refresh token that Azure registries use. */
@@ -93,7 +94,7 @@ async function runCredentialHelper(name: string, host: string, file: string, env
   const details = error === null || error.code === "ENOENT" ? "" : `: ${inOneLine(output) || error.message}`;
   throw new AppError("config", `the credential helper ${program} for ${host} ${reason}${details}`, {
     where: file,
-    fix: `make \`echo ${host} | ${program} get\` work, or remove it from this file and run \`docker login ${host}\``,
+    fix: `make \`echo ${shellLine(host)} | ${shellLine(program)} get\` work, or remove it from this file and run \`docker login ${shellLine(host)}\``,
   });
 }
 

@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 
@@ -84,5 +85,5 @@ function conversion(origin: string | undefined, isWholeFile: boolean): string {
   if (origin === undefined || !(isWholeFile || origin.endsWith(".env")))
     return `write the value into a Secret, ${then}`;
   const from = isWholeFile ? `--from-file=${posix.basename(origin)}=/dev/stdin` : "--from-env-file=/dev/stdin";
-  return `make a Secret of the file with \`sops decrypt ${origin} | kubectl create secret generic NAME -n NAMESPACE ${from} --dry-run=client -o yaml\`, ${then}`;
+  return `make a Secret of the file with \`sops decrypt ${shellLine(origin)} | kubectl create secret generic NAME -n NAMESPACE ${shellLine(from)} --dry-run=client -o yaml\`, ${then}`;
 }

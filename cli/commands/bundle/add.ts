@@ -5,6 +5,7 @@ import type { Delegation, RootDocument } from "../../../shared/documents/root.ts
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { readBundle } from "../../build/build-bundle.ts";
 import { checkPlainSecrets } from "../../build/checks/plain-secrets.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
@@ -15,7 +16,6 @@ import {
   publishRecords,
   readSignedSites,
   requireNoDraftEdits,
-  shellLine,
 } from "../../release/change-records.ts";
 import { type Draft, saveDraft } from "../../release/draft.ts";
 import {
@@ -92,7 +92,7 @@ export function bundleAddCommand(context: CliContext): Command {
       ...(selector === undefined ? [] : ["-l", selector]),
       ...(like === undefined ? [] : ["--like", like]),
     ];
-    const again = shellLine(["skerry", "bundle", "add", ...folders, ...flags]);
+    const again = shellLine("skerry", "bundle", "add", ...folders, ...flags);
     // Other signers need the manifests to arrive at the same roots.
     for (const { name, draft, hasDownloads } of bundles) {
       if (hasDownloads) await saveDraft(draft, context.journal);
@@ -112,7 +112,7 @@ export function bundleAddCommand(context: CliContext): Command {
       )}`,
       again,
     );
-    context.print(`next: skerry release ${folders.join(" ")}`);
+    context.print(`next: skerry release ${shellLine(...folders)}`);
   });
 }
 

@@ -3,6 +3,7 @@ import { type AgeIdentity, generateAgeIdentity, recipientKey } from "../../../sh
 import { boxKeyLine } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import type { CliContext } from "../../context.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
 import { nextDocument, publishValues } from "../../secrets/change-values.ts";
@@ -61,7 +62,7 @@ export function addSecretAccessCommands(command: Command, context: CliContext): 
       throw new AppError("usage", `the reader ${other} has ${other === name ? "another key" : "this key"}`, {
         fix:
           other === name
-            ? `if that key was stolen or lost, first run \`skerry secret revoke ${name}\`; else use another name`
+            ? `if that key was stolen or lost, first run \`skerry secret revoke ${shellLine(name)}\`; else use another name`
             : "nothing needs to be done",
       });
     });
@@ -107,7 +108,7 @@ async function replaceOwnKey(signing: SigningContext, given: string | true): Pro
   }
   if (reader !== undefined && reader !== name) {
     throw new AppError("usage", `you are the reader ${reader}, not ${name}`, {
-      fix: `to end the access of another reader, run \`skerry secret revoke ${name}\``,
+      fix: `to end the access of another reader, run \`skerry secret revoke ${shellLine(name)}\``,
     });
   }
   const key = generateAgeIdentity();

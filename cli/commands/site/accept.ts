@@ -6,6 +6,7 @@ import { secretsOf } from "../../../shared/documents/site-secrets.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { combineErrors } from "../../build/error-list.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
@@ -22,7 +23,6 @@ import {
   publishDrafts,
   readSites,
   requireNoDraftEdits,
-  shellLine,
 } from "../../release/change-records.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
 import { type JoiningSecrets, joiningSecrets } from "../../secrets/joining-sites.ts";
@@ -82,7 +82,7 @@ export function addRetireCommand(command: Command, context: CliContext): void {
     await signAndPublish(signing, changes, options, {
       subject: `Retire ${ids.join(", ")}: ${options.reason}`,
       nextSigner: signing.checkout.continuation(
-        shellLine(["skerry", "site", "retire", ...ids, "--reason", options.reason]),
+        shellLine("skerry", "site", "retire", ...ids, "--reason", options.reason),
       ),
       groupKeys: new Map(),
       secretsOf: ({ id }) => Promise.resolve(secretsOf(records.get(id) ?? { values: {} })),

@@ -17,6 +17,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { describeImages } from "../../../shared/messages/report.ts";
 import { describeSuspension } from "../../../shared/messages/suspension.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { querySites } from "../../inspect/site-query.ts";
@@ -190,7 +191,7 @@ function bundleRows(bundle: Bundle, site: Site): Cell[][] {
 
 function actionText({ name, description, parameters }: ActionView): string {
   const options = Object.entries(parameters).map(([key, { enum: values, default: usual }]) => {
-    const option = `--param ${key}=${values?.join("|") ?? usual ?? "VALUE"}`;
+    const option = `--param ${key}=${(values ?? [usual ?? "VALUE"]).map((value) => shellLine(String(value))).join("|")}`;
     return usual === undefined ? option : `[${option}]`;
   });
   return [name, ...options].join(" ") + (description === undefined ? "" : `: ${description}`);
