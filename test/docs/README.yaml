@@ -7,6 +7,7 @@ pages:
   bundle: What a version of a bundle consists of.
   rollout: Which sites get a version, and in which order.
   rollout-rules: What the hub gives each site, and what it guarantees.
+  hub-rules: How a hub behaves, what it keeps, and its limits.
   agent: The configuration of an agent.
   hub: The configuration of a hub.
   commands: Every command of `skerry`, with examples.

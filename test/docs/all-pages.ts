@@ -35,6 +35,7 @@ function indexPage(): string {
   const pageRows = [
     ...titles,
     { name: "rollout-rules", of: "The rules of rollouts" },
+    { name: "hub-rules", of: "The rules of the hub" },
     { name: "errors", of: errorTextsOf().title },
     { name: "commands", of: COMMANDS_TITLE },
     { name: "api", of: apiTextsOf().title },

@@ -11,7 +11,7 @@ intro: |
   - Times are RFC 3339 in UTC, durations are whole seconds, and unknown values are `null`.
   - A refusal is a problem (RFC 9457) with a [code](errors.md#answers-of-the-api).
   - A list with `next` has more pages: send its value as `cursor`, or as `before` for events.
-  - With a [limited role](../hub/hub.md#people-and-roles), answers have only what you may see.
+  - With a [limited role](../hub/people.md), answers have only what you may see.
 read: |
   Viewing needs a token on the port with `tls`. With `login.required`, it also needs one on the port
   without TLS.

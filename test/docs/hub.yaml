@@ -135,7 +135,7 @@ keys:
   fleet: The name of the fleet, as in `root.yaml`.
   dataDir: The folder for the hub's database and its clone of the fleet repository. It must be on a local disk.
   store.postgres: >-
-    The address of a database in PostgreSQL, for [hubs on several machines](../hub/hub.md#postgresql). Without `store`,
+    The address of a database in PostgreSQL, for [hubs on several machines](../hub/production.md#postgresql). Without `store`,
     the hub uses SQLite in `dataDir`.
   store.passwordFile: The file with the password for PostgreSQL.
   store.externalBackups: >-
@@ -184,7 +184,7 @@ keys:
   http.port: The port of the web UI and the API without TLS. `0` takes a free one. Required without `tls`.
   http.tokenFile: >-
     The file with a shared token for the API, at least 16 characters. It may do everything except approve. People can
-    have [tokens of their own](../hub/hub.md#people-and-roles).
+    have [tokens of their own](../hub/people.md).
   http.hookSecretFile: The file with the secret of the Git server's webhook, at least 16 characters.
   http.names: Host names that people reach the web UI by. The hub refuses requests for other names.
   alerts.page: The address of the web UI, for links in messages.
@@ -241,7 +241,7 @@ sections:
   alerts: Who is told of problems, and after which time. How it works, [monitoring.md](../operate/monitoring.md#alerts).
   repository: >-
     The fleet repository, and where the hub reports the state of each rollout as a commit status (`status`).
-  store: A database on a server. How to set it up, [hub.md](../hub/hub.md#postgresql).
+  store: A database on a server. How to set it up, [production.md](../hub/production.md#postgresql).
   http: The web UI and the API. The token and the secret also count at `tls.https`.
   login: How people sign in, and what they may do. How it works, [people.md](../hub/people.md).
   broker: |-

@@ -60,7 +60,7 @@ test("a site works behind a proxy that cuts idle connections", async () => {
 
 /** The configuration in the docs, with the addresses and files of this test. */
 function nginxConfig(dir: string, port: number, hubPort: number): string {
-  const docs = readFileSync(join(import.meta.dirname, "../../docs/hub/hub.md"), "utf8");
+  const docs = readFileSync(join(import.meta.dirname, "../../docs/hub/production.md"), "utf8");
   const [, server = ""] = /```nginx\n([\s\S]*?)```/.exec(docs) ?? [];
   const replaced = [
     ["listen 443 ssl", `listen 127.0.0.1:${port} ssl`],
