@@ -15,6 +15,11 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Rollout {{ $labels.rollout }} has failed, and needs a person"
+      - alert: SkerryDecisionsLost
+        expr: skerry_hub_restored == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "A pause or a revert may have been lost. `skerry fleet status` says since when"
       - alert: SkerryRolloutWarning
         expr: skerry_hub_rollout_warning == 1
         labels: { severity: warning }

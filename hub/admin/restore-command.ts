@@ -6,6 +6,7 @@ import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { processIdentity } from "../../shared/process/process-identity.ts";
 import { databaseFile, type HubConfig, readConfig } from "../config.ts";
+import { lastHeardAt, lostDecisions } from "../fleet/lost-decisions.ts";
 import type { Meta, Store } from "../store/store.ts";
 import { OWN_CERTIFICATE } from "../tls/server-certificate.ts";
 import { filesInBackup, openBackup, unpackDatabase } from "./backup-file.ts";
@@ -39,8 +40,8 @@ export function restoreCommand(program: Command, options: Omit<RestoreOptions, "
 }
 
 /** The higher term fences off the hub that kept running after the copy was made. */
-export function markRestored({ term, ...meta }: Meta): Meta {
-  return { ...meta, term: term + 1, restored: "this hub was restored from a copy" };
+export function markRestored({ term, ...meta }: Meta, since = 0): Meta {
+  return { ...meta, term: term + 1, restored: lostDecisions("this hub was restored from a copy", since) };
 }
 
 /**
@@ -162,10 +163,10 @@ async function markStore(store: Store): Promise<void> {
   try {
     const writer = await store.acquireLease(processIdentity.self, LEASE_MS);
     if (writer === null) throw new AppError("internal", "the lease of a copy is taken");
-    const { meta } = await store.load();
+    const { meta, sites } = await store.load();
     const after = { term: meta.term + 1 };
     const entry = commandEntry(Date.now(), { action: "restore", target: "hub", before: { term: meta.term }, after });
-    await writer.commit("restore", { meta: markRestored(meta), audit: [entry] });
+    await writer.commit("restore", { meta: markRestored(meta, lastHeardAt(sites)), audit: [entry] });
     await writer.release();
   } finally {
     await store.close();

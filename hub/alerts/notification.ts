@@ -1,6 +1,7 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { HealthCounts } from "../common/contract/fleet.ts";
+import { RESTORED_ADVICE, RESTORED_TITLE } from "../common/texts/freeze-text.ts";
 import { describeHealth } from "../common/texts/site-health.ts";
 import type { Alert, AlertKind, AlertPhase } from "../store/alert-state.ts";
 import { phaseOf } from "./next-alerts.ts";
@@ -35,6 +36,7 @@ const MAX_LINE = 500;
 
 const TITLES: Readonly<Record<AlertKind, (first: string, total: number) => [open: string, ended: string]>> = {
   paused: (first, total) => about(first, total, "rollouts", "paused"),
+  restored: () => [RESTORED_TITLE, "A person has resumed after the possible loss of decisions"],
   approval: (first, total) => {
     const [what, is] = total === 1 ? [first, "waits"] : [`${total} rollouts`, "wait"];
     return [`${what} ${is} for an approval`, `${what} no longer ${is} for an approval`];
@@ -68,6 +70,7 @@ function about(first: string, total: number, many: string, state: string): [stri
 /** Says what to do about each kind of alert. An alert about a run has this advice in its text. */
 const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
   paused: null,
+  restored: RESTORED_ADVICE,
   approval: null,
   refused: "To see what was refused, run `skerry fleet events`.",
   offline: "Offline sites keep running what they have. To see since when, run `skerry site ls -o wide`.",

@@ -5,6 +5,7 @@ import { BUILT_AT } from "../../shared/process/built-at.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
+import { lastHeardAt, lostDecisions } from "../fleet/lost-decisions.ts";
 import type { Site } from "../fleet/site.ts";
 import { withNewRecord } from "../fleet/values-since.ts";
 import { Inbox } from "../messages/inbox.ts";
@@ -72,6 +73,7 @@ export class Engine implements HubPort, BusEvents {
   private readonly wakeTimer: WakeTimer;
   private readonly subscribers = new Set<() => void>();
   private readonly queue = new SerialQueue();
+  private readonly heardBeforeStartAt: number;
   private isDecisionQueued = false;
   /**
    * No stored time is later than this. It starts at infinity, so the first task checks all times.
@@ -85,6 +87,7 @@ export class Engine implements HubPort, BusEvents {
     this.options = options;
     const { fleet, state, assignKey: key, repository, pollMs, clock, log } = options;
     this.state = state;
+    this.heardBeforeStartAt = lastHeardAt([...state.members.values()].map(({ site }) => site));
     this.signer = { fleet, key };
     this.errors = new ErrorLog(log);
     this.inbox = new Inbox({ clock, onBatch: () => void this.queue.run(() => this.receive()) });
@@ -103,9 +106,10 @@ export class Engine implements HubPort, BusEvents {
   start(bus: Bus): void {
     this.startedAt = this.options.clock.monotonic();
     // The stored sets are held back at first, because a freeze may have begun while the hub was
-    // down.
+    // down, and because a restored hub may have lost the pause that withdrew them.
     const resume = this.publisher.start(bus);
-    this.runInBackground(() => this.followTime().finally(resume));
+    const pauseIfRestored = () => (this.state.meta.restored === null ? undefined : this.decide({}));
+    this.runInBackground(() => this.followTime().then(pauseIfRestored).finally(resume));
     this.onTimer();
     this.repositoryPoller.start();
   }
@@ -221,6 +225,7 @@ export class Engine implements HubPort, BusEvents {
       this.checkLimits(command);
       const { batch, message } = planSiteCommand(command, this.state, this.options.clock.now());
       await this.commit("hold", batch);
+      this.publisher.leaveProofAtSites();
       // A stored request is in effect even if the following decision fails and must be repeated.
       await this.decide({}).catch((error) => this.errors.add(error));
       if (command.verb === "sync") {
@@ -243,6 +248,7 @@ export class Engine implements HubPort, BusEvents {
   /** A decision does not see the sites that are stored with it, so a second decision follows. */
   private async carryOut(input: DecisionInput, more: Batch = {}): Promise<void> {
     await this.decide(input, more);
+    this.publisher.leaveProofAtSites();
     if (more.sites?.length) await this.decide({}).catch((error) => this.errors.add(error));
   }
 
@@ -309,12 +315,11 @@ export class Engine implements HubPort, BusEvents {
     notices.push(...clones.map((message) => notice(this.options.clock.now(), "held", message)));
     const batch = { sites, events, connections, notices };
     if (restored === null) await this.commit("ingest", batch);
-    else
-      await this.pauseAsRestored(
-        `this hub was restored from an older state: ${restored.message}`,
-        restored.term,
-        batch,
-      );
+    else {
+      const cause = `this hub was restored from an older state: ${restored.message}`;
+      const since = Math.min(restored.heardAt, this.heardBeforeStartAt);
+      await this.pauseAsRestored(lostDecisions(cause, since), restored.term, batch);
+    }
     for (const message of clones) this.options.log.warn({}, message);
   }
 
@@ -479,7 +484,7 @@ export class Engine implements HubPort, BusEvents {
     // What a new hub finds in the repository is not a change, so it gets no audit entries.
     const isFirst = state.roots.length === 0;
     if (isFirst && state.meta.restored === null && isRebuilt(read, this.signer.key.public))
-      await this.pauseAsRestored(REBUILT, state.meta.term + 1);
+      await this.pauseAsRestored(lostDecisions(REBUILT, 0), state.meta.term + 1);
     for (const accepted of read.roots.slice(state.roots.length)) {
       const root = { number: accepted.root.document.number, document: accepted.document };
       await this.commit("root", { root, audit: isFirst ? [] : rootAuditEntries(state.roots.at(-1), accepted, now) });

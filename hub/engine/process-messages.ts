@@ -42,7 +42,7 @@ export interface ProcessedMessages {
   /**
    * Is set if a site proved that the store is an older copy. The new term fences the previous hub.
    */
-  restored: { message: string; term: number } | null;
+  restored: { message: string; term: number; heardAt: number } | null;
 }
 
 /** Says which root, site record and head a site has. */
@@ -229,7 +229,7 @@ class MessageProcessor {
       const lost = findLostState(hello, site, state, root);
       if (lost === null) return;
       const term = Math.max(state.meta.term, this.restored?.term ?? 0, hello.assignment?.[0] ?? 0) + 1;
-      this.restored = { message: `${site.id} ${lost}`, term };
+      this.restored = { message: `${site.id} ${lost}`, term, heardAt: site.heardAt };
     } catch (error) {
       this.refuse(site.id, error);
     }

@@ -1,5 +1,5 @@
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
-import { topicOf } from "../../shared/messages/protocol.ts";
+import { type Ack, topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { VERSION } from "../../shared/version.ts";
@@ -19,6 +19,8 @@ import type { ProcessedMessages } from "./process-messages.ts";
  * Older agents refuse the announcement of the hub's version, and do not know the topic `down/news`.
  */
 const FIRST_AGENT_WITH_NEWS = "0.3.0";
+/** One site is enough to prove a loss, but some may not return in time. */
+const SITES_WITH_PROOF = 20;
 
 export interface PublisherOptions {
   signer: Signer;
@@ -43,6 +45,8 @@ export class Publisher {
   private toldBundles: RepositoryState["bundles"] = new Map();
   /** These sites have a set that is held back until their first message. */
   private readonly unheard = new Set<string>();
+  /** These sites have sent a hello since this hub started. */
+  private readonly greeted = new Set<string>();
 
   constructor(options: PublisherOptions) {
     this.options = options;
@@ -106,9 +110,28 @@ export class Publisher {
       bus.publish(topicOf(signer.fleet, site, "down/hello"), new Uint8Array(), { retain: false }).catch(() => {});
     for (const { site, versions, isNewConnection } of trustVersions) {
       relay.onTrustVersions(site, versions, isNewConnection);
+      if (isNewConnection) this.greeted.add(site);
       if (isNewConnection && this.knowsNews(site))
         this.ask({ site, id: "announce", timeoutMs: 0, what: "announce", hub: VERSION });
     }
+  }
+
+  /**
+   * Asks some connected sites for a report after a person's command, which may have changed no
+   * assignment. With the acknowledgement of that report, each of them can prove that a database
+   * without the command is out of date.
+   */
+  leaveProofAtSites(): void {
+    const { state } = this.options;
+    const acks = new Map<string, Ack>();
+    // Before a site's hello, a new acknowledgement could replace its proof of an earlier loss.
+    for (const id of this.greeted) {
+      const { presence, boot, report, event } = state.site(id);
+      if (presence !== "online" || boot === null || report === null || state.isRetired(id)) continue;
+      acks.set(id, { boot, term: state.meta.term, report: report.body.number, event, full: true });
+      if (acks.size === SITES_WITH_PROOF) break;
+    }
+    this.channels?.acks.send(acks);
   }
 
   documentsChanged(): void {

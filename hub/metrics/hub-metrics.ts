@@ -38,6 +38,9 @@ export async function hubMetrics(sources: MetricsSources): Promise<string> {
     problemMetric(snapshot),
     fleetMetrics(snapshot),
     deliveryMetrics(snapshot),
+    metric("restored", "gauge", "1 while the hub may have lost decisions, and waits for a person.", [
+      [{}, snapshot.restored === undefined ? 0 : 1],
+    ]),
     metric("connected_sites", "gauge", "Sites that are connected to this hub.", [[{}, connections().size]]),
     counterMetrics(counters),
     lastSuccess({ repository: counters.repositoryReadAt, backup: backup ?? null }),

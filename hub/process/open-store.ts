@@ -5,6 +5,7 @@ import { followFile } from "../../shared/files/follow-files.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { type Journal, type Log, noJournal } from "../../shared/ports.ts";
 import { maskPassword } from "../../shared/process/mask-password.ts";
+import { systemClock } from "../../shared/process/system-clock.ts";
 import type { ServerStore } from "../admin/server-store.ts";
 import { databaseFile, type HubConfig } from "../config.ts";
 import { moveStore, type StorePlace } from "../store/move-store.ts";
@@ -26,7 +27,7 @@ type StoreConfig = Pick<HubConfig, "dataDir" | "store">;
 export async function openHubStore(config: StoreConfig, journal: Journal, log?: Log): Promise<Store> {
   createDataDir(config);
   if (config.store === undefined) return sqliteStore({ file: databaseFile(config), journal });
-  const witness = log && new PostgresWitness(join(config.dataDir, "postgres-position.json"), log);
+  const witness = log && new PostgresWitness(join(config.dataDir, "postgres-position.json"), log, systemClock);
   return postgresStore(readPostgresAccess(config.store), { journal, witness });
 }
 

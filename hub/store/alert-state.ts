@@ -1,5 +1,6 @@
 export const ALERT_KINDS = [
   "paused",
+  "restored",
   "approval",
   "refused",
   "offline",

@@ -6,6 +6,7 @@ import { processIdentity } from "../../shared/process/process-identity.ts";
 import { copyTables, verifyCopy } from "./copy-tables.ts";
 import type { Postgres } from "./postgres-connection.ts";
 import { readLease, refuseLeader } from "./postgres-lease.ts";
+import { forgetOrigin } from "./postgres-origin.ts";
 import type { Query } from "./queries.ts";
 import { MIGRATIONS } from "./schema.ts";
 import { writeChanges as writeToFile } from "./sqlite.ts";
@@ -36,6 +37,7 @@ export function fillPostgres(
     const lease = await readLease(query, "FOR UPDATE");
     refuseLeader(lease, { machine: processIdentity, holder: processIdentity.self });
     for (const name of Object.keys(TABLES)) await query(`DELETE FROM ${name}`);
+    await forgetOrigin(query);
     await copyTables(read, (changes) => writeChanges(query, changes));
     const counts = await verifyCopy(read, query);
     // The higher epoch fences off all hubs that knew the earlier content.

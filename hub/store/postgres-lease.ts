@@ -8,7 +8,7 @@ import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
  * clock. If that clock is changed, a hub takes over too early or too late, but the epoch still
  * fences off the old leader.
  */
-interface Lease {
+export interface Lease {
   epoch: number;
   holder: string;
   /** The boot id of the machine on which the holder runs. */

@@ -2,6 +2,7 @@ import { AppError } from "../../shared/errors.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
 import { isLeaseTaken, type PostgresLease, readLease } from "./postgres-lease.ts";
+import { ORIGIN_TABLE } from "./postgres-origin.ts";
 import { MIGRATIONS } from "./schema.ts";
 
 /** An arbitrary key for the advisory lock. Hubs that start together migrate one at a time. */
@@ -50,6 +51,7 @@ export async function migratePostgres(
     if (found > 0) await fenceOlderHubs(query, lease);
     for (const text of migrations.slice(found)) await query(inPostgres(text));
     if (found === 0) await query(OWN_TABLES);
+    await query(ORIGIN_TABLE);
     await query("INSERT INTO programs VALUES (?, ?)", migrations.length, VERSION);
   });
 }

@@ -58,6 +58,8 @@ export class PostgresWriter implements Writer {
   }
 
   async release(): Promise<void> {
+    // A released lease tells the next hub that the database has all decisions of this one.
+    await this.#witness?.check(this.#postgres);
     await this.#postgres.transaction("lease.release", (query) =>
       query("UPDATE lease SET until = 0 WHERE epoch = ?", this.epoch),
     );

@@ -40,9 +40,13 @@ export async function postgresStore(
     load: () => retryWhileAway(LOAD_RETRY_MS, reads.load),
     acquireLease: async (holder, ms) => {
       // A newer hub may have upgraded the database while this one stood by.
-      await knownSchema(postgres.query, MIGRATIONS.length);
-      await witness?.check(postgres);
+      await knownSchema(postgres.query, MIGRATIONS.length).catch((error: unknown) => {
+        witness?.onFailure();
+        throw error;
+      });
+      if ((await witness?.check(postgres)) === false) return null;
       const taken = await takePostgresLease(postgres, { machine, holder, ms });
+      witness?.setLedEpoch(taken?.epoch ?? null);
       return taken === null ? null : new PostgresWriter(postgres, taken, witness);
     },
     createToken: (person, notice, audit) =>

@@ -60,6 +60,7 @@ export function fleetView(
     ...(Object.keys(images).length > 0 && { images }),
     problems: [...problems],
     ...fleetPauseView(snapshot),
+    ...(snapshot.restored !== undefined && { restored: snapshot.restored }),
   };
 }
 

@@ -44,6 +44,18 @@ tests:
           - exp_labels: { severity: warning, rollout: till, code: catch-up-paused }
             exp_annotations: { summary: "Rollout till needs a person: catch-up-paused" }
 
+  - name: a hub that may have lost decisions
+    interval: 1m
+    input_series:
+      - { series: skerry_hub_restored, values: 0 0 1 1 }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: SkerryDecisionsLost, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: SkerryDecisionsLost
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "A pause or a revert may have been lost. `skerry fleet status` says since when" }
+
   - name: an approval that is missing for a quarter of an hour
     interval: 1m
     input_series:

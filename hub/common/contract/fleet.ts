@@ -440,6 +440,11 @@ export const fleetView = z.object({
   problems: z.optional(z.array(cause)),
   ...fleetPauseView.shape,
   /**
+   * Says why and since when decisions may have been lost, until a person resumes. Hubs before 0.6.0
+   * leave it out.
+   */
+  restored: z.optional(z.string()),
+  /**
    * Gives the number of waiting join requests and the time of the newest one, or is null if none
    * waits. `GET /api/v1/joins` lists the requests.
    */

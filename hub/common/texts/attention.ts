@@ -3,7 +3,7 @@ import { listFirst } from "../../../shared/list-first.ts";
 import type { FleetView, HubCause, RunView, SiteCause, SiteView } from "../contract/fleet.ts";
 import type { BehindView, RolloutWarningCode } from "../contract/standing.ts";
 import { behindGroups } from "./behind-groups.ts";
-import { pauseText } from "./freeze-text.ts";
+import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "./freeze-text.ts";
 import {
   failedFirst,
   formatCount,
@@ -87,6 +87,7 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
       const title = HUB_CAUSES.get(code) ?? "The hub has a problem";
       return { key: `hub ${code}`, sign: BAD, title, reason: message, since: null, href: "/events" };
     }),
+    ...restoredHub(fleet),
     ...[...alarms].slice(0, MAX_ALARMS).map((alarm): AttentionItem => {
       const reason = "find out which one is right before you accept one";
       return { key: alarm, sign: BAD, title: alarm, reason, since: null, href: "#waiting" };
@@ -115,9 +116,26 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
   ];
 }
 
-/** A paused fleet has one item, however many runs wait for it. */
-function waitsOnlyForFleet(run: RunView, { paused }: FleetView): boolean {
-  const others = blockersOf(run, paused).filter(({ kind }) => kind !== "fleet");
+function restoredHub({ restored: reason }: FleetView): AttentionItem[] {
+  if (reason === undefined) return [];
+  return [
+    {
+      key: "restored",
+      sign: BAD,
+      title: RESTORED_TITLE,
+      reason,
+      next: RESTORED_ADVICE,
+      since: null,
+      href: "/rollouts",
+    },
+  ];
+}
+
+/** A paused or restored fleet has one item, however many runs wait for it. */
+function waitsOnlyForFleet(run: RunView, { paused, restored }: FleetView): boolean {
+  const others = blockersOf(run, paused).filter(
+    ({ kind }) => kind !== "fleet" && (kind !== "restore" || restored === undefined),
+  );
   return !judgeRun({ status: run.because, blockers: others }).needsPerson;
 }
 

@@ -11,9 +11,14 @@ export function pauseText({ by }: NonNullable<FleetView["paused"]>): string {
   return by.map(({ who, reason }) => `by ${who}: ${reason}`).join("; ");
 }
 
+export const RESTORED_TITLE = "The hub may have lost decisions, and has paused all rollouts";
+export const RESTORED_ADVICE =
+  "Check `skerry rollout ls`, and repeat each missing pause, revert or hold. To continue, run `skerry fleet resume --reason TEXT`.";
+
 /** Whether runs, or sites that would catch up, wait for a person because the hub was restored. */
-export function isRestored({ runs, sites }: Pick<FleetView, "runs" | "sites">): boolean {
+export function isRestored({ restored, runs, sites }: Pick<FleetView, "restored" | "runs" | "sites">): boolean {
   return (
+    restored !== undefined ||
     runs.some((run) => blockersOf(run).some(({ kind }) => kind === "restore")) ||
     sites.some(({ behind }) => behind?.some(({ reason }) => reason === "restore"))
   );
@@ -23,7 +28,9 @@ export function isRestored({ runs, sites }: Pick<FleetView, "runs" | "sites">): 
  * Returns the freezes that `fleet resume` would end. The command ends freezes only if there is
  * neither another pause of the fleet nor a pause after a restore.
  */
-export function freezesEndedByResume(fleet: Pick<FleetView, "paused" | "freezes" | "runs" | "sites">): FreezeView[] {
+export function freezesEndedByResume(
+  fleet: Pick<FleetView, "paused" | "freezes" | "restored" | "runs" | "sites">,
+): FreezeView[] {
   const { paused, freezes = [] } = fleet;
   if (paused?.by.every(({ isFreeze }) => isFreeze) !== true || isRestored(fleet)) return [];
   return freezes.filter(({ hasBegun }) => hasBegun);

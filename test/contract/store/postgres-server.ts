@@ -1,5 +1,5 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
-import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -26,8 +26,8 @@ export class PostgresServer {
   }
 
   /** `settings` as in `max_connections=5`. */
-  static async start(settings: readonly string[] = []): Promise<PostgresServer> {
-    const folder = mkdtempSync(join(tmpdir(), "skerry-postgres-"));
+  static async start(settings: readonly string[] = [], disk = tmpdir()): Promise<PostgresServer> {
+    const folder = mkdtempSync(join(disk, "skerry-postgres-"));
     const { uid, gid } = serverUser();
     if (uid !== undefined && gid !== undefined) chownSync(folder, uid, gid);
     const args = ["-D", join(folder, "data"), "-U", "hub", "--auth=trust", "--encoding=UTF8", "--no-locale", "-N"];
@@ -64,6 +64,33 @@ export class PostgresServer {
     await this.#closed();
   }
 
+  /**
+   * Copies the running server. The result kills the server, and starts the copy at the same address.
+   * A `replica` has received nothing since, and is promoted.
+   */
+  copy(kind: "replica" | "folder"): () => Promise<void> {
+    const [data, copy] = [join(this.#folder, "data"), join(this.#folder, "copy")];
+    const options = ["--checkpoint=fast", "--no-sync", ...(kind === "replica" ? ["--write-recovery-conf"] : [])];
+    execFileSync(program("pg_basebackup"), ["-d", this.url("postgres"), "-D", copy, ...options], {
+      ...serverUser(),
+      cwd: this.#folder,
+    });
+    return async () => {
+      await this.kill();
+      rmSync(data, { recursive: true });
+      renameSync(copy, data);
+      await this.begin(["primary_conninfo="]);
+      if (kind === "replica") await this.sql("SELECT pg_promote()");
+    };
+  }
+
+  /** Dumps a database. The result restores the dump into the same database, without a restart. */
+  dump(url: string): () => Promise<void> {
+    const input = execFileSync(program("pg_dump"), ["--format=custom", url]);
+    return async () =>
+      void execFileSync(program("pg_restore"), ["--clean", "--single-transaction", "-d", url], { input });
+  }
+
   async remove(): Promise<void> {
     if (this.#process !== null) await this.end();
     rmSync(this.#folder, { recursive: true, force: true });
@@ -85,6 +112,13 @@ export class PostgresServer {
   async database(name: string): Promise<string> {
     await this.sql(`CREATE DATABASE ${name}`);
     return this.url(name);
+  }
+
+  /** Creates a database and an owner of the same name without privileges, as the manual does. */
+  async ownedDatabase(name: string): Promise<string> {
+    await this.sql(`CREATE USER ${name}`);
+    await this.sql(`CREATE DATABASE ${name} OWNER ${name}`);
+    return this.url(name).replace("hub@", `${name}@`);
   }
 
   url(database: string): string {

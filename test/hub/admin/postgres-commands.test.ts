@@ -128,7 +128,11 @@ describe.runIf(hasPostgres)("commands of skerry-hub with PostgreSQL", () => {
     expect(await run("restore", at("copy.db"))).toContain(
       `the database in PostgreSQL: written; the old content is in ${kept}`,
     );
-    const restored = { term: 4, restored: "this hub was restored from a copy" };
+    const restored = {
+      term: 4,
+      restored:
+        "this hub was restored from a copy, so a pause or a revert since 1970-01-01T00:00:01Z may have been lost",
+    };
     expect(await content()).toEqual({ ...before, meta: restored });
     writeFileSync(at("hub.yaml"), CONFIG);
     expect(existsSync(at("data/hub.db"))).toBe(false);

@@ -36,7 +36,8 @@ http: { port: 8080, tokenFile: token }
 `;
 const DONE = "start the hub";
 const WRITTEN = "has the database";
-const RESTORED = "this hub was restored from a copy";
+const RESTORED =
+  "this hub was restored from a copy, so a pause or a revert since 1970-01-01T00:00:01Z may have been lost";
 
 let dir: string;
 let store: Store;

@@ -172,6 +172,7 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
     clock: [],
     kubeCertificate: [],
     paused: [],
+    restored: [],
     approval: [],
     refused: ["signature", "sender"],
     offline: ["s-2", "s-5"],

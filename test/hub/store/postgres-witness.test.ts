@@ -47,7 +47,15 @@ describe.runIf(hasPostgres)("a failover to a replica", () => {
       await server.sql("UPDATE lease SET until = 0", postgres);
       await waitFor(() => store.listPeople());
     };
-    return { store, writer, open, restart: () => open(dataDir), failOver, meta: async () => (await store.load()).meta };
+    return {
+      postgres,
+      store,
+      writer,
+      open,
+      restart: () => open(dataDir),
+      failOver,
+      meta: async () => (await store.load()).meta,
+    };
   }
 
   test("pauses nothing if the replica has everything", async () => {
@@ -92,9 +100,11 @@ describe.runIf(hasPostgres)("a failover to a replica", () => {
   });
 
   test("stops a hub that took over and knew nothing of the loss", async () => {
-    const { writer, open, failOver, meta } = await fleet();
+    const { postgres, writer, open, failOver, meta } = await fleet();
     await writer.commit("pause", command("pause"));
     await failOver();
+    // Without this row, nothing shows the other hub that the database is a copy.
+    await server.sql("DELETE FROM origin", postgres);
     const other = await writerOf(await open(), "b");
     for (const action of ["one", "two"]) await other.commit(action, command(action));
     await expect(writer.renew(1_000)).rejects.toMatchObject({ code: "fenced" });
