@@ -14,7 +14,7 @@ export interface Figure {
     | "a minute"
     | "sites"
     | "elements"
-    | "cores"
+    | "for each site"
     | "processes"
     | "a second"
     | "us";

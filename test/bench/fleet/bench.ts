@@ -5,14 +5,16 @@ import { memoryOf } from "../solo-site.ts";
 import { atRest, begunAfterPause, cpuOf, timed, withPages } from "./measure.ts";
 import { Samples } from "./samples.ts";
 import { growth, simulated } from "./simulated/bench.ts";
-import { reportKeyOf, type SiteKind } from "./site.ts";
+import { BUNDLES, reportKeyOf, type SiteKind } from "./site.ts";
 import { type FleetStage, fleetStage, PROCESSES, type RunningHub } from "./stage.ts";
 
 const REPORTS = 3;
 const PATIENCE_MS = 900_000;
 
-export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--rollout | --reports | --joined] [--json]   10000 sites and 3 runs by default
-npm run bench -- fleet --simulated [--sites N] [--json]                                     100000 sites by default
+export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--bundles N] [--rollout | --reports | --joined] [--json]
+npm run bench -- fleet --simulated [--sites N] [--runs N] [--bundles N] [--json]
+
+The defaults are 10000 sites with one bundle and 3 runs, or 100000 simulated sites with ten bundles and one run.
 
 Runs the built hub with a Git server and N sites on this machine. Each site has an MQTT connection and
 a key of its own, signs what it says, and connects and reports as an agent does; it has no cluster, and
@@ -39,7 +41,7 @@ The last figure is the hub's time for each site, with 1,000 and with 30,000 simu
 --reports measures only the rollout and the reports of plain sites.
 --joined measures only what compares joined sites with plain ones: rollouts, memory and restarts.
 --simulated measures the hub's engine and database alone, without sockets, so that one machine can play
-a fleet of any size: its network and clock are simulated.
+a fleet of any size: its network and clock are simulated. It compares the fleet with one of a tenth of its size.
 `;
 
 /** The measurements that `FLEET_HELP` names. */
@@ -48,7 +50,8 @@ export async function fleet(args: string[]): Promise<BenchResult> {
     args,
     options: {
       sites: { type: "string" },
-      runs: { type: "string", default: "3" },
+      runs: { type: "string" },
+      bundles: { type: "string" },
       rollout: { type: "boolean", default: false },
       reports: { type: "boolean", default: false },
       joined: { type: "boolean", default: false },
@@ -56,16 +59,17 @@ export async function fleet(args: string[]): Promise<BenchResult> {
     },
   });
   const count = wholeNumber("--sites", values.sites ?? (values.simulated ? "100000" : "10000"));
-  const runs = wholeNumber("--runs", values.runs);
-  if (values.simulated) return simulated(count);
+  const runs = wholeNumber("--runs", values.runs ?? (values.simulated ? "1" : "3"));
+  const bundles = Math.min(BUNDLES.length, wholeNumber("--bundles", values.bundles ?? (values.simulated ? "10" : "1")));
+  if (values.simulated) return simulated(count, bundles, runs);
   const before = machine();
   const samples = new Samples();
   const kinds: SiteKind[] = values.reports ? ["plain"] : ["plain", "joined"];
   for (let run = 0; run < runs; run += 1) {
     for (const kind of kinds) {
-      const stage = await fleetStage(count, kind);
+      const stage = await fleetStage(count, kind, bundles);
       try {
-        const hub = await measureRollout(stage, kind, samples);
+        const hub = await measureRollout(stage, kind, BUNDLES.slice(1, bundles), samples);
         if (values.rollout) continue;
         if (kind === "plain" && !values.joined) {
           await measureReports(stage, hub, count, samples);
@@ -81,8 +85,13 @@ export async function fleet(args: string[]): Promise<BenchResult> {
       }
     }
   }
-  if (!values.rollout && !values.reports && !values.joined) samples.add("growth", await growth());
-  return { name: `fleet (${count} sites)`, machine: before, runs, figures: samples.figures() };
+  if (!values.rollout && !values.reports && !values.joined) samples.add("growth", growth());
+  return {
+    name: `fleet (${count} sites, bundles at each: ${bundles})`,
+    machine: before,
+    runs,
+    figures: samples.figures(),
+  };
 }
 
 function wholeNumber(option: string, text: string): number {
@@ -90,13 +99,21 @@ function wholeNumber(option: string, text: string): number {
   return Number(text);
 }
 
-async function measureRollout(stage: FleetStage, kind: SiteKind, samples: Samples): Promise<RunningHub> {
+/** The sites get the `others` before the rollout that is timed. */
+async function measureRollout(
+  stage: FleetStage,
+  kind: SiteKind,
+  others: readonly string[],
+  samples: Samples,
+): Promise<RunningHub> {
   const start = performance.now();
   const hub = await stage.startHub();
   const { program } = hub;
   await stage.readRepository();
   if (kind === "plain") samples.add("gitRead", performance.now() - start);
   await stage.connect();
+  if (others.length > 0) stage.deploy("1.0.0", "", others);
+  await Promise.all(others.map((name) => program.line(({ msg }) => msg === `${name}-1 completed`, PATIENCE_MS)));
   await atRest(hub);
   samples.add(`${kind}Rest`, memoryOf(program.pid).now);
   const cpuBefore = cpuOf(program.pid);

@@ -19,37 +19,29 @@ const ROOT = { root: trustedRoot(), document: signedRoot() };
 const LIFETIME_MS = 30 * 86_400_000;
 const POLL_MS = 5_000;
 
-/** What the hub wrote to its database. */
-export interface Writes {
-  commits: number;
-  rows: number;
-}
-
 /**
  * The hub's engine with its real messages, decisions and database, and sites that sign. Only the
  * network, the clock and the fleet repository are simulated.
  */
 export class SimulatedFleet {
   readonly time = new SimTime(NOW, () => this.#atRest());
-  readonly writes: Writes = { commits: 0, rows: 0 };
+  rowsWritten = 0;
   readonly sites: readonly FleetSite[];
   readonly bus = new SimBus(this.time);
   readonly #repository = new SimRepository(ROOT, { after: this.time.atHub } as EventQueue);
   readonly #store: Store;
   #engine: Engine | null = null;
+  #state: EngineState | null = null;
   #starts = 0;
 
-  constructor(count: number, store: Store) {
+  constructor(count: number, bundles: readonly string[], store: Store) {
     this.#store = store;
     const clock = this.time.clock(this.time.atSites);
     this.sites = Array.from({ length: count }, (_, index) => new FleetSite(index, clock));
     for (const [index, { id }] of this.sites.entries()) {
-      this.#repository.sign(siteDocument({ fleet: FLEET, id, reportKeys: [line(reportKeyOf(index))] }));
-    }
-    for (const seq of [1, 2]) {
-      const digest = sha256Hex(Buffer.from(`pos ${seq}`));
-      const marks = { pair: [1, seq] as const, floor: [1, 1] as const };
-      this.#repository.publish({ bundle: "pos", version: `1.${seq}.0`, digest, ...marks } as never);
+      this.#repository.sign(
+        siteDocument({ fleet: FLEET, id, bundles: [...bundles], reportKeys: [line(reportKeyOf(index))] }),
+      );
     }
   }
 
@@ -60,11 +52,12 @@ export class SimulatedFleet {
     if (writer === null) throw new Error("the lease is taken");
     const stored = await this.#store.load();
     const records = new Map(stored.records.map(({ site, document }) => [site, this.#repository.held(document)]));
+    this.#state = new EngineState(stored, stored.roots.length === 0 ? [] : [ROOT], records);
     const engine = new Engine({
       fleet: FLEET,
       store: this.#store,
       writer: this.#counted(writer),
-      state: new EngineState(stored, stored.roots.length === 0 ? [] : [ROOT], records),
+      state: this.#state,
       repository: this.#repository.follower(),
       assignKey: keys.assign,
       lifetimeMs: LIFETIME_MS,
@@ -92,6 +85,7 @@ export class SimulatedFleet {
     const before = usedMemory();
     await this.#engine?.stop();
     this.#engine = null;
+    this.#state = null;
     await this.bus.close();
     return before - usedMemory();
   }
@@ -103,23 +97,23 @@ export class SimulatedFleet {
     await this.time.until(() => this.time.now >= end);
   }
 
-  deploy(version: string, waves = ""): void {
-    const file = `kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: {}\n${waves}`;
-    this.#repository.commit("pos", file, "ada");
+  /** Publishes the version `1.<seq>.0`, and rolls it out in the run `<bundle>-<seq>`. */
+  release(bundle: string, seq: number): void {
+    const [version, digest] = [`1.${seq}.0`, sha256Hex(Buffer.from(`${bundle} ${seq}`))];
+    this.#repository.publish({ bundle, version, digest, pair: [1, seq], floor: [1, 1] } as never);
+    this.#repository.commit(bundle, `kind: Rollout/v1\nbundle: ${bundle}\nversion: ${version}\nsites: {}\n`, "ada");
   }
 
   isCompleted(run: string): boolean {
-    return (
-      this.#engine?.read().runs.some((each) => each.run.id === run && each.run.phase.kind === "completed") === true
-    );
+    return this.#state?.runs.get(run)?.phase.kind === "completed";
   }
 
   #counted(writer: Writer): Writer {
     return {
       ...writer,
       commit: async (effect, batch) => {
-        this.writes.commits += 1;
-        for (const part of Object.values(batch)) this.writes.rows += Array.isArray(part) ? part.length : 1;
+        for (const part of Object.values(batch)) this.rowsWritten += Array.isArray(part) ? part.length : 1;
+        for (const { sites } of batch.runs ?? []) this.rowsWritten += sites.length;
         await writer.commit(effect, batch);
       },
     };

@@ -57,14 +57,21 @@ export class SimTime {
       for (const work of sites) work();
       await promisesSettled();
       if (hub.length === 0) continue;
-      this.#workBegan = process.threadCpuUsage();
-      for (const work of hub) work();
-      const asking = await this.#hubAtRest();
-      const took = this.#workingMs() - asking;
-      this.#workBegan = null;
-      this.hubMs += took;
-      this.#queue.now += Math.round(took);
+      await this.asHub(() => {
+        for (const work of hub) work();
+      });
     }
+  }
+
+  /** Counts the work, and all that follows from it, as time of the hub. */
+  async asHub(work: () => Promise<void> | void): Promise<void> {
+    this.#workBegan = process.threadCpuUsage();
+    await work();
+    const asking = await this.#hubAtRest();
+    const took = this.#workingMs() - asking;
+    this.#workBegan = null;
+    this.hubMs += took;
+    this.#queue.now += Math.round(took);
   }
 
   /** All that is due by now, or else the next event. */
