@@ -12,7 +12,6 @@ export interface OutboxOptions {
   random: Random;
   journal: Journal;
   log: Log;
-  onPublished(sets: readonly SiteAssignment[]): void;
 }
 
 /**
@@ -20,13 +19,11 @@ export interface OutboxOptions {
  * replaced when somebody pauses the run, so the site gets only the newer set.
  */
 const ON_THE_WAY = 35;
-/** This many sets are marked as published in one transaction. */
-const BATCH_SIZE = 500;
 const RETRY: Backoff = { firstMs: 1_000, maxMs: 60_000, jitter: "full" };
 
 /**
  * Publishes the newest stored assignment set of each site. The outbox retries forever, with
- * exponential backoff and full jitter. After a restart, a set may be published twice.
+ * exponential backoff and full jitter. After a restart, all sets are published again.
  */
 export class Outbox {
   private readonly options: OutboxOptions;
@@ -54,7 +51,7 @@ export class Outbox {
     return resolve;
   }
 
-  /** Resolves when the current batch is done. */
+  /** Resolves when the sets that are on the way have been published. */
   async stop(): Promise<void> {
     this.stopped = true;
     this.cancelRetry?.();
@@ -72,12 +69,7 @@ export class Outbox {
   private async publishWaiting(): Promise<void> {
     // The iterator also yields the sites that are added while it runs.
     const sites = this.waiting.keys();
-    let published: SiteAssignment[] = [];
     let failure: { error: unknown } | null = null;
-    const report = () => {
-      if (published.length > 0) this.options.onPublished(published);
-      published = [];
-    };
     const publishNext = async () => {
       for (const site of sites) {
         await this.released;
@@ -93,13 +85,10 @@ export class Outbox {
         this.waiting.delete(site);
         // The newer set goes to the end of the map, where the iterator finds it again.
         if (newer !== undefined && newer !== set) this.waiting.set(site, newer);
-        published.push(set);
-        if (published.length >= BATCH_SIZE) report();
         if (failure !== null || this.stopped) return;
       }
     };
     await Promise.all(Array.from({ length: ON_THE_WAY }, publishNext));
-    report();
     if (failure === null) this.failures = 0;
     else this.retryLater((failure as { error: unknown }).error);
   }

@@ -1,6 +1,7 @@
 import { ownValue } from "../../shared/own-value.ts";
 import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
+import type { FleetMember } from "../fleet/site.ts";
 import { type ArchivedRun, runsToArchive } from "../rollout/archived-run.ts";
 import type { HubFacts } from "../rollout/bundle-facts.ts";
 import { noticesOf } from "../rollout/notices.ts";
@@ -8,8 +9,9 @@ import type { ReconnectStatus } from "../rollout/reconnect-status.ts";
 import type { Run } from "../rollout/run.ts";
 import { nextRunCheck } from "../rollout/run-next-check.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import { untouchedBundles } from "../rollout/settled-sites.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
-import { type RunState, type Step, step } from "../rollout/step.ts";
+import { type PreviousStep, type RunState, type Step, step } from "../rollout/step.ts";
 import { notice } from "../store/notice.ts";
 import type { Notice, SiteAssignment } from "../store/store.ts";
 import { applyChanges } from "./apply-changes.ts";
@@ -38,7 +40,8 @@ export interface DecisionInput {
 /** Makes the cost of a decision depend on the changes, not on the size of the fleet. */
 export interface SinceLastDecision {
   cache: DecisionCache;
-  changed: ReadonlySet<string>;
+  /** Holds each changed site as the last decision saw it, or undefined if the site is new. */
+  changed: ReadonlyMap<string, FleetMember | undefined>;
 }
 
 export interface DecisionCache {
@@ -81,13 +84,10 @@ export function decide(stored: FleetState, input: DecisionInput, now: number, si
   const { members: fleet, returning: reconnecting, term, rootNumber } = stored;
   const commanded = new Map([...stored.runs, ...(input.runs ?? []).map((run) => [run.id, run] as const)]);
   const { hub, rollouts, notices } = applyChanges(changes, { ...stored, runs: commanded }, fleet, now);
-  const steps = [...Map.groupBy(hub.runs.values(), ({ target }) => target.bundle)].map(([bundle, runs]) => {
-    const last = since?.cache.steps.get(bundle);
-    return step(
-      { bundle, runs, hub, fleet, reconnecting, now },
-      since && last && { step: last, changed: since.changed },
-    );
-  });
+  const previous = since && previousSteps(since, fleet);
+  const steps = [...Map.groupBy(hub.runs.values(), ({ target }) => target.bundle)].map(([bundle, runs]) =>
+    step({ bundle, runs, hub, fleet, reconnecting, now }, previous?.get(bundle)),
+  );
   const byId = new Map(steps.flatMap(({ runs }) => runs.map((state) => [state.run.id, state] as const)));
   const states = [...hub.runs.keys()].map((id) => byId.get(id) as RunState);
   const runs = states.flatMap(({ run }) => (run === stored.runs.get(run.id) ? [] : [run]));
@@ -115,6 +115,20 @@ export function decide(stored: FleetState, input: DecisionInput, now: number, si
   };
 }
 
+/** Returns the last step of each bundle, with the changed sites that concern this bundle. */
+function previousSteps({ cache, changed }: SinceLastDecision, fleet: FleetState["members"]): Map<string, PreviousStep> {
+  const previous = [...cache.steps.values()].map((last) => ({ step: last, changed: new Set<string>() }));
+  for (const [id, before] of changed) {
+    let untouched: string[] | undefined;
+    for (const { step: last, changed: ofBundle } of previous) {
+      const isSettled = last.unsettled?.has(id) === false;
+      if (isSettled) untouched ??= untouchedBundles(before, fleet.get(id));
+      if (!isSettled || !untouched?.includes(last.facts.bundle)) ofBundle.add(id);
+    }
+  }
+  return new Map(previous.map((each) => [each.step.facts.bundle, each]));
+}
+
 function nextChecks({ runs, counts, facts }: Step, now: number): number[] {
   return runs.flatMap(({ run }) => {
     const ofRun = counts.get(run.id);
@@ -130,7 +144,7 @@ function sitesToCheck(stored: FleetState, now: number, since: SinceLastDecision 
   if (since === undefined) return null;
   const { term, rootNumber, allSetsCheckedAt } = since.cache;
   const isDue = now < allSetsCheckedAt || now - allSetsCheckedAt >= stored.lifetimeMs / SET_CHECKS_PER_LIFETIME;
-  return isDue || term !== stored.term || rootNumber !== stored.rootNumber ? null : since.changed;
+  return isDue || term !== stored.term || rootNumber !== stored.rootNumber ? null : since.changed.keys();
 }
 
 /** A command that resumes a single run has its own notice, so no second notice is added here. */

@@ -68,8 +68,8 @@ export class EngineState {
   /** Maps the text of each report key to the id of its site. */
   private readonly sitesByKey = new Map<string, string>();
   private decisionCache: DecisionCache | null = null;
-  /** Lists the sites whose entry in `members` has changed since the last decision. */
-  private changedSites = new Set<string>();
+  /** Holds the entries of `members` that have been replaced since the last decision. */
+  private changedSites = new Map<string, FleetMember | undefined>();
 
   constructor(state: StoredState, roots: readonly AcceptedRoot[], records: ReadonlyMap<string, AcceptedRecord>) {
     this.meta = state.meta;
@@ -242,7 +242,7 @@ export class EngineState {
   takeChanges(): SinceLastDecision | undefined {
     const { decisionCache: cache, changedSites } = this;
     this.decisionCache = null;
-    this.changedSites = new Set();
+    this.changedSites = new Map();
     return cache === null ? undefined : { cache, changed: changedSites };
   }
 
@@ -273,7 +273,7 @@ export class EngineState {
     this.head = head;
     this.bundles = bundles;
     // The map is replaced only if the versions differ, because the next decision then evaluates all
-    // sites again.
+    // unsettled sites again.
     const published = publishedTargets(bundles);
     const isSame =
       published.size === this.published.size && [...published.keys()].every((key) => this.published.has(key));
@@ -297,7 +297,7 @@ export class EngineState {
   }
 
   private refreshMember(id: string): void {
-    this.changedSites.add(id);
+    if (!this.changedSites.has(id)) this.changedSites.set(id, this.members.get(id));
     const accepted = this.records.get(id);
     if (accepted === undefined) return;
     const { labels, number, bundles, floors, values, retired } = accepted.record;

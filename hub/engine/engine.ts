@@ -20,7 +20,7 @@ import type { RollbackPreview } from "../rollout/revert.ts";
 import { isFinal, type Run } from "../rollout/run.ts";
 import { connectionOf } from "../rollout/sites/connection.ts";
 import { notice } from "../store/notice.ts";
-import type { Batch, CommitStatus, Notice, SiteAssignment, Store, Writer } from "../store/store.ts";
+import type { Batch, CommitStatus, Notice, Store, Writer } from "../store/store.ts";
 import type { HubPort, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, recordAuditEntries, repairAuditEntry, rootAuditEntries } from "./audit-entries.ts";
@@ -92,8 +92,7 @@ export class Engine implements HubPort, BusEvents {
     this.errors = new ErrorLog(log);
     this.inbox = new Inbox({ clock, onBatch: () => void this.queue.run(() => this.receive()) });
     this.refusals = new RefusalLog({ clock, log, sites: state });
-    const onPublished = (sets: readonly SiteAssignment[]) => this.onPublished(sets);
-    this.publisher = new Publisher({ ...options, signer: this.signer, onPublished });
+    this.publisher = new Publisher({ ...options, signer: this.signer });
     this.diffCollector = new DiffCollector({ ...options, refusals: this.refusals, publisher: this.publisher });
     this.reconnectWait = new ReconnectWait(state.members.values(), clock.monotonic());
     this.archiveReader = new ArchiveReader(options.store);
@@ -299,7 +298,7 @@ export class Engine implements HubPort, BusEvents {
       this.publisher.answer(received);
       for (const site of received.presences) this.state.setPresence(site);
       this.state.unstoredConnections = received.unstoredConnections;
-      for (const { id } of received.sites) this.reconnectWait.siteReturned(id);
+      for (const { id } of received.sites) this.reconnectWait.siteReturned(id, clock.monotonic());
       if (received.presences.length > 0) this.wakeTimer.wakeWithin(FOLLOW_UP_MS);
       if (received.sites.length > 0) this.queueDecision();
       else if (received.presences.length > 0) this.notifySubscribers();
@@ -424,13 +423,6 @@ export class Engine implements HubPort, BusEvents {
       }
     }
     this.lastTime = now;
-  }
-
-  private onPublished(sets: readonly SiteAssignment[]): void {
-    this.runInBackground(() => {
-      const current = sets.filter((set) => !set.published && this.state.assignments.get(set.site) === set);
-      return this.commit("published", { assignments: current.map((set) => ({ ...set, published: true })) });
-    });
   }
 
   private onTimer(): void {

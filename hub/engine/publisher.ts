@@ -29,8 +29,6 @@ export interface PublisherOptions {
   random: Random;
   journal: Journal;
   log: Log;
-  /** Is called once these assignments are on the bus. */
-  onPublished(assignments: readonly SiteAssignment[]): void;
 }
 
 /**

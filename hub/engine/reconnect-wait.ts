@@ -1,16 +1,21 @@
 import type { FleetMember } from "../fleet/site.ts";
 import type { ReconnectStatus } from "../rollout/reconnect-status.ts";
 
-const MAX_WAIT_MS = 60_000;
-const SITES_NAMED = 3;
+const FIRST_WAIT_MS = 60_000;
+/**
+ * Each returning site extends the wait by this time, up to `MAX_AHEAD_MS` from now. So the wait
+ * lasts while a large fleet is coming back, and a few late sites cannot prolong it.
+ */
+const MS_PER_SITE = 50;
+const MAX_AHEAD_MS = 30_000;
 
 /**
- * After a start, nothing new begins until the previously connected sites have reported, or a minute
- * has passed. These sites know what the hub has told them, so they can prove that its store is an
- * older copy.
+ * After a start, nothing new begins until the previously connected sites have reported, or hardly
+ * any more of them arrive. These sites know what the hub has told them, so they can prove that its
+ * store is an older copy.
  */
 export class ReconnectWait {
-  private readonly until: number;
+  private until: number;
   private readonly total: number;
   private readonly missing: Set<string>;
 
@@ -19,17 +24,19 @@ export class ReconnectWait {
     const connected = [...members].filter((member) => member.site.presence === "online" && member.retired !== true);
     this.missing = new Set(connected.map(({ id }) => id));
     this.total = this.missing.size;
-    this.until = now + MAX_WAIT_MS;
+    this.until = now + FIRST_WAIT_MS;
   }
 
-  siteReturned(site: string): void {
-    this.missing.delete(site);
+  siteReturned(site: string, now: number): void {
+    if (!this.missing.delete(site) || now >= this.until) return;
+    this.until = Math.max(this.until, Math.min(this.until + MS_PER_SITE, now + MAX_AHEAD_MS));
   }
 
   /** Returns null once the wait is over. */
   status(now: number): ReconnectStatus | null {
     if (this.missing.size === 0 || now >= this.until) return null;
-    const missing = [...this.missing].slice(0, SITES_NAMED);
+    const [first, second, third] = this.missing;
+    const missing = [first, second, third].filter((site) => site !== undefined);
     return { reconnected: this.total - this.missing.size, of: this.total, missing };
   }
 

@@ -1,3 +1,4 @@
+import { compile } from "zod/mini";
 import { openFrame, openFrameInBackground } from "../../shared/crypto/signed-message.ts";
 import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { validate } from "../../shared/documents/validate.ts";
@@ -22,6 +23,8 @@ import { type Report, report, reportDelta } from "../../shared/messages/report.t
  * Every view of the fleet shows a report's entries, so a single report must not make views slow.
  */
 const MAX_REPORT_ENTRIES = 1_000;
+/** Most messages are of these kinds, and a compiled schema checks them several times faster. */
+const COMPILED = { report: compile(report), eventBatch: compile(eventBatch) };
 
 /** A message as it came from the broker, before verification. */
 export interface IncomingMessage {
@@ -98,7 +101,7 @@ function parseBody(kind: TopicKind, json: unknown, topic: string) {
     case "up/report":
       return { kind: "report", body: parseReport(json, topic) };
     case "up/event":
-      return { kind: "event", body: validate(eventBatch, json, topic) };
+      return { kind: "event", body: validate(COMPILED.eventBatch, json, topic) };
     case "up/answer":
       return { kind: "answer", body: validate(answer, json, topic) };
     case "presence":
@@ -110,7 +113,7 @@ function parseBody(kind: TopicKind, json: unknown, topic: string) {
 
 function parseReport(json: unknown, topic: string): Report {
   if (typeof json !== "object" || json === null || !("base" in json))
-    return limited(validate(report, json, topic), topic);
+    return limited(validate(COMPILED.report, json, topic), topic);
   validate(reportDelta, json, topic);
   throw new AppError("unsupported", "this version does not support report deltas", {
     where: `${topic} /base`,

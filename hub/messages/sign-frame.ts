@@ -23,7 +23,7 @@ export async function signAssignments(signer: Signer, sets: readonly ChangedSet[
   const signed: SiteAssignment[] = [];
   for (const { site, set, assigned } of sets) {
     const { frame } = signFrame(signer, site, "down/assign", set);
-    signed.push({ site, set, assigned, frame: copyFromPool(frame), published: false });
+    signed.push({ site, set, assigned, frame: copyFromPool(frame) });
     if (signed.length % SIGNED_PER_BATCH === 0) await new Promise((resolve) => setImmediate(resolve));
   }
   return signed;

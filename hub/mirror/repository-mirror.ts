@@ -11,7 +11,13 @@ import type { Source } from "../../shared/source/source.ts";
 import { addChunk, finishFile, startFile } from "../../shared/verify/bundle-file.ts";
 import type { CompleteVersion } from "../common/mirror/deltas.ts";
 import type { TrustDocument } from "../common/mirror/document-files.ts";
-import { recordGroup, writeDocuments, writeIndex, writePacked } from "../common/mirror/mirror-documents.ts";
+import {
+  mirroredRecords,
+  recordGroup,
+  writeDocuments,
+  writeIndex,
+  writePacked,
+} from "../common/mirror/mirror-documents.ts";
 import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
 import { listVersions, writeVersion } from "../common/mirror/mirror-version.ts";
 import type { PolledRepository } from "../repository/repository-poller.ts";
@@ -131,9 +137,13 @@ export class RepositoryMirror {
   /** Repeats until no poll has brought newer records in the meantime. */
   private async writeRecords(): Promise<void> {
     for (let records = this.recordsToWrite; records !== null && !this.isStopped; records = this.recordsToWrite) {
-      const changed = [...records]
-        .map(([site, { document }]) => ({ site, path: `sites/${site}.json`, signed: document }))
-        .filter((document) => this.hasChanged(document));
+      const all = [...records].map(([site, { document }]) => ({ site, path: `sites/${site}.json`, signed: document }));
+      // After a start, the hub does not know yet which records it has written.
+      if (!all.some(({ path }) => this.written.has(path))) {
+        for (const { path, signed } of await mirroredRecords(this.folder, all, this.groups ?? {}))
+          this.written.set(path, signed);
+      }
+      const changed = all.filter((document) => this.hasChanged(document));
       for (let start = 0; start < changed.length; start += RECORDS_AT_ONCE) {
         if (this.isStopped) return;
         const some = changed.slice(start, start + RECORDS_AT_ONCE);

@@ -1,4 +1,8 @@
-import { setFlagsFromString } from "node:v8";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+
+/** From this size on, the young generation is a small part of the memory even if it grows. */
+const LARGE_HEAP_BYTES = 256e6;
+const CHECK_MS = 1_000;
 
 /**
  * Lets the heap grow by half of what is in use before V8 collects garbage. By default, the heap
@@ -10,4 +14,11 @@ export function limitMemory(): void {
   setFlagsFromString("--heap-growing-percent=50");
   // A small young generation frees the buffers of downloads before they cause a full collection.
   setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
+  // Each collection of the young generation takes longer in a larger heap, so a hub with a large
+  // fleet must collect less often.
+  const timer = setInterval(() => {
+    if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES) return;
+    setFlagsFromString("--semi-space-growth-factor=2");
+    clearInterval(timer);
+  }, CHECK_MS).unref();
 }

@@ -33,6 +33,11 @@ export interface Tallies {
   counts: ReadonlyMap<string, SiteCounts>;
   /** Holds the sites that are behind, by rollout and site. */
   behind: ReadonlyMap<string, Map<string, Behind>>;
+  /**
+   * Holds the sites that have to do with the bundle and are not settled (see `settled-sites.ts`).
+   * It is null while a run is open, because no site counts as settled then.
+   */
+  unsettled: Set<string> | null;
 }
 
 /**
@@ -44,6 +49,7 @@ export class SiteEvaluator {
   readonly desired = new Map<string, Desired>();
   readonly counts: Map<string, SiteCounts>;
   behind: Tallies["behind"];
+  unsettled: Tallies["unsettled"];
   readonly #fleet: Fleet;
   readonly #mayStart: boolean;
 
@@ -53,6 +59,7 @@ export class SiteEvaluator {
     this.#mayStart = reconnecting === null;
     this.counts = new Map(previous?.counts);
     this.behind = previous?.behind ?? new Map();
+    this.unsettled = previous?.unsettled ?? null;
   }
 
   /**
@@ -66,6 +73,7 @@ export class SiteEvaluator {
     const isCounted = changed !== null && runs.every(({ run }) => this.counts.get(run.id)?.sites === run.sites);
     if (!isCounted) {
       this.counts.clear();
+      this.unsettled = runs.every(({ run }) => run.stage.kind === "completed" || run.revert) ? new Set() : null;
       this.behind = new Map(facts.current.map(({ run }) => [run.rollout, new Map()]));
       for (const { run } of runs) this.counts.set(run.id, new SiteCounts(run, (wave) => soakOf(run, wave)));
     }
@@ -140,7 +148,9 @@ export class SiteEvaluator {
     const member = this.#fleet.get(id);
     const site = member && siteState(member, facts.bundle);
     const desired = site && desiredVersion(site, facts, takeSlot);
-    if (desired && (desired.owner ?? desired.revision ?? site.sent ?? member.prepares)) this.desired.set(id, desired);
+    const isConcerned = desired && (desired.owner ?? desired.revision ?? site.sent ?? member.prepares);
+    if (isConcerned) this.desired.set(id, desired);
+    let isUnsettled = Boolean(isConcerned) && desired?.reason !== "admitted";
     const behind = desired && whyBehind(site, desired, facts);
     for (const sites of this.behind.values()) sites.delete(id);
     if (behind) this.behind.get(desired.owner?.run.rollout as string)?.set(id, behind);
@@ -156,6 +166,7 @@ export class SiteEvaluator {
       }
       const before = run.sites.at(index);
       const after = desired ? nextProgress(before, site, desired, context) : withoutRecord(before, now);
+      isUnsettled ||= after.outcome !== "succeeded" || run.revert !== undefined;
       // Most sites had the stable version before the candidate came, and need not be counted again.
       if (run.catchUp && after === before && isEarlierSuccess(before, run)) continue;
       counts.update(index, after, member, facts.bundle);
@@ -164,6 +175,8 @@ export class SiteEvaluator {
       changes.push([id, after]);
       hasNewFact ||= after.outcome !== before.outcome && (FAILURES.has(after.outcome) || FAILURES.has(before.outcome));
     }
+    if (isUnsettled) this.unsettled?.add(id);
+    else this.unsettled?.delete(id);
     return hasNewFact;
   }
 

@@ -44,7 +44,7 @@ export interface RunState {
 
 /** Lets a step evaluate only the sites that have changed since the previous step. */
 export interface PreviousStep {
-  step: Pick<Step, "facts" | "counts" | "behind" | "wasReconnecting">;
+  step: Pick<Step, "facts" | "counts" | "behind" | "unsettled" | "wasReconnecting">;
   changed: ReadonlySet<string>;
 }
 
@@ -61,8 +61,8 @@ export function step(input: StepInput, previous?: PreviousStep): Step {
     withNewValues(afterRestore(withoutEndedPasses(run, hub.fleetPauses), hub), fleet, previous?.changed, now),
   );
   let facts = previous?.step.facts;
-  let evaluated = previous?.step.wasReconnecting === (reconnecting !== null) ? facts : undefined;
-  let changed: Iterable<string> = previous?.changed ?? [];
+  let evaluated = facts;
+  let changed = previous === undefined ? [] : sitesToEvaluate(input, previous);
   for (;;) {
     facts = bundleFacts(bundle, runs, hub, now, facts);
     const context = { facts, fleet, reconnecting };
@@ -79,13 +79,31 @@ export function step(input: StepInput, previous?: PreviousStep): Step {
       }
     }
     if (next === undefined) {
-      const { desired, counts, behind } = evaluator;
+      const { desired, counts, behind, unsettled } = evaluator;
       const standings = standingsOf(facts, behind);
-      return { runs: states, desired, facts, counts, behind, standings, wasReconnecting: reconnecting !== null };
+      return {
+        runs: states,
+        desired,
+        facts,
+        counts,
+        behind,
+        unsettled,
+        standings,
+        wasReconnecting: reconnecting !== null,
+      };
     }
     const moved = next;
     runs = [...facts.runs.values()].map(({ run }) => (run.id === moved.id ? moved : run));
   }
+}
+
+/** Neither a new version in the repository nor the wait after a start concerns a settled site. */
+function sitesToEvaluate(
+  { hub, reconnecting }: StepInput,
+  { step: last, changed }: PreviousStep,
+): Iterable<string> | null {
+  const isSame = last.facts.hub.published === hub.published && last.wasReconnecting === (reconnecting !== null);
+  return isSame ? changed : last.unsettled && [...last.unsettled, ...changed];
 }
 
 /** Only the runs whose sites can still change have counts. */
@@ -98,7 +116,7 @@ function transition(seen: RunFacts, counts: SiteCounts | undefined, context: Gat
 }
 
 function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {
-  if (facts.fingerprint !== before.fingerprint || facts.hub.published !== before.hub.published) return false;
+  if (facts.fingerprint !== before.fingerprint) return false;
   return ![...facts.runs.values()].some(({ run, windows }) =>
     windows.changedSince(before.runs.get(run.id)?.windows ?? null),
   );

@@ -135,14 +135,13 @@ async function loadRun(all: Query, id: string): Promise<StoredRun | null> {
 }
 
 async function loadAssignments(all: Query): Promise<SiteAssignment[]> {
-  type Row = Body & { site: string; assigned: string; frame: Buffer; published: number };
-  const rows = await all<Row>("SELECT site, body, assigned, frame, published FROM assignments ORDER BY site");
-  return rows.map(({ site, body, assigned, frame, published }) => ({
+  type Row = Body & { site: string; assigned: string; frame: Buffer };
+  const rows = await all<Row>("SELECT site, body, assigned, frame FROM assignments ORDER BY site");
+  return rows.map(({ site, body, assigned, frame }) => ({
     site,
     set: parseRow(body) as SiteAssignment["set"],
     frame: bytesOf(frame),
     assigned: parseRow(assigned) as SiteAssignment["assigned"],
-    published: published === 1,
   }));
 }
 

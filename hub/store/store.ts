@@ -238,8 +238,6 @@ export interface SiteAssignment {
   frame: Uint8Array;
   /** What the site is assigned, by bundle. */
   assigned: Readonly<Record<string, Assigned>>;
-  /** Whether the broker has the frame as a retained message. */
-  published: boolean;
 }
 
 /** The status of a rollout, shown by the Git server at the commit that last changed its file. */

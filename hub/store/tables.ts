@@ -102,12 +102,13 @@ export const TABLES = {
     columns: { site: "text", body: "text", assigned: "text", frame: "bytes", published: "integer" },
     key: ["site"],
     changes: ({ assignments }) => ({
-      rows: assignments?.map(({ site, set, assigned, frame, published }) => ({
+      rows: assignments?.map(({ site, set, assigned, frame }) => ({
         site,
         body: JSON.stringify(set),
         assigned: JSON.stringify(assigned),
         frame,
-        published: published ? 1 : 0,
+        // The schema requires this column, but nothing reads it.
+        published: 0,
       })),
     }),
   }),

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { type DecisionCache, decide } from "../../hub/engine/decide.ts";
+import { type DecisionCache, decide, type SinceLastDecision } from "../../hub/engine/decide.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import type { Run } from "../../hub/rollout/run.ts";
 import { step } from "../../hub/rollout/step.ts";
@@ -60,11 +60,11 @@ class Storm {
     const spec = specOf({ waves: [{ name: "all", sites: {}, soak: "1h" }], failure: { over: "2%" } });
     this.run = runOf([...this.fleet.values()], { spec });
     this.kept = this.decide().cache;
-    const { cache } = this.decide({ cache: this.kept, changed: new Set(this.ids) });
+    const { cache } = this.decide({ cache: this.kept, changed: this.fleet });
     this.kept = cache;
   }
 
-  decide(since?: { cache: DecisionCache; changed: ReadonlySet<string> }) {
+  decide(since?: SinceLastDecision) {
     const { fleet: members, assignments, now } = this;
     const runs = new Map([[this.run.id, this.run]]);
     const world = {
@@ -81,7 +81,7 @@ class Storm {
     if (stored.length !== decision.runs.length) throw new Error("not stored");
     this.run = decision.runs[0] ?? this.run;
     for (const set of decision.sets) {
-      assignments.set(set.site, { ...set, frame: new Uint8Array(), published: true });
+      assignments.set(set.site, { ...set, frame: new Uint8Array() });
       members.set(set.site, { ...(members.get(set.site) as FleetMember), assigned: set.assigned });
     }
     return decision;
@@ -100,16 +100,17 @@ class Storm {
   }
 
   /** A thousand sites report a change of their health. */
-  report(batch: number): ReadonlySet<string> {
+  report(batch: number): SinceLastDecision["changed"] {
     this.now += 1;
-    const changed = new Set<string>();
+    const changed = new Map<string, FleetMember>();
     const isWell = Math.floor((batch * BATCH) / this.ids.length) % 2 === 0;
     const objects = { total: 4, healthy: isWell ? 4 : 3, drifted: 0 };
     const report = reportOf({ digest: digestOf(2).slice(0, 32), healthyFor: isWell ? 5 : 0, objects }, [1, 1]);
     for (let index = 0; index < BATCH; index += 1) {
       const id = this.ids[(batch * BATCH + index) % this.ids.length] ?? "";
-      this.fleet.set(id, withReport(this.fleet.get(id) as FleetMember, report, this.now));
-      changed.add(id);
+      const member = this.fleet.get(id) as FleetMember;
+      changed.set(id, member);
+      this.fleet.set(id, withReport(member, report, this.now));
     }
     return changed;
   }
@@ -119,11 +120,11 @@ function storm(sites: number, batches: number): Record<"step" | "lookUp" | "turn
   const world = new Storm(sites);
   const took = { step: [] as number[], lookUp: [] as number[], turn: [] as number[] };
   for (let batch = 0; batch < batches; batch += 1) {
-    const changed = world.report(batch);
+    const changed = new Set(world.report(batch).keys());
     took.lookUp.push(threadMs(() => world.lookUp(changed)));
   }
   for (let batch = batches; batch < 2 * batches; batch += 1) {
-    const changed = world.report(batch);
+    const changed = new Set(world.report(batch).keys());
     const last = world.kept.steps.get("pos");
     if (last === undefined) throw new Error("no run");
     const { fleet, now, run } = world;

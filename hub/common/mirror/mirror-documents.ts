@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import {
@@ -28,6 +29,26 @@ export async function writeDocuments(mirror: MirrorFolder, documents: readonly T
 /** Writes only the packed files that sites read, without the copies for people. */
 export function writePacked(mirror: MirrorFolder, documents: readonly TrustDocument[]): Promise<void> {
   return mirror.forEach(documents, ({ path, signed }) => mirror.write(packedPath(path), packSignedDocument(signed)));
+}
+
+/**
+ * Returns the site records that the mirror has already. It compares whole groups with their ids in
+ * the index, which is many times faster than reading thousands of files.
+ */
+export async function mirroredRecords<T extends TrustDocument & { site: string }>(
+  mirror: MirrorFolder,
+  records: readonly T[],
+  ids: MirrorIndex["sites"],
+): Promise<T[]> {
+  const bySite = new Map(records.map((record) => [record.site, record]));
+  const listed = (await packedNames(mirror, "sites")).flatMap((site) => bySite.get(site) ?? []);
+  const mirrored: T[][] = [];
+  for (const [group, members] of Map.groupBy(listed, ({ site }) => recordGroup(site))) {
+    const lines = members.map(({ path, signed }) => contentLine(packedPath(path), packSignedDocument(signed)));
+    if (idOfLines(lines) === ids[group]) mirrored.push(members);
+    await setImmediate();
+  }
+  return mirrored.flat();
 }
 
 async function writeDocument(
@@ -72,13 +93,11 @@ async function buildIndex(mirror: MirrorFolder, known: MirrorIndex["sites"]): Pr
     const deltas = files.filter((file) => file.startsWith("from-"));
     bundles[name] = [newest.version, shortenDigest(newest.digest), deltas.length];
   }
-  const groups = new Map<string, string[]>();
-  for (const site of await packedNames(mirror, "sites")) {
-    const group = recordGroup(site);
-    groups.set(group, [...(groups.get(group) ?? []), `sites/${site}.zst`]);
-  }
   const sites: MirrorIndex["sites"] = {};
-  for (const [group, paths] of groups) sites[group] = known[group] ?? (await contentId(mirror, paths));
+  for (const [group, members] of Map.groupBy(await packedNames(mirror, "sites"), recordGroup)) {
+    const paths = members.map((site) => `sites/${site}.zst`);
+    sites[group] = known[group] ?? (await contentId(mirror, paths));
+  }
   const roots = (await packedNames(mirror, "root")).filter((name) => /^\d+$/.test(name));
   const trustPaths = roots.map((number) => `root/${number}.zst`);
   if ((await mirror.read(mirrorPath.head)) !== null) trustPaths.push(mirrorPath.head);
@@ -99,6 +118,14 @@ async function packedNames(mirror: MirrorFolder, folder: string): Promise<string
 /** Returns an id that changes whenever one of the files changes. */
 async function contentId(mirror: MirrorFolder, paths: readonly string[]): Promise<string> {
   const lines: string[] = [];
-  for (const path of paths) lines.push(`${path} ${sha256Hex((await mirror.read(path)) ?? Buffer.alloc(0))}\n`);
+  for (const path of paths) lines.push(contentLine(path, (await mirror.read(path)) ?? Buffer.alloc(0)));
+  return idOfLines(lines);
+}
+
+function contentLine(path: string, bytes: Uint8Array): string {
+  return `${path} ${sha256Hex(bytes)}\n`;
+}
+
+function idOfLines(lines: readonly string[]): string {
   return sha256Hex(lines.join("")).slice(0, 12);
 }

@@ -34,5 +34,5 @@ export function nextSiteCheck(
     moments.push((code === DOWNLOADING ? heardAt : since) + timeouts.deadline);
   }
   if (needsFreshReport(progress, run)) moments.push(freshUntil(member.site, timeouts.reportEvery) + 1);
-  return Math.min(Number.POSITIVE_INFINITY, ...moments.filter((moment) => moment > now));
+  return moments.reduce((next, moment) => (moment > now && moment < next ? moment : next), Number.POSITIVE_INFINITY);
 }

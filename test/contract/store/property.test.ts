@@ -48,7 +48,7 @@ const batch: fc.Arbitrary<Batch> = fc.record(
         ),
       ),
     ),
-    assignments: few(fc.tuple(id, fc.boolean()).map(([of, published]) => assignment(of, { published }))),
+    assignments: few(fc.tuple(id, small).map(([of, byte]) => assignment(of, { frame: Uint8Array.of(byte) }))),
     rollouts: few(fc.tuple(id, fc.option(text)).map(([name, refused]) => seen(name, { refused }))),
     root: fc.tuple(small, text).map(([number, words]) => ({ number, document: signed(words) })),
     records: few(fc.tuple(id, text).map(([of, words]) => record(of, words))),

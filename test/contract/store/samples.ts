@@ -68,7 +68,6 @@ export function assignment(of: string, changes: Partial<SiteAssignment> = {}): S
     set: { fleet: "shops", site: of, term: 1, number: 5, root: 1, expires: AT, items: [] },
     frame: new Uint8Array([0, 255, 1]),
     assigned: { pos: { run: "r1", digest: "d1", values: "", record: 4, introduced: [1, 5], at: 1_000 } },
-    published: false,
     ...changes,
   };
 }

@@ -127,7 +127,7 @@ export function storeContract(
       const changed: Batch = {
         sites: [site("s1", { boot: "b2", event: 9, report: null })],
         runs: [run("r1", { phase: { kind: "completed", at: 5 } })],
-        assignments: [assignment("s1", { frame: new Uint8Array(0), assigned: {}, published: true })],
+        assignments: [assignment("s1", { frame: new Uint8Array(0), assigned: {} })],
         rollouts: [seen("pos", { sha256: null, version: null, refused: "the file was deleted" })],
         statuses: [status("pos", "success")],
         alerts: alerts("s2"),
@@ -201,7 +201,7 @@ export function storeContract(
       const mine = { ...assignment("s1"), frame: new Uint8Array([7]) };
       await writer.commit("first", { assignments: [mine] });
       mine.frame[0] = 8;
-      mine.published = true;
+      mine.site = "changed";
       (await store.load()).assignments[0]?.frame.fill(9);
       expect((await store.load()).assignments).toEqual([assignment("s1", { frame: new Uint8Array([7]) })]);
     });

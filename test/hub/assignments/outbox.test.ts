@@ -10,21 +10,15 @@ import { quiet } from "../../support/quiet-log.ts";
 let clock: FakeClock;
 let published: string[];
 let attempts: number;
-let confirmed: SiteAssignment[];
-let batchSizes: number[];
 let isDown: boolean;
 /** Until the site has the message. */
 let onTheWay: () => Promise<void>;
-let afterBatch: () => void;
 let outbox: Outbox;
 
 beforeEach(() => {
   clock = new FakeClock(0);
   published = [];
   attempts = 0;
-  confirmed = [];
-  batchSizes = [];
-  afterBatch = () => {};
   isDown = false;
   onTheWay = async () => {};
   outbox = new Outbox({
@@ -43,26 +37,20 @@ beforeEach(() => {
     random: () => 1,
     journal: noJournal,
     log: quiet,
-    onPublished: (sets) => {
-      confirmed.push(...sets);
-      batchSizes.push(sets.length);
-      afterBatch();
-    },
   });
 });
 
 function setOf(site: string, number: number): SiteAssignment {
   const set = { fleet: "shops", site, term: 1, number, root: 1, expires: "2026-12-01T00:00:00Z", items: [] };
-  return { site, set, frame: Buffer.from(`${number}`), assigned: {}, published: false };
+  return { site, set, frame: Buffer.from(`${number}`), assigned: {} };
 }
 
-test("each set is retained on the topic of its site, and reported as published", async () => {
+test("each set is retained on the topic of its site", async () => {
   const sets = Array.from({ length: 35 }, (_, index) => setOf(`s-${index}`, 1));
   outbox.enqueue(sets);
   await setImmediate();
   expect(published).toHaveLength(35);
   expect(published[0]).toBe("skerry/1/shops/s-0/down/assign 1 retained");
-  expect(confirmed).toEqual(sets);
 });
 
 test("a newer set replaces one that waits, so an old set is never published after it", async () => {
@@ -75,7 +63,6 @@ test("a newer set replaces one that waits, so an old set is never published afte
   clock.advance(1_000);
   await setImmediate();
   expect(published).toEqual(["skerry/1/shops/s-1/down/assign 2 retained"]);
-  expect(confirmed).toEqual([newer]);
 });
 
 test("retries wait longer each time, up to a minute", async () => {
@@ -94,7 +81,7 @@ test("retries wait longer each time, up to a minute", async () => {
   isDown = false;
   clock.advance(60_000);
   await setImmediate();
-  expect(confirmed).toHaveLength(1);
+  expect(published).toHaveLength(1);
 });
 
 test("nothing is published after a stop", async () => {
@@ -127,19 +114,9 @@ test("at most 35 sets are on the way, and what waits is replaced by a newer set"
     "skerry/1/shops/s-59/down/assign 2 retained",
     "skerry/1/shops/s-0/down/assign 2 retained",
   ]);
-  expect(confirmed).toHaveLength(61);
 });
 
 const setsOf = (sites: number) => Array.from({ length: sites }, (_, index) => setOf(`s-${index}`, 1));
-
-test.each([
-  [1_000, [500, 500]],
-  [501, [500, 1]],
-])("%i sets are marked as published in batches of %j", async (sites, sizes) => {
-  outbox.enqueue(setsOf(sites));
-  await setImmediate();
-  expect(batchSizes).toEqual(sizes);
-});
 
 test("after a failure, no further set is published before the retry, even if it is new", async () => {
   onTheWay = async () => {
@@ -167,9 +144,13 @@ test("a failure after a stop leaves no timer behind", async () => {
   expect(after).not.toHaveBeenCalled();
 });
 
-test("a set that arrives while the last batch is marked as published is not forgotten", async () => {
-  afterBatch = () => outbox.enqueue(confirmed.length === 1 ? [setOf("s-1", 1)] : []);
-  outbox.enqueue(setsOf(1));
-  await setImmediate();
-  expect(published).toHaveLength(2);
-});
+test.each([0, 1, 2, 3, 4, 5, 6, 7, 8])(
+  "a set that arrives %i ticks after the last one is not forgotten",
+  async (ticks) => {
+    outbox.enqueue(setsOf(1));
+    for (let tick = 0; tick < ticks; tick += 1) await Promise.resolve();
+    outbox.enqueue([setOf("s-1", 1)]);
+    await setImmediate();
+    expect(published).toHaveLength(2);
+  },
+);

@@ -1,15 +1,17 @@
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { MirrorFolder } from "../../../hub/common/mirror/mirror-folder.ts";
 import { RepositoryMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { mirrorPath, unpackSignedDocument } from "../../../shared/source/mirror-layout.ts";
-import { filesOfBundle, signedBundle, signedFiles, signedRoot } from "../../support/fleet.ts";
+import { recordBranch } from "../../../shared/source/source.ts";
+import { filesOfBundle, signedBundle, signedFiles, signedRoot, signedSite } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
+import { waitFor } from "../../support/wait.ts";
 import { fleetMemory } from "../repository/memory.ts";
 
 const ROOT = signedRoot();
@@ -45,3 +47,33 @@ test.each(["index.zst", "bundles/pos.zst", "bundles/pos/1.0.0/bundle.zst", "blob
     }
   },
 );
+
+test("a start writes the site records that are new, changed or lost, and does not read the others", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "skerry-mirror-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { source, commit } = fleetMemory();
+  const stored = { roots: [], records: new Map() };
+  const reader = new RepositoryReader({ source, journal: noJournal, digest: sha256Hex(ROOT.body), ...stored });
+  const publish = (id: string, number: number) =>
+    commit(recordBranch(sha256Hex(id)), signedFiles(`sites/${id}.json`, signedSite({ id, number })), id);
+  const runUntilMirrored = async (numbers: Record<string, number>) => {
+    const mirror = new RepositoryMirror({ folder, source, log: quiet });
+    await mirror.update(await reader.poll());
+    for (const [id, number] of Object.entries(numbers)) {
+      const file = join(folder, `sites/${id}.zst`);
+      await waitFor(() => expect(unpackSignedDocument(readFileSync(file))).toEqual(signedSite({ id, number })));
+    }
+    await mirror.stop();
+  };
+  commit("trust", signedFiles("root/1.json", ROOT), "root 1");
+  for (const id of ["same", "changed", "lost"]) publish(id, 1);
+  await runUntilMirrored({ same: 1, changed: 1, lost: 1 });
+
+  publish("changed", 2);
+  publish("new", 1);
+  rmSync(join(folder, "sites/lost.zst"));
+  const read = vi.spyOn(MirrorFolder.prototype, "read");
+  onTestFinished(() => read.mockRestore());
+  await runUntilMirrored({ same: 1, changed: 2, lost: 1, new: 1 });
+  expect(read).not.toHaveBeenCalledWith("sites/same.zst");
+});

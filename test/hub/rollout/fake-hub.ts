@@ -23,22 +23,25 @@ export interface SetChange {
 
 /** Remembers which sites changed since the last turn. */
 class Fleet extends Map<string, FleetMember> {
-  #changed = new Set<string>();
+  #changed = new Map<string, FleetMember | undefined>();
 
   override set(site: string, member: FleetMember): this {
-    // The constructor of Map may call this before the field exists.
-    this.#changed?.add(site);
+    this.#remember(site);
     return super.set(site, member);
   }
 
   override delete(site: string): boolean {
-    this.#changed.add(site);
+    this.#remember(site);
     return super.delete(site);
   }
 
-  takeChanged(): ReadonlySet<string> {
+  #remember(site: string): void {
+    if (!this.#changed.has(site)) this.#changed.set(site, this.get(site));
+  }
+
+  takeChanged(): ReadonlyMap<string, FleetMember | undefined> {
     const changed = this.#changed;
-    this.#changed = new Set();
+    this.#changed = new Map();
     return changed;
   }
 }
@@ -140,7 +143,7 @@ export class FakeHub {
     for (const run of decision.runs) this.runs.set(run.id, run);
     const changed = decision.sets.map((after) => ({ before: this.sets.get(after.site), after }));
     for (const set of decision.sets) {
-      this.sets.set(set.site, { ...set, frame: new Uint8Array(), published: true });
+      this.sets.set(set.site, { ...set, frame: new Uint8Array() });
       this.fleet.set(set.site, withSet(this.member(set.site), set));
     }
     this.#expectSettled(this.now);

@@ -112,11 +112,10 @@ export const HUB_BUGS: readonly PlantedBug[] = [
     breaks: ["heard", "settled"],
     methods: () => {
       const { enqueue } = Outbox.prototype;
+      const started = new WeakSet<Outbox>();
       Outbox.prototype.enqueue = function quietAtStart(sets) {
-        enqueue.call(
-          this,
-          [...sets].filter(({ published }) => !published),
-        );
+        if (started.has(this)) enqueue.call(this, sets);
+        started.add(this);
       };
       return () => {
         Outbox.prototype.enqueue = enqueue;

@@ -108,7 +108,7 @@ export class TableHub extends FakeHub {
       this.archive.set(run.id, run);
     }
     for (const set of sets) {
-      this.sets.set(set.site, { ...set, frame: new Uint8Array(), published: true });
+      this.sets.set(set.site, { ...set, frame: new Uint8Array() });
       this.addSite(this.member(set.site));
     }
     this.news.push(...notices.map(({ event }) => event.words ?? ""));

@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { untouchedBundles } from "../../../hub/rollout/settled-sites.ts";
+import type { Report, ReportItem } from "../../../shared/messages/report.ts";
+import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";
+
+const SENT = { run: "pos-1", digest: digestOf(1), values: "", record: 1, introduced: [1, 2], at: 0 } as const;
+const MEMBER = memberOf("s-1", {}, { assigned: { pos: SENT, menu: SENT } });
+
+function reporting(pos: Partial<ReportItem> = {}, more: Partial<Report> = {}): FleetMember {
+  const report = reportOf({ healthyFor: 5, ...pos }, [1, 2]);
+  const items = [...report.items, ...reportOf({ bundle: "menu", healthyFor: 5 }, [1, 2]).items];
+  return withReport(MEMBER, { ...report, items, ...more }, 1);
+}
+
+const BEFORE = reporting();
+const HOLD = { who: "ada", reason: "stocktaking", at: 1 };
+
+test.each<[string, FleetMember | undefined, string[]]>([
+  ["has been healthy for longer", reporting({ healthyFor: 9 }, { number: 7, assignment: [1, 3] }), ["pos", "menu"]],
+  ["disconnects", { ...BEFORE, site: { ...BEFORE.site, presence: "offline" } }, ["pos", "menu"]],
+  ["updates one bundle", reporting({ state: "applying" }), ["menu"]],
+  ["has an unhealthy bundle", reporting({ healthyFor: 0 }), ["menu"]],
+  ["gets a new assignment", { ...BEFORE, assigned: { menu: SENT, pos: { ...SENT, run: "pos-2" } } }, ["menu"]],
+  ["has lost its assignments", reporting({}, { assignment: [1, 1] }), []],
+  ["has lost its bundles", reporting({}, { items: [] }), []],
+  ["is held locally", reporting({}, { held: "stocktaking" }), []],
+  ["is held at the hub", { ...BEFORE, site: { ...BEFORE.site, hold: HOLD } }, []],
+  ["gets other labels", { ...BEFORE, labels: { region: "south" } }, []],
+  ["leaves the fleet", undefined, []],
+])("a site that %s stays settled only for the other bundles", (_, after, bundles) => {
+  expect(untouchedBundles(BEFORE, after)).toEqual(bundles);
+});
